@@ -79,7 +79,8 @@ struct Leave: Verb {
             if current?.state == "leaving" || current?.state == "left" {
                 isLeaving = true
             } else if isLeaving {
-                throw CommandFailure(.no, "\(member.name) does not leave any more: its departure was cancelled")
+                throw CommandFailure(
+                    .no, "\(member.name) does not leave any more: its departure was cancelled, or is held back")
             }
             let progress = current.flatMap { status.progress(of: $0) }.map { " (\($0.text))" } ?? ""
             let text = "\(member.name): \(answer.detail)\(progress)"

@@ -77,10 +77,13 @@ extension ClusterStatus {
             awaited: running.isEmpty ? awaited.map(\.name).sorted() : [])
     }
 
-    /// Describes the state of a member: `up`, `down`, `joining 62 %, 8 s left`, `leaving 37 %, waiting for n2`.
+    /// Describes a member: `up`, `down for 40 s`, `joining 62 %, 8 s left`, `leaving 37 %, waiting for n2`.
     func state(of member: MemberStatus) -> String {
         guard member.isPresent else { return member.state }
-        guard member.reachable else { return member.state == "up" ? "down" : "down, \(member.state)" }
+        guard member.reachable else {
+            let down = "down" + (member.downSeconds.map { " for \(Quantity.seconds(Double($0)))" } ?? "")
+            return member.state == "up" ? down : "\(down), \(member.state)"
+        }
         guard let progress = progress(of: member) else { return member.state }
         return "\(member.state == "up" ? "up, receiving" : member.state) \(progress.text)"
     }

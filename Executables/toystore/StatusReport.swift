@@ -12,7 +12,7 @@ struct StatusReport {
     }
 
     var text: String {
-        header + "\n" + members + clocks + transfers
+        header + "\n" + members + notes + clocks + transfers
     }
 
     private var header: String {
@@ -45,6 +45,8 @@ struct StatusReport {
         }
         return table.text() + (shown.contains { $0.id == status.`self` } ? "* answered this request\n" : "")
     }
+
+    private var notes: String { (status.notes ?? []).map { $0 + "\n" }.joined() }
 
     /// A line for each member whose clock is wrong.
     private var clocks: String {

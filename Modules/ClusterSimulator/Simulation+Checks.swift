@@ -34,7 +34,7 @@ extension Simulation {
                 return violation
             }
         }
-        let moving: [FaultKind] = [.join, .leave, .weight, .zone]
+        let moving: [FaultKind] = [.join, .leave, .weight, .zone, .replace, .twoOperators, .turnover]
         guard moving.allSatisfy({ injector.options[$0] == 0 }) else { return nil }
         for key in workload.history.keys {
             let checker = DeliveryChecker(of: key, in: world, ring)
@@ -78,7 +78,10 @@ extension Simulation {
     /// adopted another ring.
     func checkMovedPartitions() -> Violation? {
         guard let ring = world.mergedRing else { return nil }
-        if let violation = ClusterChecker(world: world).checkMembership() {
+        if let violation = ClusterChecker(world: world).checkMembership()
+            ?? world.changes.check(
+                world.hosts, hasSafeguards: world.options.earlierReleases == 0, hasLostDisk: injector.hasLostDisk)
+        {
             return violation
         }
         let keys = workload.history.keys
@@ -96,7 +99,9 @@ extension Simulation {
     /// Whether new holders must have the writes that were acknowledged before. This cannot be checked if weights or
     /// zones change, or departures are cancelled: a member may lose a partition and regain it, and declare itself a
     /// holder in between (see the page of `ReplicaHandoff`).
-    var checksNewHolders: Bool { [.weight, .zone, .leave].allSatisfy { injector.options[$0] == 0 } }
+    var checksNewHolders: Bool {
+        [.weight, .zone, .leave, .replace, .twoOperators].allSatisfy { injector.options[$0] == 0 }
+    }
 
     /// Checks the copies of the last acknowledged writes of a key.
     private func check(_ key: KeyHistory, last count: Int = .max, in ring: HashRing?) -> Violation? {
@@ -163,7 +168,7 @@ extension Simulation {
                 return "host \(host.index) is down" + (host.failure.map { ": \($0)" } ?? "")
             }
             let membership = node.exchange.membership
-            let members = membership.records.map { record in
+            let members = membership.records.filter { world.enrolled[$0.id] != nil }.map { record in
                 "\(record.name) \(record.effectiveState) holding \(record.holdings.count)"
                     + (node.view.isReachable(record.id) ? "" : ", unreachable")
             }

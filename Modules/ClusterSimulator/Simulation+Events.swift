@@ -29,6 +29,8 @@ extension Simulation {
             }
             world.now = max(world.now, next.time)
             try handle(next.event)
+            try endRun(if: world.violation)
+            if world.hasRingChanged { injector.retireRemovedNodes(in: world) }
             if firstLoss == .max, injector.hasLoss {
                 firstLoss = world.now
             }
@@ -83,6 +85,8 @@ extension Simulation {
         case .remedy(let remedy):
             injector.remedy(remedy, in: world)
         case .check:
+            injector.retireRemovedNodes(in: world)
+            if world.options.evictAfter != nil { world.evictions.sample(world.hosts, at: world.now) }
             try endRun(if: checkRegularly() ?? world.compactAll())
             world.after(FaultInjector.second, .check)
         }

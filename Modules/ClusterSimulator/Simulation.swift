@@ -56,10 +56,11 @@ public final class Simulation {
     init(_ options: RunOptions, adjust: (inout WorkloadOptions) -> Void) {
         self.options = options
         var generator = SeededGenerator(seed: options.seed)
-        let cluster = Self.drawCluster(for: options, using: &generator)
+        var cluster = Self.drawCluster(for: options, using: &generator)
         var load = Self.drawClients(of: cluster, seed: options.seed, using: &generator)
         adjust(&load)
         let faults = FaultOptions(drawing: options.faults, isEach: options.areFaultsFixed, seed: generator.next())
+        if faults[.evict] > 0 { cluster.evictAfter = .seconds(5 << Int(options.seed % 3)) }
         world = World(options: cluster, seed: generator.next())
         let omissions = options.omissions
         workload = Workload(load, replicas: cluster.ring.replicas, seed: generator.next()) { client, turn in
@@ -106,9 +107,9 @@ public final class Simulation {
 
     private func startCluster() throws(Violation) {
         do throws(StorageFailure) {
-            try world.add(joiningThrough: nil)
+            try world.add(joining: nil)
             for _ in 1..<max(options.nodes, 1) {
-                try world.add(joiningThrough: 0)
+                try world.add(joining: world.invitation(from: 0))
             }
         } catch {
             throw Violation(.starts, "a node does not start on an empty disk: \(error)")

@@ -200,6 +200,9 @@ final class LocalNodeService: NodeService {
                 zone: record.effectiveZone,
                 weight: Int(record.effectiveWeight), state: "\(record.effectiveState)",
                 reachable: view.isReachable(record.id),
+                downSeconds: control.machine.downtime(of: record.id, at: Clock.now()).map {
+                    Int($0.components.seconds)
+                },
                 partitionsOwned: index.map { view.ring.ownedCount(of: $0) } ?? 0,
                 partitionsHeld: record.holdings.count, partitionsMissing: index.map { missing[Int($0)] } ?? 0,
                 partitionsToMove: numbers.flatMap {
@@ -227,6 +230,6 @@ final class LocalNodeService: NodeService {
         return ClusterStatus(
             cluster: clusterName, epoch: view.ring.epoch.measure, partitions: view.ring.configuration.partitions,
             replicas: view.ring.configuration.replicas, self: view.own.description, members: members,
-            transfers: transfers)
+            transfers: transfers, notes: control.machine.notes)
     }
 }

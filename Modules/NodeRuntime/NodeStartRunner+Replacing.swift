@@ -31,7 +31,7 @@ extension NodeStartRunner {
         if let replaced = membership[change.member] {
             observers.observe(.start(.replaces(replaced, isAlive: running.contains(replaced.id))))
         }
-        membership.apply(change)
+        membership = plan.result
     }
 
     /// Returns the members that are running, and this node. A member that this node cannot reach may only be behind a

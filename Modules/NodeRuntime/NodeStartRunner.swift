@@ -59,7 +59,7 @@ struct NodeStartRunner {
                 for problem in problems {
                     observers.observe(.start(.resumed(despite: problem)))
                 }
-                return (try await resume(answers.compactMap { $0.exchange?.membership[node] }), open)
+                return (try await resume(answers.compactMap(\.exchange)), open)
             case .join(let index):
                 // ``NodeStart`` only joins running members, and these always send their membership.
                 guard let exchange = answers[index].exchange else { break }
@@ -118,8 +118,10 @@ struct NodeStartRunner {
                     "--join manual: \(old.name) runs release \(old.softwareVersion), which does not support this: upgrade it first"
                 )
             }
-            guard membership.merge(try newRecord(waits ? .waiting : .joining, exchange.configuration)) else {
-                throw .configuration("the cluster already has the maximum number of members (\(Membership.limit))")
+            guard membership.enroll(try newRecord(waits ? .waiting : .joining, exchange.configuration)) else {
+                throw .configuration(
+                    "the cluster has no room for another member: its members, and the former ones whose places they have taken, are \(Membership.limit); let a member leave first"
+                )
             }
             if let replaced = configuration.replacedMember {
                 try await takePlace(of: replaced, in: &membership, exchange.configuration)
@@ -128,8 +130,8 @@ struct NodeStartRunner {
         return try create(membership, exchange.configuration)
     }
 
-    /// Starts a member again. `records` are those that others have of it.
-    private func resume(_ records: [Member]) async throws(StartFailure) -> NodeHome {
+    /// Starts a member again. `exchanges` are the answers of its seeds.
+    private func resume(_ exchanges: [MembershipExchange]) async throws(StartFailure) -> NodeHome {
         guard case .member(let identity, _) = contents,
             let ring = RingConfiguration(of: identity)
         else {
@@ -141,7 +143,7 @@ struct NodeStartRunner {
         updateRecord(&record)
         try check(record)
         let known = try directory.membership()
-        if (records + [known[node]].compactMap { $0 }).contains(where: { $0.effectiveState == .removed }) {
+        if known.hasRemoved(node, consulting: exchanges.filter { $0.configuration == ring }.map(\.membership)) {
             throw StartFailure(.removed(directory: directory.path))
         }
         try await reconsiderReplacement(in: known)

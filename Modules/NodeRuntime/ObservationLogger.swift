@@ -87,14 +87,27 @@ struct ObservationLogger: Sendable {
         case .leaving:
             logger.notice("this node is leaving the cluster, and hands over its data")
         case .stays:
-            logger.notice("this node stays in the cluster: its departure was cancelled")
+            logger.notice("this node stays in the cluster: its departure was cancelled, or is held back")
         case .left:
             logger.notice(
                 "this node has left the cluster, and the other members have all of its data; it forwards requests until it is stopped"
             )
         case .removed:
             logger.warning(
-                "an operator has removed this node from the cluster; stop it, and do not use its data directory again")
+                "this node was removed from the cluster, by an operator or by --evict-after; it still sends its copies to their owners; then stop it, and do not use its data directory again"
+            )
+        case .evicted(let member):
+            logger.warning(
+                "\(member.name) has been down for longer than --evict-after, and is removed; the other members restore its copies",
+                metadata: ["member": "\(member.name)", "id": "\(member.id)"])
+        case .notEvicted(let obstacle):
+            logger.warning("\(obstacle)")
+        case .conflict(_, let explanation):
+            logger.warning("\(explanation)")
+        case .awaitsHolders(let names):
+            logger.warning(
+                "this node waits for \(names.joined(separator: ", ")), which may have the only copies of some writes; start what is down, or give it up with toystore remove \(names.joined(separator: " "))"
+            )
         case .acquired(let partitions):
             logger.info("partitions acquired", metadata: ["partitions": .stringConvertible(partitions)])
         case .restored(let partitions):

@@ -50,6 +50,8 @@ public struct ServerConfiguration: Sendable {
     /// The member whose place this node takes when it joins: its name, its ID, or the first digits of the ID. `nil` if
     /// the node gets a share of its own. Has no effect once the node is a member.
     public var replacedMember: String?
+    /// How long a member may be down before this node removes it, if that is safe; `nil` to leave that to operators.
+    public var evictAfter: Duration?
     /// The directory of the node's identity and data, or `nil` for `toystore-data/<host>-<port>`.
     public var dataDirectory: String?
     /// The storage of the data.

@@ -73,8 +73,9 @@ extension DaemonConfiguration: Configurable {
                 default: "\(RingConfiguration.standard.hash), or as in the cluster that the node joins",
                 "The hash function that maps keys to partitions in a new cluster. It cannot be changed later."),
             Setting(
-                unavailable: "evict-after", because: "this build does not remove members", valueName: "duration",
-                "Removes a member that has been unreachable for this long."),
+                "evict-after", \.server.evictAfter, .duration(in: .seconds(5) ... .seconds(365 * 86_400)),
+                default: "never",
+                "Removes a member for good that has been down for this long, if enough copies and zones remain."),
         ]
     }
 

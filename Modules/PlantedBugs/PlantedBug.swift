@@ -132,6 +132,36 @@
     /// A change of a member's weight has the same epoch as its departure, so that weight changes on one side of a
     /// network partition undo a departure on the other (release 0.1).
     case weightUndoesDeparture
+    /// A cancellation that comes too late puts a member that has left back into the ring.
+    case cancellationRevivesMember
+    /// Hints for a member that was removed are kept, and count as work that is left.
+    case hintsWaitForRemovedMember
+    /// A new owner continues after a batch that its disk has failed to store.
+    case cursorIsAheadOfDisk
+    /// A plan is applied although the members have changed since it was made.
+    case stalePlanIsApplied
+    /// A plan is applied with risks that the operator has not accepted.
+    case commitIgnoresRisks
+    /// A commit is confirmed when a write of the membership ends that began before it.
+    case earlierWriteConfirmsCommit
+    /// A replacement is placed like any new member, so that the partitions of others move.
+    case replacementGetsOwnSeat
+    /// Two members that replace the same one at the same time both get its seat.
+    case seatIsTakenByTwo
+    /// Members leave on both sides of a network partition, although fewer than N remain.
+    case concurrentLeavesAllApply
+    /// Members are removed on both sides of a network partition, although they have all copies of some keys.
+    case concurrentRemovalsLoseLastCopy
+    /// The time in which a node was cut off counts as the absence of the others.
+    case minorityEvicts
+    /// Several short absences of a member count as a long one.
+    case absencesAddUp
+    /// Two members are evicted that may be the only ones with an acknowledged write.
+    case evictionLeavesOneCopy
+    /// A dropped record of a former member is merged again from a node that still has it (memberlist#312).
+    case forgottenMemberReturns
+    /// The record of a former member is dropped, although the seat of its replacement depends on it.
+    case forgettingVacatesSeats
 
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between

@@ -11,6 +11,7 @@ extension HintDelivery {
     /// or it has left the ring, so that its hints can be deleted.
     func canProceed(_ recipient: HintRecipient) -> Bool {
         guard !isPaused, recipient.hasWork, let view else { return false }
+        if PlantedBug.hintsWaitForRemovedMember.isPlanted { return view.isReachable(recipient.id) }
         return view.isReachable(recipient.id) || !view.isMember(recipient.id)
     }
 

@@ -1,3 +1,4 @@
+import PlantedBugs
 public import Ring
 public import StateMachines
 
@@ -125,7 +126,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
             if let index = sources.firstIndex(where: { $0.isListing(ticket) }) {
                 handleListing(answer, for: index, at: now, into: &effects)
             } else if let index = sources.firstIndex(where: { $0.merge?.ticket == ticket }) {
-                if case .done = answer {
+                if answer == .done || PlantedBug.cursorIsAheadOfDisk.isPlanted {
                     finishMerge(at: index, at: now, into: &effects)
                 } else {
                     sources[index].merge = nil

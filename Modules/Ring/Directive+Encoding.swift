@@ -7,18 +7,22 @@ extension Directive {
         static let weight: UInt8 = 0x40
         static let zone: UInt8 = 0x20
         static let admitted: UInt8 = 0x10
-        static let all = replacement | weight | zone | admitted
+        static let safeguard: UInt8 = 0x08
+        static let predecessor: UInt8 = 0x04
+        static let all = replacement | weight | zone | admitted | safeguard | predecessor
     }
 
     /// Writes nine bytes: the epoch of the departure, its kind, and the weight of release 0.1 or 0. The registers that
     /// operators have set follow, each with its epoch, and are announced by bits of the kind's byte: the replacement,
-    /// the weight, the zone.
+    /// the weight, the zone, the safeguard, the predecessor.
     public func encode(into buffer: inout ByteBuffer) {
         var code = kind.rawValue
         if namedReplacement != Self.noReplacement { code |= Flag.replacement }
         if chosenWeight != Self.noWeight { code |= Flag.weight }
         if chosenZone != Self.noZone { code |= Flag.zone }
         if isAdmitted { code |= Flag.admitted }
+        if safeguard != Self.noSafeguard { code |= Flag.safeguard }
+        if namedPredecessor != Self.noReplacement { code |= Flag.predecessor }
         buffer.writeMultipleIntegers(epoch, code, earlierWeight ?? 0)
         if code & Flag.replacement != 0 {
             buffer.writeInteger(namedReplacement.epoch)
@@ -30,6 +34,13 @@ extension Directive {
         if code & Flag.zone != 0 {
             buffer.writeInteger(chosenZone.epoch)
             buffer.writePrefixed(chosenZone.value.text)
+        }
+        if code & Flag.safeguard != 0 {
+            buffer.writeMultipleIntegers(safeguard.epoch, safeguard.value.members, safeguard.value.zones)
+        }
+        if code & Flag.predecessor != 0 {
+            buffer.writeInteger(namedPredecessor.epoch)
+            buffer.writeNodeID(namedPredecessor.value)
         }
     }
 
@@ -64,6 +75,21 @@ extension Directive {
             let name = try buffer.decodePrefixedString(limit: Member.nameByteLimit, "a zone")
             chosenZone = Register(epoch: zoneEpoch, value: ZoneName(name))
             guard zoneEpoch > 0 else { throw .invalid("a zone") }
+        }
+        if code & Flag.safeguard != 0 {
+            safeguard = Register(
+                epoch: try buffer.decodeInteger("the epoch of a safeguard"),
+                value: Safeguard(
+                    members: try buffer.decodeInteger("a safeguard"), zones: try buffer.decodeInteger("a safeguard")))
+            guard safeguard.epoch > 0, safeguard.value.zones <= safeguard.value.members,
+                safeguard.value.members <= RingConfiguration.replicaLimits.upperBound
+            else { throw .invalid("a safeguard") }
+        }
+        if code & Flag.predecessor != 0 {
+            namedPredecessor = Register(
+                epoch: try buffer.decodeInteger("the epoch of a predecessor"),
+                value: try buffer.decodeNodeID("a predecessor"))
+            guard namedPredecessor.epoch > 0 else { throw .invalid("a predecessor") }
         }
         isAdmitted = code & Flag.admitted != 0
     }

@@ -8,8 +8,8 @@ public import StateMachines
 /// partition never undo each other's changes unless they are about the same thing: however often one changes the
 /// member's weight, it still leaves if the other has said so.
 ///
-/// Among departures with the same epoch, the stricter one wins. A removal is final, whatever the epochs. A removed node
-/// can only return with a new ID.
+/// Among departures with the same epoch, the stricter one wins. A removal is final, whatever the epochs, though it can
+/// be delayed (``Member/isHeldBack``). A removed node can only return with a new ID.
 public struct Directive: Hashable, Sendable {
     /// The departure that a directive requires.
     public enum Kind: UInt8, Sendable, CaseIterable {
@@ -33,6 +33,9 @@ public struct Directive: Hashable, Sendable {
     var namedReplacement = Self.noReplacement
     var chosenWeight = Self.noWeight
     var chosenZone = Self.noZone
+    /// The condition under which the departure takes effect.
+    var safeguard = Self.noSafeguard
+    var namedPredecessor = Self.noReplacement
     /// Whether an operator has admitted the member, so that it no longer waits (``MemberState/waiting``). Final, and so
     /// without an epoch.
     public internal(set) var isAdmitted = false
@@ -40,6 +43,10 @@ public struct Directive: Hashable, Sendable {
     static let noReplacement = Register(epoch: 0, value: NodeID.zero)
     static let noWeight = Register(epoch: 0, value: 0 as UInt32)
     static let noZone = Register(epoch: 0, value: ZoneName(""))
+    static let noSafeguard = Register(epoch: 0, value: Safeguard.unconditional)
+
+    /// The member whose place this one should take. Only for reports: the ``replacement`` of that member decides.
+    var predecessor: NodeID? { namedPredecessor.value == .zero ? nil : namedPredecessor.value }
 
     /// The member that takes the place of this one, with its share of the partitions; `nil` if none does, and always
     /// `nil` for ``Kind/none``.
@@ -118,6 +125,22 @@ extension Directive {
         return next
     }
 
+    /// Returns the directive with another safeguard, or `nil` if it has that one or all epochs are used up.
+    func with(_ value: Safeguard) -> Directive? {
+        guard value != safeguard.value, let register = safeguard.successor(value) else { return nil }
+        var next = self
+        next.safeguard = register
+        return next
+    }
+
+    /// Returns the directive with another ``predecessor``, or `nil` if it has that one or all epochs are used up.
+    func with(predecessor id: NodeID?) -> Directive? {
+        guard id != predecessor, let register = namedPredecessor.successor(id ?? .zero) else { return nil }
+        var next = self
+        next.namedPredecessor = register
+        return next
+    }
+
     /// Returns the directive after an operator has admitted the member, or `nil` if the member was removed.
     public func admitted() -> Directive? {
         guard kind != .remove else { return nil }
@@ -142,6 +165,8 @@ extension Directive {
         merged.namedReplacement = max(namedReplacement, other.namedReplacement)
         merged.chosenWeight = max(chosenWeight, other.chosenWeight)
         merged.chosenZone = max(chosenZone, other.chosenZone)
+        merged.safeguard = max(safeguard, other.safeguard)
+        merged.namedPredecessor = max(namedPredecessor, other.namedPredecessor)
         merged.isAdmitted = isAdmitted || other.isAdmitted
         return merged
     }
@@ -156,9 +181,10 @@ extension Directive {
     ///
     /// There is one exception: if two operators name different replacements of one member, or different zones for it,
     /// under the same epoch, at once, the measure stays the same with a probability of 2^−20. All members still agree
-    /// on the result.
+    /// on the result. It also stays the same for two predecessors under one epoch, on which nothing depends.
     var measure: UInt64 {
-        rank + namedReplacement.measure(namedReplacement.value.high >> 44)
+        let conflicts = (UInt64(safeguard.epoch) << 10 | safeguard.value.rank) + UInt64(namedPredecessor.epoch)
+        return rank + conflicts + namedReplacement.measure(namedReplacement.value.high >> 44)
             + chosenWeight.measure(UInt64(chosenWeight.value)) + chosenZone.measure(chosenZone.value.hash >> 44)
             + (isAdmitted ? 1 : 0)
     }

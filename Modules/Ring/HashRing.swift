@@ -90,6 +90,9 @@ public final class HashRing: Sendable {
         return low < members.count && members[low].id == id ? MemberIndex(low) : nil
     }
 
+    /// Returns the seat of a member that owns partitions: its own ID, or that of the first member in its place.
+    package func seat(of id: NodeID) -> NodeID { seats[id] }
+
     /// Returns the number of partitions that a member owns, or 0 if the index does not exist.
     public func ownedCount(of member: MemberIndex) -> Int {
         Int(member) < ownedCounts.count ? ownedCounts[Int(member)] : 0

@@ -2,9 +2,11 @@ public import StateMachines
 
 // id 16 bytes | version u64 | boot ID u64 | state u8 | ports 3 × u16 | weight u32 | name | host | zone | software
 // version, each after its length | holdings | number of boot IDs u8, boot IDs u64 | directive, 9 bytes or more. All but
-// the last two are the member's own fields.
+// the last two are the member's own fields. The highest bit of the state announces a generation u16 after the weight.
 
 extension Member {
+    private static let generationFlag: UInt8 = 0x80
+
     /// Writes the record in its canonical form: about 100 bytes plus the holdings.
     public func encode(into buffer: inout ByteBuffer) {
         encodeOwnWord(into: &buffer)
@@ -25,7 +27,9 @@ extension Member {
 
     func encodeOwnWord(into buffer: inout ByteBuffer) {
         buffer.writeNodeID(id)
-        buffer.writeMultipleIntegers(version, bootID, state.rawValue, port, httpPort, respPort, weight)
+        let code = state.rawValue | (generation > 0 ? Self.generationFlag : 0)
+        buffer.writeMultipleIntegers(version, bootID, code, port, httpPort, respPort, weight)
+        if generation > 0 { buffer.writeInteger(generation) }
         buffer.writePrefixed(name)
         buffer.writePrefixed(host)
         buffer.writePrefixed(zone)
@@ -39,11 +43,16 @@ extension Member {
         let version = try buffer.decodeInteger(as: UInt64.self, "a member's version")
         let bootID = try buffer.decodeInteger(as: UInt64.self, "a member's boot ID")
         let code = try buffer.decodeInteger(as: UInt8.self, "a member's state")
-        guard let state = MemberState(rawValue: code) else { throw .invalid("a member's state") }
+        guard let state = MemberState(rawValue: code & ~Self.generationFlag) else { throw .invalid("a member's state") }
         let port = try buffer.decodeInteger(as: UInt16.self, "a member's port")
         let httpPort = try buffer.decodeInteger(as: UInt16.self, "a member's HTTP port")
         let respPort = try buffer.decodeInteger(as: UInt16.self, "a member's RESP port")
         let weight = try buffer.decodeInteger(as: UInt32.self, "a member's weight")
+        var generation: UInt16 = 0
+        if code & Self.generationFlag != 0 {
+            generation = try buffer.decodeInteger("a member's generation")
+            guard generation > 0 else { throw .invalid("a member's generation") }
+        }
         let name = try buffer.decodePrefixedString(limit: Self.nameByteLimit, "a member's name")
         let host = try buffer.decodePrefixedString(limit: Self.hostByteLimit, "a member's host")
         let zone = try buffer.decodePrefixedString(limit: Self.nameByteLimit, "a member's zone")
@@ -64,6 +73,7 @@ extension Member {
             weight: weight, state: state, holdings: holdings, softwareVersion: software, version: version,
             bootID: bootID, directive: directive)
         self.bootIDs = bootIDs
+        self.generation = generation
         try check()
     }
 }

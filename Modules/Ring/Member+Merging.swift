@@ -52,6 +52,7 @@ extension Member {
         var copy = other
         copy.directive = directive
         copy.bootIDs = bootIDs
+        copy.isHeldBack = isHeldBack
         return copy == self && hasSameTexts(as: other)
     }
 

@@ -1,3 +1,4 @@
+import PlantedBugs
 public import StateMachines
 
 /// The record of a member: two registers with different writers.
@@ -41,6 +42,11 @@ public struct Member: Hashable, Sendable, Identifiable {
     public var holdings: PartitionSet
     /// The operators' directive.
     public internal(set) var directive: Directive
+    /// The generation in which the member has joined (``Membership/enroll(_:)``). It never changes.
+    public internal(set) var generation: UInt16 = 0
+    /// Whether the member's departure does not take effect yet (``MembershipConflict``). It is neither stored nor sent:
+    /// each ``Membership`` derives it from all of its records.
+    public internal(set) var isHeldBack = false
 
     /// The address at which other nodes reach the member.
     public var endpoint: Endpoint { Endpoint(host: host, port: Int(port)) }
@@ -85,10 +91,17 @@ public struct Member: Hashable, Sendable, Identifiable {
     /// The effective state: the operators' directive overrides the member's own state.
     public var effectiveState: MemberState {
         switch directive.kind {
-        case .remove: .removed
+        case .remove: isHeldBack ? .leaving : .removed
+        case .leave where isHeldBack: stateIfStaying
         case .leave: state.isPlaced || state == .waiting ? .leaving : state
-        case .none: state == .waiting && directive.isAdmitted ? .joining : state
+        case .none: stateIfStaying
         }
+    }
+
+    /// The effective state without a departure.
+    var stateIfStaying: MemberState {
+        if PlantedBug.cancellationRevivesMember.isPlanted, state == .left { return .up }
+        return state == .waiting && directive.isAdmitted ? .joining : state
     }
 
     /// The effective weight: the operators' directive overrides the member's own weight. Limited to ``weightLimits``.
@@ -120,6 +133,7 @@ public struct Member: Hashable, Sendable, Identifiable {
         self = next
         version = wasPublished ? min(before.version + 1, Self.versionLimit) : before.version
         directive = before.directive
+        generation = before.generation
         bootIDs = wasPublished ? [bootID] : Self.least(before.bootIDs + [bootID])
     }
 

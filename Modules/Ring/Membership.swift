@@ -3,8 +3,8 @@ public import StateMachines
 /// The records of all members, including former ones: a table that converges by merging.
 ///
 /// A CRDT: a map from IDs to records, each a product of two registers (see ``Member``). Merging is idempotent,
-/// commutative, associative and inflationary up to ``limit`` records. A full table rejects new members, so the cluster
-/// has to stop admitting them earlier.
+/// commutative, associative and inflationary up to ``limit`` records. A full table rejects new members, so
+/// ``enroll(_:)`` drops the records of members that are long gone.
 public struct Membership: Hashable, Sendable {
     /// The maximum number of records, including those of members that left or were removed.
     public static let limit = 1024
@@ -17,6 +17,8 @@ public struct Membership: Hashable, Sendable {
     private var digests: [UInt64] = []
     /// The epoch of this membership, which requests carry. O(1).
     public private(set) var epoch = RingEpoch.zero
+    /// The latest generation in which a member has joined.
+    private(set) var generation: UInt16 = 0
 
     /// Creates an empty membership.
     public init() {}
@@ -24,8 +26,9 @@ public struct Membership: Hashable, Sendable {
     /// Creates a membership from records, merged one after another.
     public init(_ records: some Sequence<Member>) {
         for record in records {
-            merge(record)
+            absorb(record)
         }
+        derive()
     }
 
     /// The record of a member, or `nil` if there is none. O(log n).
@@ -37,24 +40,48 @@ public struct Membership: Hashable, Sendable {
     /// Whether the table rejects new members.
     public var isFull: Bool { records.count >= Self.limit }
 
-    /// Merges a record, and returns whether that changed anything.
+    /// Merges a record, and returns whether that changed anything. O(members).
     @discardableResult
     public mutating func merge(_ record: Member) -> Bool {
+        guard absorb(record) else { return false }
+        derive()
+        return true
+    }
+
+    /// Computes what depends on all records, after some of them have changed.
+    private mutating func derive() {
+        var measure: UInt64 = 0
+        generation = 0
+        for index in records.indices {
+            // One more than the record's measure, so that a new member always counts.
+            measure &+= records[index].measure &+ 1
+            generation = max(generation, records[index].generation)
+            if records[index].isHeldBack { records[index].isHeldBack = false }
+        }
+        if horizon > 0 {
+            // The measure has to grow when a record is dropped. Then either the horizon rises, or there are fewer
+            // records before it. A record reaches a measure of 2^32 only after thousands of operators' changes to it.
+            let steps = Int(horizon) * (Self.limit + 1) - records.count { $0.generation < horizon }
+            measure &+= UInt64(steps) << 32
+        }
+        epoch = RingEpoch(measure: measure, digest: digests.reduce(0, &+))
+        for index in Self.heldBack(among: records) {
+            records[index].isHeldBack = true
+        }
+    }
+
+    /// Merges a record. If that changed anything, the caller has to call ``derive()``.
+    @discardableResult
+    private mutating func absorb(_ record: Member) -> Bool {
         let index = position(of: record.id)
         guard index < records.count, records[index].id == record.id else {
             guard !isFull else { return false }
             insert(record, form: record.form, at: index)
             return true
         }
-        let before = records[index].measure
         guard records[index].merge(record) else { return false }
-        let form = records[index].form
-        let digest = Member.digest(of: form)
-        epoch = RingEpoch(
-            measure: epoch.measure &- before &+ records[index].measure,
-            digest: epoch.digest &- digests[index] &+ digest)
-        forms[index] = form
-        digests[index] = digest
+        forms[index] = records[index].form
+        digests[index] = Member.digest(of: forms[index])
         return true
     }
 
@@ -70,24 +97,29 @@ public struct Membership: Hashable, Sendable {
             forms.insert(form, at: index)
             digests.insert(digest, at: index)
         }
-        // One more than the record's measure, so that a new member always counts.
-        epoch = RingEpoch(measure: epoch.measure &+ record.measure &+ 1, digest: epoch.digest &+ digest)
     }
 
     /// Merges another membership except its record of `exception`, and returns the IDs of the members whose records
-    /// changed, in order.
+    /// changed or were dropped, in order.
     @discardableResult
     public mutating func merge(_ other: Membership, except exception: NodeID? = nil) -> [NodeID] {
         guard epoch != other.epoch else { return [] }
         var changed: [NodeID] = []
+        for index in records.indices.reversed()
+        where records[index].id != exception && other.hasForgotten(records[index]) {
+            changed.append(records.remove(at: index).id)
+            forms.remove(at: index)
+            digests.remove(at: index)
+        }
         for (record, digest) in zip(other.records, other.digests) where record.id != exception {
             let index = position(of: record.id)
             if index < digests.count, digests[index] == digest, records[index].id == record.id { continue }
-            if merge(record) {
+            if !hasForgotten(record), absorb(record) {
                 changed.append(record.id)
             }
         }
-        return changed
+        if !changed.isEmpty { derive() }
+        return changed.sorted()
     }
 
     /// Returns whether any member other than `id` is in the ring.
@@ -98,7 +130,7 @@ public struct Membership: Hashable, Sendable {
     /// Returns whether merging the other membership would change nothing.
     public func includes(_ other: Membership) -> Bool {
         var merged = self
-        return merged.merge(other).isEmpty && other.records.allSatisfy { self[$0.id] != nil }
+        return merged.merge(other).isEmpty && other.records.allSatisfy { self[$0.id] != nil || hasForgotten($0) }
     }
 
     /// Changes a member's own fields. Only the member itself may do this. Returns `false` if it is not in the table.
@@ -179,6 +211,7 @@ extension Membership {
             form.moveWriterIndex(to: buffer.readerIndex)
             insert(record, form: form, at: records.count)
         }
+        derive()
     }
 
     /// Returns the index of the record whose encoding is at the beginning of a buffer. No encoding is a prefix of

@@ -54,6 +54,8 @@ public enum MembershipChange: Hashable, Sendable {
 
 extension Membership {
     /// Applies an operator's change. Returns `false`, and changes nothing, if there is a ``refusal(of:)``.
+    ///
+    /// Unlike a ``MembershipPlan``, this neither judges risks nor guards against concurrent changes.
     @discardableResult
     public mutating func apply(_ change: MembershipChange) -> Bool {
         guard refusal(of: change) == nil else { return false }
@@ -73,6 +75,11 @@ extension Membership {
             direct(replacement) { $0.admitted() }
         }
         return isApplied
+    }
+
+    /// Removes a member that is in the ring, even if it has the last copies of some partitions.
+    package mutating func removeUnconditionally(_ id: NodeID) {
+        if apply(.remove(id)) { direct(id) { $0.with(.unconditional) } }
     }
 
     /// Returns why a change cannot be applied, or `nil` if it can. O(members).

@@ -49,6 +49,8 @@ public struct MembershipPlan: Hashable, Sendable {
     public let risks: [Risk: Int]
     /// The least number of complete copies of a partition while the data moves, at members that can be reached.
     public let leastCopies: Int
+    /// The membership after the changes. To apply the plan, merge it.
+    public let result: Membership
 
     /// Computes a plan in O(members × partitions).
     ///
@@ -69,30 +71,54 @@ public struct MembershipPlan: Hashable, Sendable {
         }
         let before = HashRing(
             Self.withoutReplacements(membership, changes), configuration: configuration, after: ring)
-        let after = HashRing(changed, configuration: configuration, after: before)
-        let placed = after.members.filter(\.effectiveState.isPlaced)
-        guard !placed.isEmpty else { throw .nobodyRemains }
+        // Risks are judged without safeguards, which would hide them by holding earlier departures back.
+        let departures = Self.departures(in: changed, by: changes, to: membership)
+        var unguarded = changed
+        for member in departures {
+            unguarded.direct(member.id) { $0.with(.unconditional) }
+        }
+        let after = HashRing(unguarded, configuration: configuration, after: before)
+        let remaining = Safeguard(keeping: after)
+        guard remaining.members > 0 else { throw .nobodyRemains }
 
-        token = PlanToken(changes: changes, basis: Self.basis(of: membership))
-        moves = Self.moves(from: before, to: after)
         let reachable = after.members.map { isReachable($0.id) }
         let copies = after.partitions.map { partition in
             let replicas = after.replicas(of: partition)
             return replicas.indices.count { replicas.holds(at: $0) && reachable[Int(replicas[$0])] }
         }
+        let risks = Self.risks(from: before, to: after, copies: copies)
+
+        if unguarded.oldMember() == nil {
+            let isRestored = before.missingCounts.allSatisfy { $0 == 0 }
+            for member in departures {
+                let safeguard = Self.safeguard(
+                    of: member, before: membership[member.id] ?? member, remaining: remaining,
+                    losesLastCopy: risks[.lastCopy] != nil, isRestored: isRestored)
+                changed.direct(member.id) { $0.with(safeguard) }
+            }
+            Self.notePredecessors(of: changes, to: membership, in: &changed)
+        } else {
+            // That member could not read a safeguard.
+            changed = unguarded
+        }
+        token = PlanToken(changes: changes, basis: Self.basis(of: membership))
+        moves = Self.moves(from: before, to: HashRing(changed, configuration: configuration, after: after))
         leastCopies = copies.min() ?? 0
+        self.risks = risks
+        result = changed
+    }
+
+    /// Returns what a change of the ring breaks. `copies` has the number of reachable holders of each partition.
+    private static func risks(from before: HashRing, to after: HashRing, copies: [Int]) -> [Risk: Int] {
         var risks: [Risk: Int] = [:]
         let lost = zip(after.partitions, copies).count { partition, copies in
             copies == 0 && after.replicas(of: partition).holderCount < before.replicas(of: partition).holderCount
         }
         if lost > 0 { risks[.lastCopy] = lost }
-        let formerlyPlaced = before.members.filter(\.effectiveState.isPlaced)
-        if placed.count < min(configuration.replicas, formerlyPlaced.count) { risks[.fewerCopies] = placed.count }
-        let zones = Set(placed.map(\.effectiveZone)).count
-        if zones < min(configuration.replicas, Set(formerlyPlaced.map(\.effectiveZone)).count) {
-            risks[.fewerZones] = zones
-        }
-        self.risks = risks
+        let (had, has) = (Safeguard(keeping: before), Safeguard(keeping: after))
+        if has.members < had.members { risks[.fewerCopies] = Int(has.members) }
+        if has.zones < had.zones { risks[.fewerZones] = Int(has.zones) }
+        return risks
     }
 
     /// Returns a membership without the members that the changes let take the place of others. If they are joining,

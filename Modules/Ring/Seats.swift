@@ -1,3 +1,4 @@
+import PlantedBugs
 import StateMachines
 
 /// The seats of the placed members: the IDs that placement hashes instead of the members' own.
@@ -24,7 +25,11 @@ struct Seats: Hashable, Sendable {
             predecessors[replacement] = record.id
         }
         guard !predecessors.isEmpty else { return }
+        if PlantedBug.replacementGetsOwnSeat.isPlanted { return }
         for record in records where record.effectiveState.isPlaced {
+            if PlantedBug.seatIsTakenByTwo.isPlanted, let wanted = record.directive.predecessor {
+                inherited[record.id] = wanted
+            }
             // This ends: a cycle of replacements cannot lead to a placed member, because each names only one.
             var seat = record.id
             while let predecessor = predecessors[seat] {

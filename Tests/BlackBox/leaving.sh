@@ -68,7 +68,7 @@ all_there
 start n3 --port "${ports[3]}" --data-dir "$folder/n3" --seed "127.0.0.1:${ports[1]}"
 ends "$pid" 20
 ((status != 0)) || fail "n3 was removed, but started again" "$folder/n3.log"
-grep -q 'an operator has removed this node' "$folder/n3.log" || fail "n3 does not say why it does not start" "$folder/n3.log"
+grep -q 'this node was removed from its cluster' "$folder/n3.log" || fail "n3 does not say why it does not start" "$folder/n3.log"
 
 # -- Waiting --
 

@@ -12,7 +12,7 @@ import Testing
     /// Creates a cluster of one node, and the history of a key with one acknowledged write that the node does not have.
     private static func cluster(strictly isStrict: Bool) throws -> (World, KeyHistory) {
         let world = World(options: WorldOptions(ring: try #require(RingConfiguration(partitions: 16))), seed: 7)
-        try world.add(joiningThrough: nil)
+        try world.add(joining: nil)
         var key = KeyHistory(name: "key", model: .register)
         let dot = Dot(actor: ActorID(node: NodeID(high: 1, low: 2), epoch: 1), counter: 1)
         key.writes.append(

@@ -2,7 +2,7 @@ import ClusterSimulator
 import Testing
 
 @Suite struct FaultOptionsTests {
-    @Test func `each class is on in about half of the runs, or a quarter if it loses data, at a rate in its range`() {
+    @Test func `most classes are on in a quarter to half of the runs, each at a rate in its range`() {
         var counts: [FaultKind: Int] = [:]
         for seed in 0..<400 as Range<UInt64> {
             let options = FaultOptions(drawing: FaultKind.allCases, isEach: false, seed: seed)
@@ -15,8 +15,10 @@ import Testing
         for kind in rare {
             #expect((1...20).contains(counts[kind] ?? 0), "classes that take long are rare")
         }
+        // These keep some rules from being checked, or make a run slow.
+        let uncommon: [FaultKind] = [.removeDead, .twoOperators, .twoRemovals, .evict, .turnover]
         for kind in FaultKind.allCases where !rare.contains(kind) {
-            #expect((70...250).contains(counts[kind] ?? 0), "\(kind)")
+            #expect((uncommon.contains(kind) ? 15...70 : 70...250).contains(counts[kind] ?? 0), "\(kind)")
         }
     }
 

@@ -13,8 +13,8 @@ import WireFormat
     /// Creates two hosts. The second one knows the address of the first.
     private static func world() throws -> World {
         let world = World(options: WorldOptions(ring: try #require(RingConfiguration(partitions: 16))), seed: 7)
-        try world.add(joiningThrough: nil)
-        try world.add(joiningThrough: 0)
+        try world.add(joining: nil)
+        try world.add(joining: world.invitation(from: 0))
         // Drop the events of the start.
         while world.schedule.popFirst(until: .max) != nil {}
         return world
@@ -97,7 +97,7 @@ import WireFormat
         #expect(Self.arrivals(world) == [0])
         world.end(first, by: .kill)
         // A third host takes over the address of the first, which starts at another one.
-        try world.add(joiningThrough: nil)
+        try world.add(joining: nil)
         world.end(world.hosts[2], by: .kill)
         world.move([(first, 1000), (world.hosts[2], 1)])
         try world.start(first)

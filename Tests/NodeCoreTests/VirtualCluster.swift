@@ -27,6 +27,7 @@ final class VirtualCluster {
         /// The duration of a commit in nanoseconds: the minimum, and the range above it.
         var commitDelay: (least: Int64, spread: UInt64) = (100_000, 900_000)
         var shards = 2
+        var evictAfter: Duration?
     }
 
     /// Something that is scheduled for a host. It is dropped if the node stops before.
@@ -132,6 +133,7 @@ final class VirtualCluster {
         log.reservedByteCount = 0
         let engine = try LogEngine(fileSystem, directory: VirtualHost.directory + "/store", configuration: log)
         var configuration = NodeConfiguration(control: ControlConfiguration(cluster: Self.cluster, ring: ring))
+        configuration.control.evictAfter = options.evictAfter
         configuration.shards = options.shards
         configuration.hasSeeds = !seeds.isEmpty
         let node = try SingleThreadedNode(

@@ -45,6 +45,7 @@ import Testing
         Limit("partitions", accepted: ["1", "2", "65536"], rejected: ["0", "3", "1000", "131072", "-2", ""]),
         Limit("replicas", accepted: ["1", "16"], rejected: ["0", "17", "three"]),
         Limit("hash", accepted: ["murmur3", "md5"], rejected: ["sha1", "MD5"]),
+        Limit("evict-after", accepted: ["5s", "365d"], rejected: ["4999ms", "366d", "60"]),
         Limit(
             "data-dir", accepted: ["a b", "/", "ü"],
             rejected: ["", "a\u{0}b", "a\n", String(repeating: "p", count: 4_097)]),
@@ -112,7 +113,7 @@ import Testing
         #expect((long?.utf8.count ?? .max) < 200)
     }
 
-    @Test(arguments: ["evict-after", "tls-cert", "tls-key", "tls-ca", "gossip-key", "auth"])
+    @Test(arguments: ["tls-cert", "tls-key", "tls-ca", "gossip-key", "auth"])
     func `a setting that this build does not support is rejected in every source`(_ key: String) throws {
         let setting = try #require(DaemonConfiguration.settings.first { $0.key == key })
         let reason = try #require(setting.unavailability)

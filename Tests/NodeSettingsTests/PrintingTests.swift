@@ -22,6 +22,7 @@ import Testing
                 # partitions: 1024, or as in the cluster that the node joins
                 # replicas: 3, or as in the cluster that the node joins
                 # hash: murmur3, or as in the cluster that the node joins
+                # evict-after: never
                 data-dir: toystore-data/127.0.0.1-7400
                 engine: log
                 durability: sync
@@ -62,6 +63,7 @@ import Testing
                 partitions: 64
                 replicas: 5
                 hash: md5
+                evict-after: 2h
                 data-dir: "/var/lib/toystore"
                 engine: memory
                 durability: interval

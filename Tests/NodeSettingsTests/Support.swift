@@ -84,6 +84,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("partitions", "64", "128") { $0.server.partitions == 64 },
         Sample("replicas", "5", "7") { $0.server.replicas == 5 },
         Sample("hash", "md5", "murmur3") { $0.server.hash.map { "\($0)" } == "md5" },
+        Sample("evict-after", "2h", "3d") { $0.server.evictAfter == .seconds(7200) },
         Sample("data-dir", "/var/lib/toystore", "d") { $0.server.dataDirectory == "/var/lib/toystore" },
         Sample("engine", "memory", "log") { $0.server.engine == .memory },
         Sample("durability", "interval", "none") { $0.server.durability == .interval },

@@ -57,6 +57,9 @@ let goldenHelp = """
       --hash <murmur3|md5>    The hash function that maps keys to partitions in a new cluster. It
                               cannot be changed later. (default: murmur3, or as in the cluster that the
                               node joins)
+      --evict-after <duration>
+                              Removes a member for good that has been down for this long, if enough
+                              copies and zones remain. (default: never)
 
     STORAGE:
       --data-dir <directory>  The directory of the data and of the node's identity. (default:

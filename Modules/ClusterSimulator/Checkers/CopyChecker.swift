@@ -138,16 +138,9 @@ extension World {
         hosts.first { $0.id == dot.actor.node && !$0.isClone }?.node?.view.ring
     }
 
-    /// The ring for the merged memberships of all nodes: a single node may have an old record of another.
+    /// The ring for the merged memberships of all nodes.
     var mergedRing: HashRing? {
-        var merged: Membership?
-        for host in hosts {
-            guard let node = host.node else { continue }
-            if merged?.merge(node.exchange.membership) == nil {
-                merged = node.exchange.membership
-            }
-        }
-        guard let merged else { return nil }
+        guard let merged = mergedMembership else { return nil }
         if lastMergedRing?.epoch != merged.epoch {
             let known = hosts.lazy.compactMap { $0.node?.view.ring }.first { $0.epoch == merged.epoch }
             lastMergedRing = known ?? HashRing(merged, configuration: ring, after: lastMergedRing)

@@ -6,7 +6,8 @@ extension Invariant {
         .ownersAlike, .ownersAreTold, .enoughCopies, .holdersMeet, .newHoldersHaveAll, .answeredInTime,
         .membershipConverges, .deadAreUnreachable, .membershipGrows, .operatorsDecide, .incarnationsGrow,
         .hintsAreConfirmed, .samePlacement, .zonesDistinct, .comesToRest, .goodput, .roomIsReclaimed, .starts,
-        .answeredWritesAreOver,
+        .answeredWritesAreOver, .plansAreKept, .departuresAreSafe, .formerMembersStayGone, .seatsAreInherited,
+        .evictionsAreSafe,
     ]
 
     /// All rules that the simulator checks.
@@ -36,6 +37,20 @@ extension Invariant {
         "operatorsDecide",
         "a member that waits owns nothing until an operator admits it, and one that was told to leave does not stay "
             + "unless an operator cancels that")
+    package static let plansAreKept = Invariant(
+        "plansAreKept",
+        "a plan that a node confirms is on its disk, was made for its members, and has only accepted risks")
+    package static let departuresAreSafe = Invariant(
+        "departuresAreSafe",
+        "unless an operator accepts it, no member leaves fewer than N behind, and every partition has a holder")
+    package static let formerMembersStayGone = Invariant(
+        "formerMembersStayGone", "a member that has left or was removed never owns partitions again")
+    package static let seatsAreInherited = Invariant(
+        "seatsAreInherited",
+        "a replacement keeps the seat of the member that it replaces, and no two members have the same")
+    package static let evictionsAreSafe = Invariant(
+        "evictionsAreSafe",
+        "a member is evicted only by a majority that has missed it for the whole time, and has its writes")
     package static let incarnationsGrow = Invariant(
         "incarnationsGrow",
         "no node has seen a higher incarnation of a member than the member itself, and a member's incarnation never "

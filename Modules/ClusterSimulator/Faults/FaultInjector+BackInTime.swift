@@ -33,7 +33,7 @@ extension FaultInjector {
         guard !isOver, !host.isGone, backups[index].id == host.id, !isLossyDiskReplaced, world.hosts.count > 2 else {
             return
         }
-        disksLost = 1
+        hasLostDisk = true
         hasLapse = true
         hasLoss = true
         world.marks.count(.restoredBackup)
@@ -50,7 +50,7 @@ extension FaultInjector {
             (3..<World.hostLimit).contains(world.hosts.count)
         else { return }
         let time = draw(Self.second...60 * Self.second)
-        disksLost = 1
+        hasLostDisk = true
         hasLapse = true
         hasLoss = true
         world.marks.count(.clone)

@@ -14,21 +14,34 @@ struct Departure {
 }
 
 extension FaultInjector {
-    /// Returns the hosts of which one can leave, so that more than N members remain.
-    func hostsThatCanLeave(_ world: World) -> [SimulatedHost] {
-        let present = world.hosts.filter { host in
+    /// Returns the hosts whose members own partitions, and were not told to leave.
+    func stayingHosts(_ world: World) -> [SimulatedHost] {
+        world.hosts.filter { host in
             !host.isGone && !host.isClone && !host.isWaiting && !departures.contains { $0.host == host.index }
         }
-        guard present.count > world.ring.replicas + 1 else { return [] }
-        // The departure of a node and of its clone cannot be told apart.
-        return present.filter { $0.index != lossyHost || options[.clone] == 0 }
+    }
+
+    /// Whether a member may be told to leave. The departure of a node and of its clone cannot be told apart.
+    func canLeave(_ host: SimulatedHost) -> Bool { host.index != lossyHost || options[.clone] == 0 }
+
+    /// Returns a host that can leave, so that more than N members remain.
+    mutating func randomHostThatCanLeave(_ world: World) -> SimulatedHost? {
+        let staying = stayingHosts(world)
+        guard staying.count > world.ring.replicas + 1 else { return nil }
+        let candidates = staying.filter(canLeave)
+        return candidates[Int(generator.below(UInt64(candidates.count)))]
+    }
+
+    /// Has an operator look after a member that was told to leave, unless one does already.
+    mutating func supervise(departureOf host: SimulatedHost, in world: World) {
+        guard !departures.contains(where: { $0.member == host.id }) else { return }
+        departures.append(Departure(member: host.id, host: host.index, cancelledAt: nil))
+        world.after(2 * Self.second, .remedy(.supervise(departing: host.id)))
     }
 
     /// Has an operator tell a member to leave.
     mutating func leave(_ world: World) {
-        let candidates = hostsThatCanLeave(world)
-        guard !candidates.isEmpty else { return }
-        let host = candidates[Int(generator.below(UInt64(candidates.count)))]
+        guard let host = randomHostThatCanLeave(world) else { return }
         let patience = draw(10 * Self.millisecond...60 * Self.second)
         let isCancelled = generator.chance(1, in: 3)
         world.report("an operator tells host \(host.index) to leave")
@@ -68,7 +81,7 @@ extension FaultInjector {
                 .compactMap { world.hosts[$0].node?.exchange.membership[member] }
             if !records.contains(where: { $0.directive.kind == wanted || $0.state == .left }) {
                 if isCancelled { world.mayStay.insert(member) }
-                world.apply(isCancelled ? .stay(member) : .leave(member))
+                world.apply(isCancelled ? .stay(member) : .leave(member), accepting: [.fewerZones])
             } else if isCancelled, !departure.hasStayed, records.allSatisfy({ $0.directive.kind == .none }) {
                 departures[index].hasStayed = true
                 world.marks.count(.cancelledLeave)

@@ -10,7 +10,7 @@ extension FaultInjector {
         guard host.node != nil, world.running.count > 2, !world.hosts.contains(where: { $0.isClone && !$0.isGone })
         else { return }
         // The disk has no copy that counts, however often it is damaged.
-        disksLost = 1
+        hasLostDisk = true
         hasLapse = hasLapse || kind.forgets
         hasLoss = hasLoss || kind != .rot
         host.isDamaged = true
@@ -96,7 +96,7 @@ extension FaultInjector {
         }
         world.marks.count(.lostDisk)
         world.report("the disk of host \(host.index) is replaced")
-        disksLost = 1
+        hasLostDisk = true
         hasLoss = true
         let lost = host.id
         let takesItsPlace = generator.chance(1, in: 2)

@@ -5,31 +5,50 @@ import Storage
 import WireFormat
 
 extension FaultInjector {
-    mutating func join(_ world: World) {
-        let settled = world.running.filter { index in
+    /// Lets a new node join through one of some hosts, or through any. Before it, `count` members join and are removed.
+    mutating func join(
+        _ world: World, through hosts: [Int]? = nil, replacing replaced: SimulatedHost? = nil,
+        afterShortLived count: Int = 0
+    ) {
+        let settled = (hosts ?? world.running).filter { index in
             world.hosts[index].node.map { $0.exchange.membership[$0.id]?.state == .up } ?? false
         }
         guard world.hosts.count < hostLimit, !settled.isEmpty else { return }
         let seed = settled[Int(generator.below(UInt64(settled.count)))]
+        guard var invitation = world.invitation(from: seed) else { return }
         world.marks.count(.join)
         world.report("host \(world.hosts.count) joins through host \(seed)")
         if world.blocked.contains(where: { $0 > 0 }) {
             world.marks.count(.joinWhilePartitioned)
         }
-        // With `leave`, the new node can take the place of a member that is running.
-        let candidates = options[.leave] > 0 && generator.chance(1, in: 2) ? hostsThatCanLeave(world) : []
-        let replaced = candidates.isEmpty ? nil : candidates[Int(generator.below(UInt64(candidates.count)))]
+        addShortLivedMembers(count, to: &invitation.membership, in: world)
         let waits = options[.admit] > 0 && replaced == nil && generator.chance(1, in: 2)
         do throws(StorageFailure) {
-            try world.add(joiningThrough: seed, replacing: replaced?.id, waits: waits)
-            if let replaced {
-                departures.append(Departure(member: replaced.id, host: replaced.index, cancelledAt: nil))
-                world.after(2 * Self.second, .remedy(.supervise(departing: replaced.id)))
-            }
+            try world.add(joining: invitation, replacing: replaced?.id, waits: waits)
+            if let replaced { supervise(departureOf: replaced, in: world) }
         } catch {
             // The disk failed before the node had an identity, so later starts will not find one.
             world.hosts.last?.failure = error
         }
+    }
+
+    private mutating func addShortLivedMembers(_ count: Int, to membership: inout Membership, in world: World) {
+        // In reality these joins take long enough for all members to know each other.
+        guard count > 0, world.hosts.allSatisfy({ $0.isGone || membership[$0.id] != nil }) else { return }
+        world.report("\(count) members have joined and were removed")
+        let expected = membership.records.count + count
+        for _ in 0..<count {
+            let id = NodeID(from: &generator)
+            membership.enroll(
+                Member(id: id, name: "", host: "gone", port: 1, holdings: .none(of: world.ring.partitions)))
+            membership.apply(.remove(id))
+        }
+        if membership.records.count < expected { world.marks.count(.forgottenMembers) }
+    }
+
+    /// Lets a new node take the place of a member that is running.
+    mutating func replace(_ world: World) {
+        if let host = randomHostThatCanLeave(world) { join(world, replacing: host) }
     }
 
     mutating func changeWeight(_ world: World) {

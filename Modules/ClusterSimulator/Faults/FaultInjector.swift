@@ -1,10 +1,5 @@
-import Gossip
-import NodeCore
-import Ring
 import StateMachines
-import Storage
 import VirtualDisk
-import WireFormat
 
 /// Injects faults into a world: each class at its rate, each fault with a random victim and duration.
 struct FaultInjector {
@@ -26,8 +21,14 @@ struct FaultInjector {
     private let seed: UInt64
     /// The number of faults of each class so far, including those that were left out.
     private var counts = [Int](repeating: 0, count: FaultKind.allCases.count)
-    /// The number of disks that have, or may have, lost durable data: 0 or 1.
-    var disksLost = 0
+    /// Whether the disk of ``lossyHost`` has, or may have, lost durable data.
+    var hasLostDisk = false
+    /// Whether a member was removed whose machine was still in use.
+    var hasRemovedRunningMember = false
+    /// The number of those that ended before they had handed over their copies.
+    var abandonedDisks = 0
+    /// The number of disks whose copies may not count.
+    var disksLost: Int { max((hasLostDisk ? 1 : 0) + abandonedDisks, hasRemovedRunningMember ? 1 : 0) }
     /// Whether there was a *lapse* (see the page of `Histories`): a node has forgotten durable data and continues to
     /// answer. The loss of a whole disk does not count.
     var hasLapse = false
@@ -74,7 +75,7 @@ struct FaultInjector {
         generator = SeededGenerator(seed: seed ^ name &+ number &* 0x9e37_79b9_7f4a_7c15)
     }
 
-    private mutating func beginDraws(for host: SimulatedHost) {
+    mutating func beginDraws(for host: SimulatedHost) {
         beginDraws(UInt64(host.index) << 32, UInt64(host.life))
     }
 
@@ -125,6 +126,11 @@ struct FaultInjector {
         case .zone: changeZone(world)
         case .admit: admit(world)
         case .leave: leave(world)
+        case .replace: replace(world)
+        case .removeDead, .evict: failForGood(kind, in: world)
+        case .twoOperators: letOperatorsCompete(world)
+        case .twoRemovals: removeOnBothSides(world)
+        case .turnover: join(world, afterShortLived: 64 + Int(generator.below(137)))
         }
     }
 
@@ -141,133 +147,5 @@ struct FaultInjector {
     mutating func randomRunningHost(_ world: World) -> SimulatedHost? {
         let running = world.running
         return running.isEmpty ? nil : world.hosts[running[Int(generator.below(UInt64(running.count)))]]
-    }
-
-    // MARK: - Remedies
-
-    /// Ends a fault, or does what an operator would do about it.
-    mutating func remedy(_ remedy: Remedy, in world: World) {
-        switch remedy {
-        case .unblock(let pairs):
-            if !isOver {
-                world.report("a partition ends")
-                world.unblock(pairs)
-            }
-        case .unblockDatagrams(let pairs):
-            if !isOver {
-                world.report("datagrams pass again")
-                world.unblockDatagrams(pairs)
-            }
-        case .resumeControl(let pairs):
-            if !isOver {
-                world.report("stalled control lanes resume")
-                world.resumeControl(of: pairs)
-            }
-        case .start(let index, let life):
-            guard world.hosts[index].life == life, !world.hosts[index].isGone else { return }
-            beginDraws(for: world.hosts[index])
-            restart(world.hosts[index], in: world)
-        case .replaceDisk:
-            replaceBadDisk(in: world)
-        case .speedUp(let index):
-            world.hosts[index].eventCost = 0
-        case .repairDisk(let index):
-            world.report("the disk of host \(index) works again")
-            world.hosts[index].repairDisk()
-        case .stopFailed(let index, let life):
-            guard world.hosts[index].life == life, world.hosts[index].node != nil, world.hosts[index].failure != nil
-            else { return }
-            world.end(world.hosts[index], by: .kill)
-        case .remove(let member):
-            guard removals.contains(member) else { return }
-            // Wait until a node that does not lose data knows of the removal.
-            let safe = world.running.filter { $0 != lossyHost && !world.hosts[$0].isClone }
-            if safe.contains(where: { world.knowsRemoval(of: member, at: $0) }) {
-                world.marks.count(.removal)
-                removals.removeAll { $0 == member }
-            } else {
-                world.report("an operator removes \(member.description.prefix(8))")
-                // The directive may be lost with the node that received it, so the operator checks again.
-                world.apply(.remove(member))
-                world.after(2 * Self.second, .remedy(remedy))
-            }
-        case .admit(let index):
-            admit(world.hosts[index], in: world)
-        case .switchOff(let index):
-            switchOff(world.hosts[index], in: world)
-        case .supervise(let member):
-            supervise(member, in: world)
-        case .restore(let index):
-            restore(backup: index, in: world)
-        case .endClone(let index):
-            endClone(world.hosts[index], in: world)
-        }
-    }
-
-    /// Schedules the restart of a host after its process has ended for any reason.
-    mutating func scheduleRestart(of host: SimulatedHost, in world: World) {
-        guard !host.isGone else { return }
-        beginDraws(for: host)
-        let wait = isOver ? Self.second : draw(50 * Self.millisecond...30 * Self.second)
-        world.after(wait, .remedy(.start(host: host.index, life: host.life)))
-    }
-
-    /// Starts a host, or schedules another attempt if its disk fails.
-    private mutating func restart(_ host: SimulatedHost, in world: World) {
-        do throws(StorageFailure) {
-            try world.start(host)
-        } catch {
-            world.marks.count(.failedStart)
-            world.report("host \(host.index) does not start: \(error)")
-            host.failure = error
-            host.fileSystem.endProcess()
-            if host.index == lossyHost, disksLost > 0, host.diskFaults.isQuiet {
-                // No node can start from what is left on this disk.
-                replaceDisk(of: host, in: world)
-            } else {
-                world.after(Self.second, .remedy(.start(host: host.index, life: host.life)))
-            }
-        }
-    }
-
-    /// Ends all faults. What was lost stays lost.
-    mutating func end(in world: World) {
-        isOver = true
-        world.report("all faults end")
-        world.conditions = NetworkConditions()
-        world.overloadedUntil = 0
-        world.unblockAll()
-        world.blockedDatagrams = world.blockedDatagrams.map { _ in 0 }
-        world.resumeAllControl()
-        for host in world.hosts where host.isClone {
-            endClone(host, in: world)
-        }
-        endIsolatedNodes(in: world)
-        for host in world.hosts where !host.isGone {
-            host.repairDisk()
-            host.eventCost = 0
-            host.effectsUntilCrash = nil
-            if host.busyUntil > world.now {
-                host.busyUntil = world.now
-                world.wake(index: host.index)
-            }
-            if host.node == nil {
-                world.after(0, .remedy(.start(host: host.index, life: host.life)))
-            } else if host.failure != nil {
-                // A node whose store has failed must be restarted.
-                world.after(0, .remedy(.stopFailed(host: host.index, life: host.life)))
-            }
-        }
-        // A pause that would have lasted longer ends here: let the other hosts notice its broken connections earlier.
-        for link in world.links.indices where world.links[link].state == .dead {
-            world.after(
-                World.keepaliveTime, .notice(link: Int32(link), generation: world.links[link].generation))
-        }
-        for member in removals {
-            world.after(Self.second, .remedy(.remove(member: member)))
-        }
-        if hasUnreadableSectors {
-            world.after(2 * Self.second, .remedy(.replaceDisk))
-        }
     }
 }

@@ -104,6 +104,20 @@ public enum FaultKind: String, CaseIterable, Sendable {
     /// An operator has a member leave, and switches its machine off once it has left. Sometimes the operator cancels
     /// the departure, in time or too late. More than N members always remain.
     case leave
+    /// A new node takes the place of a running member, which leaves.
+    case replace
+    /// The machine whose disk may lose data fails for good, and an operator removes its member after 1 s to 60 s.
+    case removeDead
+    /// Two operators work at once. On two sides of a partition, each lets as many members leave as is allowed, or both
+    /// replace the same member. Or one applies a plan up to 20 s after it was made.
+    case twoOperators
+    /// On two sides of a partition, operators remove as many members of the other side as is allowed, once in a run.
+    case twoRemovals
+    /// Nodes remove members that have been absent for 5 s to 20 s. Other faults cause such absences, and one machine
+    /// fails for good.
+    case evict
+    /// Before a new node joins, up to 200 others have joined and were removed, so that old records are dropped.
+    case turnover
 
     /// The range of the rate: the probability for each packet, or the mean number of seconds between two faults.
     var range: (least: Double, most: Double) {
@@ -126,7 +140,8 @@ public enum FaultKind: String, CaseIterable, Sendable {
         case .join: (5, 60)
         case .weight, .zone: (2, 60)
         case .admit: (2, 30)
-        case .leave: (5, 60)
+        case .leave, .replace, .twoOperators, .twoRemovals: (5, 60)
+        case .removeDead, .evict, .turnover: (10, 60)
         }
     }
 
@@ -141,17 +156,30 @@ public enum FaultKind: String, CaseIterable, Sendable {
     /// Whether it can lose data that was acknowledged as durable.
     var losesData: Bool {
         switch self {
-        case .lyingSync, .rot, .lostDisk, .misdirectedWrite, .unreadable, .restoredBackup, .clone: true
+        case .lyingSync, .rot, .lostDisk, .misdirectedWrite, .unreadable, .restoredBackup, .clone, .removeDead: true
         default: false
         }
     }
 
     /// Whether the node continues to answer as if it still had the lost data. It does not if the whole disk is lost,
     /// because the new node has another identity; and it reports records that are damaged or unreadable.
-    var forgets: Bool { losesData && ![.lostDisk, .rot, .unreadable].contains(self) }
+    var forgets: Bool { losesData && ![.lostDisk, .removeDead, .rot, .unreadable].contains(self) }
 
-    /// One in this many runs can have the class. Those that take hours are rare.
-    var rarity: UInt64 { self == .longPartition || self == .longPause ? 64 : 2 }
+    /// Whether members that are running can be removed. Their copies then no longer count, as if a disk was lost. So a
+    /// run with such a class has none that ``losesData``.
+    var removesRunningMembers: Bool { self == .evict || self == .twoRemovals }
+
+    /// One in this many runs can have the class. Those that take hours are rare, and so are those that keep some rules
+    /// from being checked.
+    var rarity: UInt64 {
+        switch self {
+        case .longPartition, .longPause: 64
+        case .turnover: 16
+        case .evict, .twoRemovals, .twoOperators: 8
+        case .replace, .removeDead: 4
+        default: 2
+        }
+    }
 
     /// A constant for the random draws of the class, which do not change when other classes are added.
     var seed: UInt64 {

@@ -7,7 +7,8 @@ public struct FaultOptions: Equatable, Sendable {
     /// Creates options without faults.
     public init() {}
 
-    /// Draws which of these classes are on, and their rates. If `isEach` is true, all of them are on.
+    /// Draws which of these classes are on, and their rates. If `isEach` is true, all of them are on, except
+    /// `evict` and `twoRemovals` beside a class that loses data.
     public init(drawing kinds: [FaultKind], isEach: Bool, seed: UInt64) {
         var whole = SeededGenerator(seed: seed)
         // Some rules hold only if no disk loses data, so half of the runs have none of those classes.
@@ -20,6 +21,9 @@ public struct FaultOptions: Equatable, Sendable {
             let doublings = Int(generator.below(64))
             guard kinds.contains(kind), isChosen, losesData || !kind.losesData else { continue }
             self[kind] = Self.rate(in: kind.range, doublings: doublings, unit: unit)
+        }
+        if self.kinds.contains(where: \.losesData) {
+            for kind in FaultKind.allCases where kind.removesRunningMembers { self[kind] = 0 }
         }
     }
 

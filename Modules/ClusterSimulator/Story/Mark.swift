@@ -1,6 +1,7 @@
 import Gossip
 import Histories
 import NodeCore
+import Ring
 
 /// A coverage mark: something that happens in some runs. Every mark must be hit in a soak, because code that is never
 /// reached is not tested.
@@ -19,7 +20,9 @@ public enum Mark: Int, CaseIterable, Sendable {
     case misdirectedWrite, unreadableRange, restoredBackup, clone, cleanStop, crowdedDisk
     // Topology
     case join, joinWhilePartitioned, admission, removal, replacement, weight, zone
-    case leave, cancelledLeave, lateCancellation
+    case leave, cancelledLeave, lateCancellation, permanentFailure, outdatedPlan
+    case leaveHeldBack, removalHeldBack, seatTaken
+    case evicted, notEvicted, removedNodeHandedOver, removedNodeRefused, forgottenMembers
     // Requests
     case written, read, absent, siblingsRead, tombstoneRead, unavailable, timeout, unknownOutcome, busy, storageRefusal,
         tooManySiblings
@@ -134,6 +137,11 @@ public struct Marks: Equatable, Sendable {
         case .shard(.disagreed): count(.disagreed)
         case .shard: break
         case .control(.up): count(.up)
+        case .control(.evicted): count(.evicted)
+        case .control(.notEvicted): count(.notEvicted)
+        case .control(.conflict(.leaveHeldBack, _)): count(.leaveHeldBack)
+        case .control(.conflict(.removalHeldBack, _)): count(.removalHeldBack)
+        case .control(.conflict(.seatTaken, _)): count(.seatTaken)
         case .control(.acquired): count(.acquired)
         case .control(.relinquished): count(.relinquished)
         case .control(.rolledBack): count(.rolledBack)

@@ -18,19 +18,17 @@ extension World {
         case powerCut
     }
 
-    /// Adds a host with a new identity and starts its node: one that joins through the host with the index `member`, or
-    /// the first of the cluster. It can take the place of another member, or wait for an operator.
-    func add(joiningThrough member: Int?, replacing other: NodeID? = nil, waits: Bool = false) throws(StorageFailure) {
+    /// Adds a host with a new identity and starts its node: one that joins, or the first of the cluster. It can take
+    /// the place of another member, or wait for an operator.
+    func add(joining invitation: Invitation?, replacing other: NodeID? = nil, waits: Bool = false)
+        throws(StorageFailure)
+    {
         let index = hosts.count
         guard index < Self.hostLimit, let address = GossipAddress(host: "sim", port: UInt16(index + 1)) else { return }
         let host = SimulatedHost(
             index: index, id: NodeID(from: &generator), address: address, seed: generator.next())
         hosts.append(host)
         hostOfPort[address.port] = index
-        let invitation = member.flatMap(invitation)
-        guard member == nil || invitation != nil else {
-            throw .notFound("a running node through which host \(index) can join")
-        }
         // A node refuses to wait if a member could not read its record.
         host.isWaiting = waits && invitation?.membership.oldMember() == nil
         try createNode(on: host, joining: invitation, replacing: other.map { (id: $0, isAlive: true) })
@@ -69,16 +67,20 @@ extension World {
             state: invitation == nil ? .up : host.isWaiting ? .waiting : .joining,
             holdings: invitation == nil ? .all(of: ring.partitions) : .none(of: ring.partitions))
         var membership = invitation?.membership ?? Membership()
+        membership.enroll(record)
+        enrolled[host.id] = membership[host.id]
         if let other {
             // Both records reach the others together. Otherwise the member would briefly own other partitions.
-            membership.merge(record)
-            if membership.apply(.replace(other.id, with: host.id, isAlive: other.isAlive)) {
+            let change = MembershipChange.replace(other.id, with: host.id, isAlive: other.isAlive)
+            if let plan = try? MembershipPlan([change], to: membership, configuration: ring) {
+                membership = plan.result
+                changes.note(plan, in: ring)
                 report("host \(host.index) takes the place of \(other.id.description.prefix(8))")
                 marks.count(.replacement)
             }
         }
         _ = try NodeHome.create(
-            record, joining: membership, cluster: Self.cluster, ring: ring,
+            membership[host.id] ?? record, joining: membership, cluster: Self.cluster, ring: ring,
             in: SimulatedHost.directory, on: host.fileSystem)
         try start(host, seeds: invitation.map { [$0.seed] } ?? [])
     }
@@ -109,6 +111,7 @@ extension World {
         let engine = try LogEngine(
             host.fileSystem, directory: SimulatedHost.directory + "/store", configuration: log)
         var configuration = NodeConfiguration(control: ControlConfiguration(cluster: Self.cluster, ring: ring))
+        configuration.control.evictAfter = options.evictAfter
         configuration.control.inbound.batchBytes = options.transfer.batchBytes
         configuration.control.hints.batchBytes = options.transfer.batchBytes
         configuration.control.hints.scanLimit = options.transfer.listing
@@ -252,23 +255,5 @@ extension World {
             }
         }
         return violation
-    }
-
-    /// Whether a node knows that a member was removed.
-    func knowsRemoval(of member: NodeID, at index: Int) -> Bool {
-        hosts[index].node?.exchange.membership[member]?.effectiveState == .removed
-    }
-
-    /// Has an operator plan a change, and apply the plan, at a node that is up and is not the member concerned: the
-    /// first one from the host with the index `start` on.
-    func apply(_ change: MembershipChange, from start: Int = 0) {
-        for index in running.filter({ $0 >= start }) + running.filter({ $0 < start }) {
-            guard let node = hosts[index].node, node.id != change.member,
-                node.exchange.membership[node.id]?.effectiveState == .up, let plan = try? node.plan([change])
-            else { continue }
-            let order = PlanCommit(plan.token, accepting: Set(MembershipPlan.Risk.allCases))
-            deliver(.node(.commit(order, request: 0)), to: hosts[index], life: hosts[index].life)
-            return
-        }
     }
 }

@@ -2,6 +2,7 @@ import Causality
 import Coordinator
 import Gossip
 import Hashing
+import Histories
 import NodeCore
 import Ring
 import StateMachines
@@ -31,6 +32,8 @@ final class World {
     var hasClones = false
     /// The host of each identity that ever existed. Used only for lookups, because its order varies.
     var hostOfNode: [NodeID: Int] = [:]
+    /// The first record of each identity.
+    var enrolled: [NodeID: Member] = [:]
     /// The host at each port. Used only for lookups, because its order varies.
     var hostOfPort: [UInt16: Int] = [:]
     /// The last port that was given to a host that moved.
@@ -41,6 +44,10 @@ final class World {
     var conditions = NetworkConditions()
     var marks = Marks()
     var lateWrites = LateWriteChecker()
+    var changes = ChangeChecker()
+    var evictions = EvictionChecker()
+    /// The first rule that an effect of a node has broken.
+    var violation: Violation?
     var trace = TraceHash()
     var eventCount = 0
     /// Receives a line of text for each event.
@@ -234,9 +241,10 @@ final class World {
         case .reply(let response, let operation):
             recordClock(of: response, to: Int(operation), at: host)
             after(clientDelay(), .reply(operation: Int(operation), Self.recoded(response)))
-        case .answerCommit:
+        case .answerCommit(let outcome, let request):
             // The operator looks at the membership, and tries again if nothing has changed.
-            break
+            if case .outdated = outcome { marks.count(.outdatedPlan) }
+            violation = violation ?? changes.check(outcome, of: request, at: host)
         case .begin(let task):
             begin(task, at: host)
         case .observe(let observation):
@@ -346,7 +354,7 @@ final class World {
         tracer?("\(instant) host \(host.index) < \(event)")
     }
 
-    /// Records what the checkers of hints and of moved partitions need.
+    /// Records what the checkers of hints, evictions and moved partitions need.
     private func recordForCheckers(_ observation: NodeObservation, of host: SimulatedHost) {
         switch observation {
         case .shard(.hinted(let recipient, let key, let dot)):
@@ -360,6 +368,10 @@ final class World {
                 .hinted(
                     host: host.index, life: host.life, owner: recipient, key: key,
                     token: ring.tokenSpace.token(of: key), dot: dot))
+        case .control(.evicted(let member)):
+            report("host \(host.index) evicts \(member.name)")
+            let limit = options.evictAfter ?? .nanoseconds(Int64.max)
+            violation = violation ?? evictions.check(evictionOf: member, by: host, after: limit, at: now)
         case .control(.ringChanged):
             if let ring = host.node?.view.ring {
                 hintEvents.append(.ring(ring))

@@ -1,5 +1,6 @@
 import Coordinator
 import NodeCore
+import Ring
 import StateMachines
 
 /// An event in the schedule. Large payloads are stored indirectly, because each event is moved many times.
@@ -60,6 +61,8 @@ enum Remedy {
     case stopFailed(host: Int, life: UInt32)
     /// Removes a member whose disk was lost, as an operator would.
     case remove(member: NodeID)
+    /// Applies a plan that was made earlier, as an operator would.
+    indirect case commit(PlanToken, host: Int)
     /// Admits the member on a host, as an operator would.
     case admit(host: Int)
     /// Looks after a member that leaves, as an operator would.

@@ -43,6 +43,8 @@ public struct WorldOptions: Sendable {
     /// The number of hosts that begin with a release before 0.2, which has no extension fields. Each is upgraded when
     /// it restarts.
     public var earlierReleases = 0
+    /// How long a member may be absent before the nodes remove it; `nil` if they never do.
+    public var evictAfter: Duration?
 
     /// The maximum bytes in a batch and keys in a listing, for data that moves between nodes. With small values, a
     /// transfer needs several of each.

@@ -28,6 +28,8 @@ public struct ControlConfiguration: Sendable {
     public var reconnectTime: Duration = .seconds(1)
     /// The delay until a failed write of the membership or the incarnation is retried.
     public var persistRetry: Duration = .seconds(1)
+    /// How long a member may be absent before this node removes it, if that is safe; `nil` to leave that to operators.
+    public var evictAfter: Duration?
 
     /// Creates the standard configuration of a cluster.
     public init(cluster: String, ring: RingConfiguration) {

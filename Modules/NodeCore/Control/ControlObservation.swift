@@ -16,12 +16,20 @@ public enum ControlObservation: Sendable {
     case up
     /// An operator has this node leave the cluster. It hands over its data.
     case leaving
-    /// An operator has cancelled that.
+    /// An operator has cancelled that, or the departure is held back.
     case stays
     /// This node has left the cluster, because the others have all of its data.
     case left
-    /// An operator has removed this node from the cluster.
+    /// This node was removed from the cluster.
     case removed
+    /// This node removes a member that has been absent for too long.
+    case evicted(Member)
+    /// Members have been absent for too long, but their removal would not be safe.
+    case notEvicted(EvictionObstacle)
+    /// An operator's change does not take effect, with the explanation for operators.
+    case conflict(MembershipConflict, explanation: String)
+    /// This node cannot get some of its partitions until these members return, or are removed.
+    case awaitsHolders(names: [String])
     /// This node holds a number of further partitions.
     case acquired(partitions: Int)
     /// Damaged copies of a number of partitions have everything again that the other holders have.

@@ -1,3 +1,4 @@
+import PlantedBugs
 public import Ring
 import StateMachines
 
@@ -30,15 +31,13 @@ extension ControlPlane {
         }
         do throws(MembershipPlan.Failure) {
             let plan = try plan(order.token.changes, for: durableMembership.pending)
-            if plan.token != order.token {
+            if plan.token != order.token, !PlantedBug.stalePlanIsApplied.isPlanted {
                 effects.emit(.answerCommit(.outdated(plan), request: request))
-            } else if !order.acceptedRisks.isSuperset(of: plan.risks.keys) {
+            } else if !order.acceptedRisks.isSuperset(of: plan.risks.keys), !PlantedBug.commitIgnoresRisks.isPlanted {
                 effects.emit(.answerCommit(.refused(plan), request: request))
             } else {
-                for change in order.token.changes {
-                    durableMembership.apply(change)
-                }
-                unwrittenCommits.add(request, plan, appliedTo: durableMembership.pending)
+                durableMembership.apply(plan)
+                unwrittenCommits.add(request, plan)
                 durableMembership.write(into: &effects)
             }
         } catch {

@@ -52,7 +52,7 @@ extension ControlPlane {
         case .unreachable(let member), .left(let member):
             review(member.id, at: now, into: &effects)
             if PlantedBug.unreachableMemberIsRemoved.isPlanted {
-                durableMembership.apply(.remove(member.id))
+                durableMembership.remove(member.id)
                 durableMembership.write(into: &effects)
             }
         case .digestDiffers(let peer, _):

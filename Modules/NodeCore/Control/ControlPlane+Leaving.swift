@@ -13,6 +13,7 @@ extension ControlPlane {
     /// What keeps this node from being stopped for good, in a sentence; `nil` if nothing does, because it has left or
     /// was removed.
     public func unfinishedDeparture(damagedRecords: UInt64) -> String? {
+        if ownRecord?.isHeldBack == true { return "its departure is held back; toystore status says why" }
         switch ownRecord?.effectiveState {
         case .removed: return nil
         case .left where hasHandedOver: return nil

@@ -1,5 +1,6 @@
 import ReplicaHandoff
 import Ring
+import StateMachines
 public import Storage
 
 extension ControlPlane {
@@ -31,7 +32,7 @@ extension ControlPlane {
         }
         switch ownRecord?.effectiveState {
         case .left: return .notReady("this node has left the cluster; \(Self.afterLeaving)")
-        case .removed: return .notReady("an operator has removed this node from the cluster; \(Self.afterLeaving)")
+        case .removed: return .notReady("this node was removed from the cluster; \(Self.afterLeaving)")
         case .waiting:
             let name = ownRecord?.name ?? ""
             return .notReady(
@@ -52,17 +53,36 @@ extension ControlPlane {
     private var joiningProgress: String {
         let progress = inboundProgress
         var text = "this node is joining: it has \(progress.partitionsDone) of \(progress.partitionsTotal) partitions"
-        let silent = progress.sources.filter { $0.partitionsLeft > 0 && !view.isReachable($0.node) }.map { source in
-            view.ring.index(of: source.node).map { view.ring.members[Int($0)].name } ?? "\(source.node)"
-        }
+        let silent = awaitedNames
         if !silent.isEmpty {
-            text += "; the others may only be at \(silent.joined(separator: ", ")), which cannot be reached"
+            text += "; the others may only be at \(silent.joined(separator: ", ")), which cannot be reached: "
+            text += "start what is down, or give it up with toystore remove \(silent.joined(separator: " "))"
         }
         if progress.partitionsDamaged > 0 {
             text += "; \(progress.partitionsDamaged) are damaged at their holders: write the damaged keys again, "
             text += "restore a backup, or start the damaged node with --accept-loss on"
         }
         return text
+    }
+
+    private var awaitedNames: [String] { awaitedHolders.compactMap { membership[$0]?.name }.sorted() }
+
+    /// Finds the ``awaitedHolders`` of the latest view, and reports them if they have changed.
+    mutating func reportAwaitedHolders(into effects: inout Effects<ControlEffect>) {
+        let view = publisher.latestForTransfers
+        var found: Set<NodeID> = []
+        if !reachability.unreachable.isEmpty {
+            for partition in view.owned.subtracting(view.held) {
+                let holders = view.holders(of: partition)
+                let silent = holders.filter { !view.isReachable($0) }
+                let needed = InboundTransfer.requiredCopies(
+                    owners: view.owners(of: partition).count, holders: holders.count)
+                if holders.count - silent.count < needed { found.formUnion(silent) }
+            }
+        }
+        guard found != Set(awaitedHolders) else { return }
+        awaitedHolders = found.sorted()
+        if !found.isEmpty { effects.emit(.observe(.awaitsHolders(names: awaitedNames))) }
     }
 }
 

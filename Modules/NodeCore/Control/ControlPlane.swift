@@ -15,7 +15,7 @@ import WireFormat
 ///               ▲   ▲      ▲                          ▼
 ///               │   │      └── claim, relinquish ── TransferHost: inbound, hints, outbound
 ///               │   └── StartupGuard, RollbackDetector: was the disk rolled back?
-///               └── UnwrittenCommits: changes by operators
+///               └── UnwrittenCommits, EvictionWatch: changes by operators, and without them
 /// ```
 /// `ExchangeTable` limits the exchanges of memberships, and `MemberClocks` reads the members' clocks from messages.
 ///
@@ -37,10 +37,13 @@ public struct ControlPlane: StateMachine, ~Copyable {
     var publisher: ViewPublisher
     var exchanges = ExchangeTable()
     var unwrittenCommits = UnwrittenCommits()
+    var eviction: EvictionWatch
     var clocks: MemberClocks
 
     /// The members with this node's name that were reported.
     var namesakes: Set<NodeID> = []
+    /// The unreachable holders without which this node cannot get some of its partitions, in the order of their IDs.
+    var awaitedHolders: [NodeID] = []
     /// Members that the gossip has found, and whose records have not arrived. The gossip limits their number.
     var unnamedMembers: [GossipMember] = []
     /// The ID of the other cluster that was reported last, and when to report it again.
@@ -77,6 +80,7 @@ public struct ControlPlane: StateMachine, ~Copyable {
         rollback = RollbackDetector(correctionInterval: configuration.correctionInterval)
         reachability = Reachability(reconnectTime: configuration.reconnectTime)
         publisher = ViewPublisher(HashRing(membership, configuration: configuration.ring), own: own)
+        eviction = EvictionWatch(limit: configuration.evictAfter)
         clocks = MemberClocks(own: own)
         self.generator = generator
     }
@@ -88,7 +92,7 @@ public struct ControlPlane: StateMachine, ~Copyable {
     private var earliestDeadline: Instant? {
         [
             gossip.nextDeadline, transfers.nextDeadline, durableMembership.nextDeadline, startup.nextDeadline,
-            rollback.nextDeadline, reachability.nextDeadline,
+            rollback.nextDeadline, reachability.nextDeadline, eviction.nextDeadline,
         ].lazy.compactMap { $0 }.min()
     }
 
@@ -174,6 +178,7 @@ public struct ControlPlane: StateMachine, ~Copyable {
         reportClocks(into: &effects)
         gossip.expire(at: now, into: &gossipEffects)
         carryOutGossip(at: now, into: &effects)
+        evictAbsentMembers(at: now, into: &effects)
         for kind in TransferKind.allCases {
             for effect in transfers.expire(kind, at: now) {
                 carryOut(effect, of: kind, at: now, into: &effects)

@@ -63,9 +63,14 @@ struct DurableMembership {
         return after != before && pending.amend(own, change)
     }
 
-    /// Applies an operator's change.
-    mutating func apply(_ change: MembershipChange) {
-        pending.apply(change)
+    /// Applies a plan that was made for the pending membership.
+    mutating func apply(_ plan: MembershipPlan) {
+        pending.merge(plan.result)
+    }
+
+    /// Removes a member, whatever that risks.
+    mutating func remove(_ member: NodeID) {
+        pending.removeUnconditionally(member)
     }
 
     /// Notes from a peer's copy of this node's record whether the peer has received that of the current start.

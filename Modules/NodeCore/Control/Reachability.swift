@@ -39,9 +39,9 @@ struct Reachability {
         self.reconnectTime = reconnectTime.nanoseconds
     }
 
-    /// Whether the connection to a member is lost.
-    func isLost(_ node: NodeID) -> Bool {
-        if case .lost = connections[node] { true } else { false }
+    /// Returns when the connection to a member was lost, or `nil` if it is not lost.
+    func lostSince(_ node: NodeID) -> Instant? {
+        if case .lost(let since) = connections[node] { since } else { nil }
     }
 
     /// Whether the connection to a member is open.
@@ -61,7 +61,7 @@ struct Reachability {
 
     /// Notes that the connection to a member was lost, or could not be opened. Further failures do not extend the time.
     mutating func lost(_ node: NodeID, at now: Instant) {
-        guard !isLost(node) else { return }
+        guard lostSince(node) == nil else { return }
         connections[node] = .lost(since: now)
         let deadline = now.advanced(byNanoseconds: reconnectTime)
         nextDeadline = min(nextDeadline ?? deadline, deadline)

@@ -16,11 +16,14 @@ public struct ClusterStatus: Hashable, Sendable, Codable {
     public var members: [MemberStatus]
     /// The transfers to and from the node that returned the status, and those that the other members report.
     public var transfers: [TransferStatus]
+    /// What an operator should know, in a sentence each: too few copies or zones, and changes that are held back.
+    /// Absent if the node runs a release before 0.2.
+    public var notes: [String]?
 
     /// Creates a status from its parts.
     public init(
         cluster: String, epoch: UInt64, partitions: Int, replicas: Int, self id: String, members: [MemberStatus],
-        transfers: [TransferStatus]
+        transfers: [TransferStatus], notes: [String]? = nil
     ) {
         self.cluster = cluster
         self.epoch = epoch
@@ -29,6 +32,7 @@ public struct ClusterStatus: Hashable, Sendable, Codable {
         self.`self` = id
         self.members = members
         self.transfers = transfers
+        self.notes = notes
     }
 }
 
@@ -50,6 +54,9 @@ public struct MemberStatus: Hashable, Sendable, Codable {
     public var state: String
     /// Whether the node that returned the status can reach the member.
     public var reachable: Bool
+    /// For how many seconds that node has been unable to reach the member, at most since it started. Absent if it can,
+    /// or has never tried.
+    public var downSeconds: Int?
     /// The number of partitions that the member owns by placement.
     public var partitionsOwned: Int
     /// The number of partitions of which the member has published that it has all.
@@ -86,7 +93,8 @@ public struct MemberStatus: Hashable, Sendable, Codable {
     /// Creates a member's status from its parts.
     public init(
         id: String, name: String, address: String, http: String, zone: String, weight: Int, state: String,
-        reachable: Bool, partitionsOwned: Int, partitionsHeld: Int, partitionsMissing: Int? = nil,
+        reachable: Bool, downSeconds: Int? = nil, partitionsOwned: Int, partitionsHeld: Int,
+        partitionsMissing: Int? = nil,
         partitionsToMove: Int? = nil, inboundRate: Int? = nil, answered: Bool, keys: Int,
         tombstones: Int? = nil, bytes: Int, hintsPending: Int, damagedRecords: Int? = nil,
         clockOffsetMilliseconds: Int? = nil, version: String
@@ -99,6 +107,7 @@ public struct MemberStatus: Hashable, Sendable, Codable {
         self.weight = weight
         self.state = state
         self.reachable = reachable
+        self.downSeconds = downSeconds
         self.partitionsOwned = partitionsOwned
         self.partitionsHeld = partitionsHeld
         self.partitionsMissing = partitionsMissing

@@ -24,5 +24,22 @@ extension Membership {
         }
     }
 
+    /// Returns why a change does not take effect and what to do, in a sentence for operators.
+    func explain(_ conflict: MembershipConflict) -> String {
+        switch conflict {
+        case .leaveHeldBack(let id):
+            "the departure of \(name(of: id)) is held back: with changes that were made at the same time, too few "
+                + "members or zones would remain; add a member, or repeat toystore leave \(name(of: id)) with --cancel "
+                + "or --force"
+        case .removalHeldBack(let id):
+            "the removal of \(name(of: id)) is held back: with changes that were made at the same time, the last "
+                + "copies of some partitions would be lost; keep it running until others have them, or repeat "
+                + "toystore remove \(name(of: id))"
+        case .seatTaken(let id, let wanted, let winner):
+            "\(name(of: id)) was to replace \(name(of: wanted)), but \(name(of: winner)) has; it has a share of its own "
+                + "instead, and can leave if it is not needed"
+        }
+    }
+
     private func name(of id: NodeID) -> String { self[id]?.name ?? "\(id)" }
 }

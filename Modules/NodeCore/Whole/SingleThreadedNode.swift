@@ -153,6 +153,9 @@ public final class SingleThreadedNode: StateMachine {
     /// The recipients for which this node has hints or marked partitions.
     public var hintRecipients: [NodeID] { control.hintRecipients }
 
+    /// What an operator should know (``ControlPlane/notes``).
+    public var notes: [String] { control.notes }
+
     /// The value of ``ObjectStore/rebuiltCopies``.
     public var rebuiltCopies: Int { store.rebuiltCopies }
 

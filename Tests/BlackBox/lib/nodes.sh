@@ -31,6 +31,8 @@ fail() {
 
 # Ports that two concurrent scripts are unlikely to share, below those that the system assigns.
 next_port=$((12000 + (BASHPID % 1500) * 12))
+# tools/test gives scripts that run beside others a range of their own.
+[[ -n ${FIRST_PORT-} ]] && next_port=$((FIRST_PORT + (BASHPID % 100) * 12))
 new_port() {
     port=$(free_port "$next_port") || fail "no port is free"
     next_port=$((port + 10))

@@ -8,8 +8,9 @@ needs_package() {
         echo "FAILED: this test needs the package $1. Install it: sudo apt-get install $1" >&2
         exit 1
     fi
-    output=$(apt-get -qq update 2>&1 && DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300 install -y \
-        --no-install-recommends "$1" 2>&1) && return
+    # One script at a time, because apt-get does not wait for another update.
+    output=$(exec 2>&1 9</var/lib/apt && flock 9 && apt-get -qq update && DEBIAN_FRONTEND=noninteractive \
+        apt-get -qq -o DPkg::Lock::Timeout=300 install -y --no-install-recommends "$1") && return
     echo "FAILED: the package $1 could not be installed: ${output##*$'\n'}" >&2
     exit 1
 }

@@ -1,0 +1,48 @@
+import NodeCore
+import Ring
+import StateMachines
+import WireFormat
+
+extension World {
+    /// Whether a node knows that a member was removed, or has left.
+    func knowsRemoval(of member: NodeID, at index: Int) -> Bool {
+        guard let membership = hosts[index].node?.exchange.membership else { return false }
+        if let record = membership[member] { return !record.effectiveState.isInRing }
+        return enrolled[member].map(membership.hasForgotten) ?? false
+    }
+
+    /// Has an operator plan a change, and apply the plan, at a node that owns partitions and is not the member
+    /// concerned: the first one from the host with the index `start` on.
+    func apply(
+        _ change: MembershipChange, from start: Int = 0,
+        accepting risks: [MembershipPlan.Risk] = MembershipPlan.Risk.allCases
+    ) {
+        for index in running.filter({ $0 >= start }) + running.filter({ $0 < start }) {
+            guard let node = hosts[index].node, node.id != change.member,
+                node.exchange.membership[node.id]?.effectiveState.isPlaced == true, let plan = try? node.plan([change])
+            else { continue }
+            return commit(PlanCommit(plan.token, accepting: Set(risks)), at: hosts[index])
+        }
+    }
+
+    /// Sends an operator's order to the node of a host, if one is running.
+    func commit(_ order: PlanCommit, at host: SimulatedHost) {
+        if let plan = try? host.node?.plan(order.token.changes), order.acceptedRisks.isSuperset(of: plan.risks.keys) {
+            changes.note(plan, in: ring)
+        }
+        let request = changes.add(order)
+        deliver(.node(.commit(order, request: request)), to: host, life: host.life)
+    }
+
+    /// The merged memberships of all running nodes: a single node may have an old record of another.
+    var mergedMembership: Membership? {
+        var merged: Membership?
+        for host in hosts {
+            guard let node = host.node else { continue }
+            if merged?.merge(node.exchange.membership) == nil {
+                merged = node.exchange.membership
+            }
+        }
+        return merged
+    }
+}

@@ -1,0 +1,55 @@
+import PlantedBugs
+import Ring
+
+/// Why members that have been absent for too long are not removed, so that an operator has to decide.
+public struct EvictionObstacle: Hashable, Sendable {
+    /// What the removal of all unreachable members would break.
+    public enum Reason: Hashable, Sendable {
+        /// A quorum of some partition's copies cannot be reached, and may have writes that no other copy has.
+        case acknowledgedWrites
+        /// There would be fewer members than replicas.
+        case fewerCopies
+        /// The copies of a key would be in fewer zones.
+        case fewerZones
+        /// More members are unreachable than one plan can remove.
+        case tooMany
+    }
+
+    /// The names of the members, sorted.
+    public let members: [String]
+    /// The reason.
+    public let reason: Reason
+}
+
+extension EvictionObstacle.Reason {
+    /// Returns what speaks against a plan that no operator has seen, or `nil` if it is safe.
+    init?(against plan: MembershipPlan, replicas: Int) {
+        // This many copies include one of every quorum.
+        var neededCopies = replicas - replicas / 2
+        if PlantedBug.evictionLeavesOneCopy.isPlanted { neededCopies = 1 }
+        if plan.leastCopies < neededCopies {
+            self = .acknowledgedWrites
+        } else if plan.risks[.fewerCopies] != nil {
+            self = .fewerCopies
+        } else if plan.risks[.fewerZones] != nil {
+            self = .fewerZones
+        } else {
+            return nil
+        }
+    }
+}
+
+extension EvictionObstacle: CustomStringConvertible {
+    /// A sentence for operators.
+    public var description: String {
+        let why =
+            switch reason {
+            case .acknowledgedWrites: "some acknowledged writes may only be at members that are down"
+            case .fewerCopies: "there would be fewer members than replicas"
+            case .fewerZones: "the copies of a key would be in fewer zones"
+            case .tooMany: "more than \(PlanToken.changeLimit) members are down"
+            }
+        return "--evict-after does not remove \(members.joined(separator: ", ")), because \(why); "
+            + "start what is down, or decide with toystore remove"
+    }
+}

@@ -1,0 +1,35 @@
+import Ring
+public import StateMachines
+
+extension ControlPlane {
+    /// What an operator should know about the membership, in a sentence each: too few copies or zones, and changes that
+    /// do not take effect. Empty in a healthy cluster.
+    public var notes: [String] {
+        [redundancy].compactMap(\.self) + membership.conflicts.map(membership.explain)
+            + [eviction.obstacle?.description].compactMap(\.self)
+    }
+
+    /// Returns for how long this node has been unable to reach a member, or `nil` if it can, or has never tried.
+    public func downtime(of member: NodeID, at now: Instant) -> Duration? {
+        guard view.ring.index(of: member) != nil, !view.isReachable(member) else { return nil }
+        return reachability.lostSince(member).map { .nanoseconds($0.nanoseconds(to: now)) }
+    }
+
+    private var redundancy: String? {
+        let replicas = configuration.ring.replicas
+        let placed = view.ring.members.filter(\.effectiveState.isPlaced)
+        func counted(_ count: Int, _ one: String, _ several: String) -> String {
+            "\(count) \(count == 1 ? one : several)"
+        }
+        if placed.count < replicas {
+            return "\(counted(placed.count, "copy", "copies")) of each key: "
+                + "\(counted(replicas - placed.count, "more member is", "more members are")) needed for \(replicas)"
+        }
+        // With three zones, none has a majority of the copies.
+        let (zones, needed) = (Set(placed.map(\.effectiveZone)), min(replicas, 3))
+        guard zones != [""], zones.count < needed else { return nil }
+        return
+            "the \(replicas) copies of each key are in \(counted(zones.count, "zone", "zones")), so several can fail "
+            + "together: \(counted(needed - zones.count, "more zone is", "more zones are")) needed"
+    }
+}

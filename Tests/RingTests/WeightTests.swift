@@ -1,0 +1,32 @@
+import Ring
+import StateMachines
+import Testing
+
+@Suite struct WeightTests {
+    /// Three members for each of the weights 1, 2 and 4, in one zone or with each weight in each of three.
+    private func members(zones: Int, seed: UInt64) -> Membership {
+        var generator = SeededGenerator(seed: seed)
+        return Membership(
+            (0..<9).map { makeMember(NodeID(from: &generator), zone: "\($0 % zones)", weight: 100 << ($0 / 3)) })
+    }
+
+    @Test(arguments: [1, 3], 1...3 as ClosedRange<UInt64>)
+    func `weights of 1, 2 and 4 give shares within 5 percent`(zones: Int, seed: UInt64) {
+        let ring = HashRing(members(zones: zones, seed: seed), configuration: .standard)
+        for (index, member) in ring.members.enumerated() {
+            let share = 3072 * Double(member.weight) / 2100
+            // Partitions are not divided.
+            #expect(abs(Double(ring.ownedCount(of: MemberIndex(index))) - share) <= 0.05 * share + 1)
+        }
+    }
+
+    @Test(arguments: [1, 3], 1...3 as ClosedRange<UInt64>)
+    func `a change of a weight moves at most a tenth more than it has to`(zones: Int, seed: UInt64) throws {
+        var membership = members(zones: zones, seed: seed)
+        let before = HashRing(membership, configuration: .standard)
+        membership.apply(.setWeight(try #require(membership.records.first { $0.weight == 100 }).id, 200))
+        let after = HashRing(membership, configuration: .standard)
+        let least = (0..<9).reduce(0) { $0 + max(after.ownedCount(of: $1) - before.ownedCount(of: $1), 0) }
+        #expect(try #require(RingPlan(from: before, to: after)).transfers * 10 <= least * 11)
+    }
+}
