@@ -30,7 +30,10 @@ extension Simulation {
             world.now = max(world.now, next.time)
             try handle(next.event)
             try endRun(if: world.violation)
-            if world.hasRingChanged { injector.retireRemovedNodes(in: world) }
+            if world.hasRingChanged {
+injector.retireRemovedNodes(in: world)
+injector.cancelTooLate(in: world)
+}
             if firstLoss == .max, injector.hasLoss {
                 firstLoss = world.now
             }

@@ -125,6 +125,15 @@ extension Directive {
         return next
     }
 
+    /// Names the member that has replaced this one's replacement, whose directive is `other`. The epochs add up, so if
+    /// two nodes shorten a chain of replacements at once, the one wins that has known more of it.
+    mutating func skipReplacement(with other: Directive) {
+        let (sum, overflow) = epoch.addingReportingOverflow(max(other.epoch, 1))
+        guard let successor = other.replacement, !overflow else { return }
+        epoch = sum
+        namedReplacement = Register(epoch: sum, value: successor)
+    }
+
     /// Returns the directive with another safeguard, or `nil` if it has that one or all epochs are used up.
     func with(_ value: Safeguard) -> Directive? {
         guard value != safeguard.value, let register = safeguard.successor(value) else { return nil }

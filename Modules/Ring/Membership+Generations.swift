@@ -62,13 +62,10 @@ extension Membership {
         for record in records where record.generation < horizon && !record.effectiveState.isInRing {
             guard let index = kept.firstIndex(where: { $0.id == record.id }) else { continue }
             var rest = kept
-            if let successor = rest.remove(at: index).directive.replacement {
-                for index in rest.indices
-                where rest[index].directive.replacement == record.id && !rest[index].effectiveState.isInRing {
-                    let directive = rest[index].directive
-                    rest[index].directive =
-                        directive.successor(kind: directive.kind, replacement: successor) ?? directive
-                }
+            let dropped = rest.remove(at: index).directive
+            for index in rest.indices
+            where rest[index].directive.replacement == record.id && !rest[index].effectiveState.isInRing {
+                rest[index].directive.skipReplacement(with: dropped)
             }
             if Seats(rest) == seats || PlantedBug.forgettingVacatesSeats.isPlanted { kept = rest }
         }

@@ -49,6 +49,8 @@ public enum MembershipChange: Hashable, Sendable {
         case leaving
         /// The member does not wait to be admitted.
         case notWaiting
+        /// The member's removal is held back, but is final.
+        case beingRemoved
     }
 }
 
@@ -85,6 +87,7 @@ extension Membership {
     /// Returns why a change cannot be applied, or `nil` if it can. O(members).
     public func refusal(of change: MembershipChange) -> MembershipChange.Refusal? {
         guard let record = self[change.member], record.effectiveState.isInRing else { return .notAMember }
+        if record.directive.kind == .remove, change != .remove(record.id) { return .beingRemoved }
         switch change {
         case .leave(let id): return Release.readsExtensions(record.softwareVersion) ? nil : .oldRelease(id)
         case .setWeight, .setZone: return record.effectiveState == .leaving ? .leaving : oldRelease()

@@ -88,7 +88,7 @@ public struct MembershipPlan: Hashable, Sendable {
         }
         let risks = Self.risks(from: before, to: after, copies: copies)
 
-        if unguarded.oldMember() == nil {
+        if membership.oldMember() == nil {
             let isRestored = before.missingCounts.allSatisfy { $0 == 0 }
             for member in departures {
                 let safeguard = Self.safeguard(

@@ -88,6 +88,16 @@ import Testing
         #expect(try apply([.remove(id[3])], to: merged, risks: [.lastCopy]).conflicts.isEmpty)
     }
 
+    @Test func `if all members were removed, a new one can still get their data`() throws {
+        let start = cluster("aa")
+        var merged = try apply([.remove(id[1])], to: start, risks: [.fewerCopies])
+        merged.merge(try apply([.remove(id[2])], to: start, risks: [.fewerCopies]))
+        #expect(placed(merged).isEmpty && merged.refusal(of: .stay(id[1])) == .beingRemoved)
+        merged.enroll(makeMember(id[3], state: .joining))
+        let replicas = HashRing(merged, configuration: configuration).replicas(of: PartitionID(index: 0))
+        #expect(replicas.ownerCount == 1 && replicas.holderCount == 2)
+    }
+
     @Test func `an accepted loss does not bring back members that were removed earlier`() throws {
         let first = try apply([.remove(id[1]), .remove(id[2])], to: cluster("aaaaaa"))
         #expect(try apply([.remove(id[3])], to: first, risks: [.lastCopy]).conflicts.isEmpty)
@@ -135,5 +145,7 @@ import Testing
         #expect(try bytes(in: membership) == [0, 0, 0, 1, 0x09, 0, 0, 0, 0, 0, 0, 0, 1, 3, 2])
         membership.amend(id[2]) { $0.softwareVersion = "0.1.0" }
         #expect(try bytes(in: membership) == [0, 0, 0, 1, 0x01, 0, 0, 0, 0])
+        let removal = try apply([.remove(id[2])], to: membership)[id[2]]?.directive
+        #expect(removal == Directive(epoch: 1, kind: .remove, weight: nil), "it has to read its own removal")
     }
 }

@@ -75,6 +75,22 @@ import Testing
         }
     }
 
+    @Test func `a seat is kept if two nodes shorten its chain differently`() throws {
+        func replace(_ old: UInt64, with new: UInt64, in membership: inout Membership) {
+            membership.enroll(makeMember(makeID(new), state: .joining))
+            membership.apply(.replace(makeID(old), with: makeID(new), isAlive: false))
+        }
+        var left = founders
+        replace(1, with: 9, in: &left)
+        replace(9, with: 8, in: &left)
+        left = turnover(10..<120, in: left)
+        var right = left
+        replace(8, with: 7, in: &right)
+        let both = merged(turnover(200..<230, in: left), turnover(300..<330, in: right))
+        #expect(both[makeID(8)] == nil)
+        #expect(HashRing(both, configuration: try makeConfiguration(8, 3)).seat(of: makeID(7)) == makeID(1))
+    }
+
     @Test func `a generation survives encoding and restarts`() throws {
         var membership = turnover(10..<80, in: founders)
         membership.restart(makeID(79), bootID: 2, wasPublished: true) { _ in }

@@ -19,7 +19,6 @@ struct ChangeChecker {
 
     /// Adds an order, and returns the number of its request.
     mutating func add(_ order: PlanCommit) -> UInt64 {
-        if case .remove = order.token.changes[0], order.acceptedRisks.contains(.lastCopy) { allowsLoss = true }
         orders.append(order)
         return UInt64(orders.count - 1)
     }
@@ -27,6 +26,7 @@ struct ChangeChecker {
     /// Notes a plan that an operator has agreed to.
     mutating func note(_ plan: MembershipPlan, in ring: RingConfiguration) {
         if plan.result.records.count(where: \.effectiveState.isPlaced) < ring.replicas { allowsFewMembers = true }
+        if plan.risks[.lastCopy] != nil { allowsLoss = true }
         for case .replace(let old, let new, _) in plan.token.changes {
             replacements.append((old, new))
         }

@@ -34,11 +34,10 @@ struct EvictionChecker {
             return Violation(
                 .evictionsAreSafe, "\(what), which a majority has missed for \(Duration.nanoseconds(absence))")
         }
-        let replicaCount = view.ring.configuration.replicas
         for partition in member.holdings {
             let replicas = view.ring.replicas(of: partition)
             let copies = replicas.indices.count { replicas.holds(at: $0) && view.isReachable(replicas[$0]) }
-            if copies + replicaCount / 2 + 1 <= replicaCount {
+            if max(replicas.holderCount, replicas.ownerCount) - copies > replicas.ownerCount / 2 {
                 return Violation(.evictionsAreSafe, "\(what), and reaches only \(copies) holders of \(partition)")
             }
         }

@@ -8,7 +8,7 @@ struct Departure {
     let member: NodeID
     let host: Int
     /// When the operator cancels the departure, if at all.
-    let cancelledAt: Int64?
+    var cancelledAt: Int64?
     /// Whether all members were seen to know that the member stays.
     var hasStayed = false
 }
@@ -88,6 +88,16 @@ extension FaultInjector {
             }
             // The member may have left before it knew that it can stay, so the operator goes on looking.
             world.after(2 * Self.second, .remedy(.supervise(departing: member)))
+        }
+    }
+
+    /// Cancels departures at the worst moment: the member has just left, and the others do not know that yet.
+    mutating func cancelTooLate(in world: World) {
+        for (index, departure) in departures.enumerated() where departure.cancelledAt ?? 0 > world.now {
+            guard world.hosts[departure.host].node?.exchange.membership[departure.member]?.state == .left else { continue }
+            departures[index].cancelledAt = world.now
+            world.mayStay.insert(departure.member)
+            world.apply(.stay(departure.member))
         }
     }
 

@@ -94,8 +94,9 @@ extension FaultInjector {
         world.overloadedUntil = max(world.overloadedUntil, world.now + time)
     }
 
-    mutating func damageDisk(_ kind: FaultKind, in world: World) {
-        guard let host = randomRunningHost(world) else { return }
+    /// Lets the disk of a host, or of any, fail for a while.
+    mutating func damageDisk(_ kind: FaultKind, of chosen: SimulatedHost? = nil, in world: World) {
+        guard let host = chosen ?? randomRunningHost(world) else { return }
         var time = draw(100 * Self.millisecond...10 * Self.second)
         switch kind {
         case .slowDisk:

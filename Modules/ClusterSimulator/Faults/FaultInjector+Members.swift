@@ -26,6 +26,10 @@ extension FaultInjector {
         do throws(StorageFailure) {
             try world.add(joining: invitation, replacing: replaced?.id, waits: waits)
             if let replaced { supervise(departureOf: replaced, in: world) }
+            // By chance, a disk would hardly ever fail during the short transfer.
+            if options[.failedSync] > 0, generator.chance(1, in: 2), let host = world.hosts.last {
+                damageDisk(.failedSync, of: host, in: world)
+            }
         } catch {
             // The disk failed before the node had an identity, so later starts will not find one.
             world.hosts.last?.failure = error

@@ -5,10 +5,21 @@ import StateMachines
 /// Operators who do not know of each other.
 extension FaultInjector {
     mutating func letOperatorsCompete(_ world: World) {
-        switch generator.below(3) {
+        switch generator.below(4) {
         case 0: leaveOnBothSides(world)
         case 1: replaceOnBothSides(world)
+        case 2: commitTogether(world)
         default: commitLate(world)
+        }
+    }
+
+    /// Applies two plans at one node, the second while the first is being written. Neither outdates the other, because
+    /// they confirm the weights that members have.
+    private mutating func commitTogether(_ world: World) {
+        guard let host = randomRunningHost(world) else { return }
+        for member in host.node?.view.ring.members.prefix(2) ?? [] {
+            guard let plan = try? host.node?.plan([.setWeight(member.id, member.effectiveWeight)]) else { continue }
+            world.commit(PlanCommit(plan.token), at: host)
         }
     }
 

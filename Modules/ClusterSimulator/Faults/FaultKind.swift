@@ -109,7 +109,7 @@ public enum FaultKind: String, CaseIterable, Sendable {
     /// The machine whose disk may lose data fails for good, and an operator removes its member after 1 s to 60 s.
     case removeDead
     /// Two operators work at once. On two sides of a partition, each lets as many members leave as is allowed, or both
-    /// replace the same member. Or one applies a plan up to 20 s after it was made.
+    /// replace the same member. Or one applies a plan up to 20 s after it was made, or while another is being written.
     case twoOperators
     /// On two sides of a partition, operators remove as many members of the other side as is allowed, once in a run.
     case twoRemovals

@@ -45,13 +45,13 @@ extension PlantedBug {
         case .ownClockDecidesExpiry, .ownClockDecidesWhatShrinks: Circumstances(faults: [.clock])
         case .waitingMemberOwns: Circumstances(faults: [.join, .admit])
         case .weightUndoesDeparture: Circumstances(faults: [.weight, .leave, .partition], seconds: 240)
-        case .cancellationRevivesMember: Circumstances(faults: [.leave, .stalledControl, .lateControl], nodes: 7)
+        case .cancellationRevivesMember: Circumstances(faults: [.leave])
         case .hintsWaitForRemovedMember: Circumstances(faults: [.removeDead, .partition])
         case .cursorIsAheadOfDisk:
-            Circumstances(faults: [.join, .diskError, .failedSync, .fullDisk, .admit], seconds: 120)
+            Circumstances(faults: [.join, .failedSync])
         case .stalePlanIsApplied: Circumstances(faults: [.twoOperators, .weight])
         case .commitIgnoresRisks, .seatIsTakenByTwo, .concurrentLeavesAllApply: Circumstances(faults: [.twoOperators])
-        case .earlierWriteConfirmsCommit: Circumstances(faults: [.weight, .zone, .slowDisk])
+        case .earlierWriteConfirmsCommit: Circumstances(faults: [.twoOperators, .slowDisk])
         case .replacementGetsOwnSeat: Circumstances(faults: [.replace])
         case .concurrentRemovalsLoseLastCopy: Circumstances(faults: [.twoRemovals])
         case .minorityEvicts, .absencesAddUp, .evictionLeavesOneCopy:

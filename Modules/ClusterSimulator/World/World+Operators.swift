@@ -21,7 +21,7 @@ extension World {
             guard let node = hosts[index].node, node.id != change.member,
                 node.exchange.membership[node.id]?.effectiveState.isPlaced == true, let plan = try? node.plan([change])
             else { continue }
-            return commit(PlanCommit(plan.token, accepting: Set(risks)), at: hosts[index])
+            return commit(PlanCommit(plan.token, accepting: Set(risks).intersection(plan.risks.keys)), at: hosts[index])
         }
     }
 

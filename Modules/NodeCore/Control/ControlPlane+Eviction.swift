@@ -37,7 +37,7 @@ extension ControlPlane {
 
     private func reason(againstRemoving members: [NodeID]) -> EvictionObstacle.Reason? {
         do throws(MembershipPlan.Failure) {
-            return .init(against: try plan(members.map { .remove($0) }), replicas: configuration.ring.replicas)
+            return .init(against: try plan(members.map { .remove($0) }), in: view)
         } catch {
             return error == .wrongCount ? .tooMany : .fewerCopies
         }
