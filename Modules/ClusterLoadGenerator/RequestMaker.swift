@@ -3,18 +3,19 @@ import Coordinator
 import StateMachines
 import WireFormat
 
-/// A source of requests. It reuses one put and one get, so that a request needs no allocation.
+/// A source of requests. It reuses one put and one get, so that a request for a random key needs no allocation.
 package struct RequestMaker {
     /// Which keys are used, and in which order.
     package enum Keys: Hashable, Sendable {
         /// Random ones of `count` keys, all equally likely.
         case random(count: Int)
-        /// The keys `first`, `first + stride`, … below `end`, once each.
+        /// The keys `first`, `first + stride`, … below `end`, once each, and each with a value of its own.
         case each(first: Int, stride: Int, end: Int)
     }
 
     private let keys: Keys
     private let mix: OperationMix
+    private let valueByteCount: Int
     private var generator: SeededGenerator
     private var nextOfEach: Int
     private var get: GetRequest
@@ -38,12 +39,8 @@ package struct RequestMaker {
             case .random: 0
             case .each(let first, _, _): first
             }
-        var value = ByteBuffer()
-        value.reserveCapacity(plan.valueByteCount)
-        while value.readableBytes < plan.valueByteCount {
-            value.writeInteger(self.generator.next())
-        }
-        let content = Sibling.Content.value(value.readSlice(length: plan.valueByteCount) ?? value, contentType: "")
+        valueByteCount = plan.valueByteCount
+        let content = Self.value(ofByteCount: valueByteCount, using: &self.generator)
         get = GetRequest(key: Self.key(0), options: plan.options)
         put = PutRequest(key: Self.key(0), content: content, options: plan.options)
     }
@@ -61,6 +58,8 @@ package struct RequestMaker {
             guard nextOfEach < end else { return false }
             number = nextOfEach
             nextOfEach += stride
+            // A transfer would compress equal values to almost nothing.
+            put.content = Self.value(ofByteCount: valueByteCount, using: &generator)
         }
         isPut = mix.gets == 0 || generator.below(UInt64(mix.puts + mix.gets)) < UInt64(mix.puts)
         if isPut {
@@ -80,6 +79,15 @@ package struct RequestMaker {
     /// Marks the current request as sent.
     package mutating func sent() {
         isPending = false
+    }
+
+    private static func value(ofByteCount byteCount: Int, using generator: inout SeededGenerator) -> Sibling.Content {
+        var value = ByteBuffer()
+        value.reserveCapacity(byteCount)
+        while value.readableBytes < byteCount {
+            value.writeInteger(generator.next())
+        }
+        return .value(value.readSlice(length: byteCount) ?? value, contentType: "")
     }
 
     private static func key(_ number: Int) -> ByteBuffer {
