@@ -45,6 +45,8 @@ struct StateFingerprint {
         "view",
         // Names that are known only within the node; what they stand for is added by ``addWaiting(_:_:)``.
         "served",
+        // Only for handoff.
+        "latencies",
     ]
 
     /// Properties of `ObjectStore` that do not count.

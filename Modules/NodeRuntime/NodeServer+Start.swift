@@ -136,10 +136,11 @@ extension NodeServer {
             home, directory, configuration, seededBy: &generator, observers: observers)
 
         let loops = Array(group.makeIterator())
+        var controlConfiguration = ControlConfiguration(cluster: configuration.cluster, ring: home.ring)
+        controlConfiguration.limitTransfers(to: configuration.transferRate.map { UInt64(clamping: $0) })
         let machine = ControlPlane(
             own: home.node, membership: home.membership, restoredIncarnation: incarnation,
-            configuration: ControlConfiguration(cluster: configuration.cluster, ring: home.ring),
-            seed: generator.next())
+            configuration: controlConfiguration, seed: generator.next())
         let view = machine.view
         let control = ControlRunner(
             machine: machine, eventLoop: loops[0], storage: storage, observers: observers)

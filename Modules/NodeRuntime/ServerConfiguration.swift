@@ -87,6 +87,9 @@ public struct ServerConfiguration: Sendable {
     public var valueByteLimit = SiblingLimits().valueBytes
     /// The maximum number of hints for single keys. Beyond it, a hint stands for a whole partition.
     public var hintLimit = ObjectStore.Configuration.standardHintLimit
+    /// The maximum number of uncompressed bytes per second, or `nil` for no limit. It applies separately to the
+    /// partitions that this node pulls, to those that it hands off, and to hints.
+    public var transferRate: Int?
     /// The number of event loops, each of which has a request shard, or `nil` for one for each core.
     public var eventLoops: Int?
     /// Subscribers to the node's observations, in addition to its log (``NodeObservers``).

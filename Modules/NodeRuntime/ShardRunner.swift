@@ -287,6 +287,8 @@ final class ShardRunner: @unchecked Sendable {
             operations.append(StoreQueue.Operation(call: call, operation: operation))
         case .exchangeNeeded(let node):
             control(.exchangeNeeded(with: node))
+        case .paceTransfers(let latencies):
+            control(.measured(latencies))
         case .transferNeeded(let cause):
             transferCauses.append(cause)
         case .observe(let observation):

@@ -106,6 +106,9 @@ extension DaemonConfiguration: Configurable {
             Setting(
                 "hint-limit", \.server.hintLimit, .number(in: 0...100_000_000),
                 "The number of hints for single keys. Beyond it, a hint stands for a whole partition."),
+            Setting(
+                "transfer-rate", \.server.transferRate, .byteCount(in: 64 << 10...1 << 40), default: "unlimited",
+                "The maximum bytes per second at which the node pulls partitions, hands them off, or delivers hints."),
         ]
     }
 

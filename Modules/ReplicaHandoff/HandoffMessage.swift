@@ -141,6 +141,13 @@ public struct PulledBatch: Equatable, Sendable {
         self.damaged = damaged ?? .none(of: refused.capacity)
         self.bytesLeft = bytesLeft
     }
+
+    /// The approximate size of the entries in a store, in bytes; O(entries). Rates and progress use it instead of the
+    /// compressed size, so that they have the same unit as ``bytesLeft`` and the sizes in a plan.
+    public var storedByteCount: Int {
+        // The slack in the limit of an object's encoding is about as large as the head of its record.
+        entries.reduce(0) { $0 + $1.key.readableBytes + $1.object.encodedByteLimit }
+    }
 }
 
 /// The limits of these messages.

@@ -10,7 +10,7 @@ extension HintDelivery {
     /// Returns whether there is something to do for a recipient, apart from backoff and throttling: it can be reached,
     /// or it has left the ring, so that its hints can be deleted.
     func canProceed(_ recipient: HintRecipient) -> Bool {
-        guard !isPaused, recipient.hasWork, let view else { return false }
+        guard recipient.hasWork, let view else { return false }
         return view.isReachable(recipient.id) || !view.isMember(recipient.id)
     }
 
@@ -210,7 +210,7 @@ extension HintDelivery {
         if case .pushing(let push, let dirtyPartition) = recipients[index].phase {
             continuePush(push, dirtyPartition, for: index, view, at: now, into: &effects)
         }
-        guard case .idle = recipients[index].phase, !isPaused, recipients[index].readyAt <= now,
+        guard case .idle = recipients[index].phase, recipients[index].readyAt <= now,
             throttle.readyAt <= now
         else { return }
         guard canProceed(recipients[index]) else {

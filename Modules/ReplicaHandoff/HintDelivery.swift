@@ -45,6 +45,11 @@ public struct HintDelivery: TransferMachine, Sendable {
     /// The nodes that are being served.
     public var delivering: [NodeID] { recipients.filter(\.isActive).map(\.id) }
 
+    /// Returns whether an effect belongs to the comparison of a dirty partition, rather than to hints for single keys.
+    public func isPushing(_ ticket: TransferTicket) -> Bool {
+        recipients.contains { if case .pushing(let push, _) = $0.phase { push.owns(ticket) } else { false } }
+    }
+
     /// Handles an event in O(recipients).
     public mutating func receive(
         _ event: consuming TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>

@@ -28,7 +28,7 @@ extension InboundTransfer {
         public var bytesDone: UInt64
         /// The number of bytes left, or 0 if it is not known yet.
         public var bytesLeft: UInt64
-        /// The smoothed rate in bytes per second.
+        /// The smoothed rate in bytes per second, or the average of the last transfer if nothing is needed.
         public var bytesPerSecond: Double
         /// The estimated time left, or `nil` if it is unknown.
         public var remaining: Duration?

@@ -57,7 +57,9 @@ extension InboundTransfer {
             claimDeadline = nil
         }
         if needed.isEmpty {
-            meter.pause()
+            meter.end(at: now)
+        } else {
+            meter.begin(at: now)
         }
         self.view = view
         updateSources(view)

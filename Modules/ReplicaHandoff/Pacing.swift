@@ -53,33 +53,36 @@ struct Throttle: Sendable {
     }
 }
 
-/// Measures a rate in bytes per second, smoothed over about ten seconds.
+/// Measures the rate of a transfer in bytes per second: over about the last ten seconds while it runs, and over all of
+/// it afterwards. A transfer ends with comparisons that move few bytes, so only its average predicts the next one.
 struct RateMeter: Sendable {
     private static let timeConstant = 10.0
 
     private(set) var bytesPerSecond = 0.0
-    private var pending = 0.0
+    private var recent = (bytes: 0.0, seconds: 0.0)
+    private var total = (bytes: 0.0, seconds: 0.0)
     private var last: Instant?
 
-    /// Keeps the rate while nothing is transferred. The time until the next batch does not count.
-    mutating func pause() {
-        last = nil
-        pending = 0
+    /// Begins a transfer, unless one is running.
+    mutating func begin(at now: Instant) {
+        last = last ?? now
+    }
+
+    /// Ends the transfer, and keeps its average rate.
+    mutating func end(at now: Instant) {
+        count(0, at: now)
+        if total.bytes > 0, total.seconds > 0 { bytesPerSecond = total.bytes / total.seconds }
+        (recent, total, last) = ((0, 0), (0, 0), nil)
     }
 
     mutating func count(_ byteCount: Int, at now: Instant) {
-        guard let last else {
-            self.last = now
-            return
-        }
-        pending += Double(byteCount)
-        let elapsed = Double(last.nanoseconds(to: now)) / 1e9
-        // Count batches that arrive together as one.
-        guard elapsed >= 0.05 else { return }
-        let weight = elapsed / (elapsed + Self.timeConstant)
-        let rate = pending / elapsed
-        bytesPerSecond = bytesPerSecond == 0 ? rate : bytesPerSecond + weight * (rate - bytesPerSecond)
-        pending = 0
+        guard let last else { return }
         self.last = now
+        // A long wait for a holder that is down says nothing about the rate.
+        let elapsed = min(Double(last.nanoseconds(to: now)) / 1e9, Self.timeConstant)
+        let decay = Self.timeConstant / (Self.timeConstant + elapsed)
+        recent = (recent.bytes * decay + Double(byteCount), recent.seconds * decay + elapsed)
+        total = (total.bytes + Double(byteCount), total.seconds + elapsed)
+        if total.bytes > 0, total.seconds >= 0.05 { bytesPerSecond = recent.bytes / recent.seconds }
     }
 }

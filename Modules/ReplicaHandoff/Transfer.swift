@@ -24,13 +24,14 @@ public enum TransferEvent: Sendable {
     case partitionDirtied(DirtyPartition)
     /// This node's copies of these partitions have lost records.
     case damaged(PartitionSet)
-    /// Another node has answered a request; `byteCount` is the size of the answer.
+    /// Another node has answered a request; `byteCount` is the ``PulledBatch/storedByteCount`` of a batch.
     case answered(TransferTicket, HandoffResponse, byteCount: Int)
     /// A request could not be sent, or its answer was lost.
     case failed(TransferTicket)
     /// The store has carried out a task.
     case stored(TransferTicket, StorageAnswer)
-    /// Whether to start nothing new, because requests of clients come first. `NodeCore` does not send this event yet.
+    /// Whether to read no further batches of partitions, because requests of clients come first (``TransferPacer``).
+    /// Hints for single keys are still delivered.
     case paused(Bool)
 }
 

@@ -17,7 +17,7 @@ import WireFormat
         case nil: "nothing"
         case .event(.exchangeAnswered): "exchange answered"
         case .event(.exchangeFailed): "exchange failed"
-        case .event(.handoffAnswered(let ticket, _, _)): ticket == Self.ticket ? "handoff answered" : "another ticket"
+        case .event(.handoffAnswered(let ticket, _)): ticket == Self.ticket ? "handoff answered" : "another ticket"
         case .event(.handoffFailed(let ticket)): ticket == Self.ticket ? "handoff failed" : "another ticket"
         case .event: "another event"
         case .statistics(let number, let statistics): "\(number): \(statistics?.keys.description ?? "none")"

@@ -55,6 +55,7 @@ import Testing
             rejected: ["0", "4194303", "1025GiB", "5%", "off", ""]),
         Limit("accept-loss", accepted: ["on", "off"], rejected: words + ["true", "yes"]),
         Limit("hint-limit", accepted: ["0", "100000000"], rejected: ["100000001", "-1", "1k"]),
+        Limit("transfer-rate", accepted: ["64KiB", "1024GiB"], rejected: ["0", "65535", "1025GiB"]),
         Limit(
             "read", accepted: ["1", "16", "quorum", "all", "one"], rejected: ["0", "17", "01", "+1", "two", "", "ONE"]),
         Limit("write", accepted: ["1", "16", "quorum", "all", "one"], rejected: ["0", "17", "-1", "majority", ""]),

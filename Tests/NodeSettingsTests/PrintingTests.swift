@@ -28,6 +28,7 @@ import Testing
                 # disk-reserve: 1/32 of the disk, from 4MiB to 256MiB
                 accept-loss: "off"
                 hint-limit: 1000000
+                # transfer-rate: unlimited
                 read: quorum
                 write: quorum
                 hedging: "on"
@@ -68,6 +69,7 @@ import Testing
                 disk-reserve: "64MiB"
                 accept-loss: "on"
                 hint-limit: 0
+                transfer-rate: "20MiB"
                 read: one
                 write: 2
                 hedging: "off"

@@ -90,6 +90,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("disk-reserve", "64MiB", "1GiB") { $0.server.diskReserve == 64 << 20 },
         Sample("accept-loss", "on", "off") { $0.server.acceptsLoss },
         Sample("hint-limit", "0", "5") { $0.server.hintLimit == 0 },
+        Sample("transfer-rate", "20MiB", "1GiB") { $0.server.transferRate == 20 << 20 },
         Sample("read", "one", "2") { $0.server.read == .one },
         Sample("write", "2", "all") { $0.server.write == .count(2) },
         Sample("hedging", "off", "on") { !$0.server.isHedging },

@@ -36,6 +36,22 @@ import Testing
         #expect(bench.machine.pending.isEmpty)
     }
 
+    @Test("A pause stops the comparison of a dirty partition, but not the hints for single keys")
+    func paused() {
+        let (keys, partition) = (bench(), bench())
+        for bench in [keys, partition] {
+            _ = bench.tell(.viewChanged(view(owners: [1, 2], holders: [1, 2])))
+            _ = bench.tell(.paused(true))
+        }
+        #expect(keys.tell(.hintAdded(node(2))) == [scan(1)])
+        #expect(!keys.machine.isPushing(ticket(1)))
+        let mark = DirtyPartition(recipient: node(2), partition: PartitionID(index: 0), generation: 1)
+        #expect(partition.tell(.partitionDirtied(mark)).isEmpty)
+        #expect(partition.machine.nextDeadline == nil)
+        #expect(partition.tell(.paused(false)) == [.store(.scan(partitions(0), from: 0, limit: 1024), ticket(1))])
+        #expect(partition.machine.isPushing(ticket(1)))
+    }
+
     @Test("Only a confirmed delivery deletes a hint")
     func otherAnswers() {
         for answer in [HandoffResponse.busy, .failed, .wanted([]), .differentView(.zero)] {

@@ -174,6 +174,7 @@ struct LifecycleTests {
             { $0.timeout = .seconds(Int64.min) }, { $0.timeout = .seconds(Int64.max) },
             { $0.valueByteLimit = -1 }, { $0.valueByteLimit = .max }, { $0.hintLimit = .min }, { $0.hintLimit = .max },
             { $0.diskReserve = .min }, { $0.diskReserve = .max },
+            { $0.transferRate = .min }, { $0.transferRate = .max },
             { $0.weight = 0 }, { $0.weight = .max },
             { $0.cluster = "" }, { $0.cluster = String(repeating: "c", count: 5000) },
             { $0.name = "" }, { $0.name = String(repeating: "n", count: 5000) },

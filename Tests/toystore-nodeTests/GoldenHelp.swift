@@ -72,6 +72,8 @@ let goldenHelp = """
                               then count as absent. (default: off)
       --hint-limit <number>   The number of hints for single keys. Beyond it, a hint stands for a whole
                               partition. (default: 1000000)
+      --transfer-rate <size>  The maximum bytes per second at which the node pulls partitions, hands
+                              them off, or delivers hints. (default: unlimited)
 
     REQUESTS:
       --read <number|quorum|all|one>

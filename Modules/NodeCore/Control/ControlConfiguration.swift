@@ -34,4 +34,11 @@ public struct ControlConfiguration: Sendable {
         self.cluster = cluster
         self.ring = ring
     }
+
+    /// Limits each kind of transfer to a number of bytes per second; `nil` for no limit.
+    public mutating func limitTransfers(to bytesPerSecond: UInt64?) {
+        inbound.bytesPerSecond = bytesPerSecond
+        hints.bytesPerSecond = bytesPerSecond
+        outbound.bytesPerSecond = bytesPerSecond
+    }
 }

@@ -64,10 +64,12 @@ public enum ControlEvent: Sendable {
     case viewAdopted(RingEpoch)
     /// An event for the transfer machines, such as the contents of the store at the start, a stored hint, or damage.
     case transfer(TransferEvent)
+    /// A shard has answered requests with these latencies.
+    case measured(RequestLatencies)
     /// A node has sent a request about whole partitions.
     case handoffRequested(HandoffRequest, from: NodeID, ControlCaller)
-    /// A node has answered a request about whole partitions; `byteCount` is the size of the answer.
-    case handoffAnswered(ControlTicket, HandoffResponse, byteCount: Int)
+    /// A node has answered a request about whole partitions.
+    case handoffAnswered(ControlTicket, HandoffResponse)
     /// A request about whole partitions could not be sent, or its answer was lost.
     case handoffFailed(ControlTicket)
     /// The store has carried out a ``ControlEffect/storage(_:_:)``.

@@ -79,8 +79,7 @@ extension ControlPlane {
         let view = publisher.adopted
         switch request {
         case .pull(let pull) where pull.partitions.capacity == configuration.ring.partitions:
-            let refused = view.refusals(of: pull, by: node)
-            effects.emit(.storage(.pull(pull, refused: refused, heldCount: view.held.count), .request(caller)))
+            admit(WaitingPull(request: pull, node: node, caller: caller), at: now, into: &effects)
         case .offer(let offer) where view.canConfirm(offer.partition, at: offer.epoch):
             effects.emit(.storage(.compare(offer), .request(caller)))
         case .deliver(let entries, let epoch)

@@ -18,6 +18,7 @@ import WireFormat
 ///               └── UnwrittenCommits: changes by operators
 /// ```
 /// `ExchangeTable` limits the exchanges of memberships, and `MemberClocks` reads the members' clocks from messages.
+/// `TransferPacer` pauses transfers if they delay requests.
 ///
 /// The members exchange their memberships, which converge by merging: when a membership changes, when a gossip message
 /// has another digest, when two nodes disagree about a partition, and when a member joins or returns. The ring is a
@@ -29,6 +30,9 @@ public struct ControlPlane: StateMachine, ~Copyable {
     var gossip: SWIM
     var gossipEffects = Effects<GossipEffect>()
     var transfers: TransferHost
+    var pacer = TransferPacer()
+    var pacerEffects = Effects<TransferPacer.Effect>()
+    var waitingPulls: [WaitingPull] = []
 
     var durableMembership: DurableMembership
     var startup = StartupGuard()
@@ -88,7 +92,7 @@ public struct ControlPlane: StateMachine, ~Copyable {
     private var earliestDeadline: Instant? {
         [
             gossip.nextDeadline, transfers.nextDeadline, durableMembership.nextDeadline, startup.nextDeadline,
-            rollback.nextDeadline, reachability.nextDeadline,
+            rollback.nextDeadline, reachability.nextDeadline, pacer.nextDeadline,
         ].lazy.compactMap { $0 }.min()
     }
 
@@ -147,15 +151,20 @@ public struct ControlPlane: StateMachine, ~Copyable {
                 hasInventory = true
             }
             notifyTransfers(event, at: now, into: &effects)
+        case .measured(let latencies):
+            notifyPacer(.measured(latencies), at: now, into: &effects)
         case .handoffRequested(let request, let node, let caller):
             serve(request, from: node, caller, at: now, into: &effects)
-        case .handoffAnswered(let ticket, let response, let byteCount):
+        case .handoffAnswered(let ticket, let response):
+            let byteCount = if case .pulled(let batch) = response { batch.storedByteCount } else { 0 }
             deliverResult(of: ticket, at: now, into: &effects) { .answered($0, response, byteCount: byteCount) }
         case .handoffFailed(let ticket):
             deliverResult(of: ticket, at: now, into: &effects) { .failed($0) }
         case .stored(.request(let caller), let answer):
+            chargePacer(for: answer, .request(caller), at: now, into: &effects)
             effects.emit(.answerHandoff(HandoffResponse(answer), caller))
         case .stored(let ticket, let answer):
+            chargePacer(for: answer, ticket, at: now, into: &effects)
             deliverResult(of: ticket, at: now, into: &effects) { .stored($0, answer) }
         }
     }
@@ -174,6 +183,8 @@ public struct ControlPlane: StateMachine, ~Copyable {
         reportClocks(into: &effects)
         gossip.expire(at: now, into: &gossipEffects)
         carryOutGossip(at: now, into: &effects)
+        pacer.expire(at: now, into: &pacerEffects)
+        carryOutPacing(at: now, into: &effects)
         for kind in TransferKind.allCases {
             for effect in transfers.expire(kind, at: now) {
                 carryOut(effect, of: kind, at: now, into: &effects)

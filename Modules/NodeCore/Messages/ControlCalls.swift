@@ -124,9 +124,7 @@ public struct ControlCalls {
                 let exchange = try MembershipExchange(decoding: &payload, knowing: membership)
                 return .event(.exchangeAnswered(exchange, from: node))
             case .handoff(let ticket):
-                let byteCount = payload.readableBytes
-                return .event(
-                    .handoffAnswered(ticket, try HandoffResponse(decoding: &payload), byteCount: byteCount))
+                return .event(.handoffAnswered(ticket, try HandoffResponse(decoding: &payload)))
             case .statistics(let number):
                 return .statistics(number, try NodeStatistics(decoding: &payload))
             }

@@ -55,6 +55,7 @@ extension RequestShard {
             coordinatorRejected(call, .storage(what, outcome: .notApplied), at: now, into: &effects)
         case .coordinated(let response, _):
             forwards.remove(call.slot)
+            latencies.record(since: work.put.began, at: now, into: &effects)
             if case .failed(let failure) = response {
                 effects.emit(.observe(.failed(failure)))
             } else {

@@ -58,6 +58,7 @@ extension RequestShard {
         case (.caller(let caller), .failed(let failure)):
             failClient(failure, caller, into: &effects)
         case (.caller(let caller), _):
+            latencies.record(since: work.began, at: now, into: &effects)
             effects.emit(.observe(.repliedToRead(nanoseconds: work.began.nanoseconds(to: now))))
             effects.emit(.reply(response, to: caller))
         }

@@ -36,6 +36,7 @@ extension RequestShard {
         }
         if let outcome = step.reply {
             let response = response(for: outcome, of: work)
+            latencies.record(since: work.put.began, at: now, into: &effects)
             if case .failed(let failure) = response {
                 effects.emit(.observe(.failed(failure)))
             } else {

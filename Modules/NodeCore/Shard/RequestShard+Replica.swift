@@ -10,6 +10,7 @@ import Storage
 /// completed it.
 struct ServedWork {
     let caller: Caller
+    let began: Instant
 }
 
 extension RequestShard {
@@ -24,7 +25,7 @@ extension RequestShard {
                 effects.emit(.answerPeer(.differentView(view.ring.epoch), to: caller))
                 return
             }
-            guard let slot = accept(caller, into: &effects) else { return }
+            guard let slot = accept(caller, at: now, into: &effects) else { return }
             effects.emit(.load(CallID(.served, slot), token: token.value, key: key))
         case .store(let key, let object, let purpose):
             let token = view.ring.tokenSpace.token(of: key)
@@ -37,11 +38,11 @@ extension RequestShard {
                 effects.emit(.answerPeer(.differentView(view.ring.epoch), to: caller))
                 return
             }
-            guard let slot = accept(caller, into: &effects) else { return }
+            guard let slot = accept(caller, at: now, into: &effects) else { return }
             effects.emit(.store(CallID(.served, slot), .merge(token: token.value, key: key, object: object)))
             reportIfNotOwner(token, into: &effects)
             if PlantedBug.replicaAnswersBeforeCommit.isPlanted {
-                committedForPeer(slot, nil, into: &effects)
+                committedForPeer(slot, nil, at: now, into: &effects)
             }
         case .coordinate(let put, let placement, let lease):
             let token = view.ring.tokenSpace.token(of: put.key)
@@ -87,9 +88,11 @@ extension RequestShard {
     }
 
     mutating func committedForPeer(
-        _ slot: SlotID, _ failure: StorageFailure?, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, _ failure: StorageFailure?, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         guard let work = served.remove(slot) else { return }
+        // A node to which no client is connected must not delay the writes of others either.
+        latencies.record(since: work.began, at: now, into: &effects)
         let response = failure == nil ? ReplicaResponse.stored(durable: configuration.isDurable) : .failed
         effects.emit(.answerPeer(response, to: work.caller))
     }
@@ -120,8 +123,9 @@ extension RequestShard {
         NodeTime(bootID: configuration.bootID, instant: now)
     }
 
-    private mutating func accept(_ caller: Caller, into effects: inout Effects<ShardEffect>) -> SlotID? {
-        guard let slot = served.insert(ServedWork(caller: caller)) else {
+    private mutating func accept(_ caller: Caller, at now: Instant, into effects: inout Effects<ShardEffect>) -> SlotID?
+    {
+        guard let slot = served.insert(ServedWork(caller: caller, began: now)) else {
             effects.emit(.answerPeer(.busy, to: caller))
             return nil
         }

@@ -27,6 +27,7 @@ public struct RequestShard: StateMachine {
     var down = DownNodes()
     var clocks = CoordinatorClocks()
     var hedge: HedgeDelay
+    var latencies = LatencyReporter()
     var gets: WorkTable<GetWork>
     var puts: WorkTable<PutWork>
     var forwards: WorkTable<ForwardWork>
@@ -187,7 +188,7 @@ public struct RequestShard: StateMachine {
     ) {
         switch call.table {
         case .puts: putCommitted(call, failure, at: now, into: &effects)
-        case .served: committedForPeer(call.slot, failure, into: &effects)
+        case .served: committedForPeer(call.slot, failure, at: now, into: &effects)
         case .gets: writeBackCommitted(call, failure, at: now, into: &effects)
         case .forwards, nil: break
         }

@@ -55,6 +55,8 @@ public enum ShardEffect: Sendable {
     case exchangeNeeded(with: NodeID)
     /// Transfer something that was stored here to other nodes.
     case transferNeeded(TransferCause)
+    /// Pace transfers by these latencies (``ControlEvent/measured(_:)``); at most ten times a second.
+    case paceTransfers(RequestLatencies)
     /// Count something.
     case observe(ShardObservation)
 }

@@ -43,6 +43,8 @@ extension SingleThreadedNode {
             store(operation, call, ofShard: index)
         case .exchangeNeeded(let node):
             inbox.emit(.control(.exchangeNeeded(with: node)))
+        case .paceTransfers(let latencies):
+            inbox.emit(.control(.measured(latencies)))
         case .transferNeeded(let cause):
             inbox.emit(.control(.transfer(TransferEvent(cause))))
         case .observe(let observation):

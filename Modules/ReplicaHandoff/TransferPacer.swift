@@ -1,0 +1,125 @@
+public import StateMachines
+
+/// Pauses a node's background work, so that the 99th percentile of its requests' latency stays near its usual value.
+///
+/// ```
+///              work was done, and there are requests
+///   running ────────────────────────────────────────► paused
+///      ▲                                                │
+///      └──────── after bytes ÷ rate, at most 1 s ───────┘
+/// ```
+/// The *baseline* is the 99th percentile of the last 5 to 10 seconds of requests without background work. A request is
+/// *late* if it takes a quarter longer than that, and more than 2 ms. After each ``window``, the rate rises if fewer
+/// than one in a hundred requests were late, and falls if more were.
+///
+/// The rate never falls below ``minimumRate``. Requests at that rate count for the baseline too. So if requests have
+/// become slow for another reason, such as more clients, the baseline follows them and the rate rises again.
+public struct TransferPacer: StateMachine, Sendable {
+    /// What the pacer is told.
+    public enum Event: Sendable {
+        /// Requests were answered with these latencies.
+        case measured(RequestLatencies)
+        /// Background work was done that costs as much as sending this number of bytes.
+        case worked(byteCount: Int)
+    }
+
+    /// What the pacer wants done.
+    public enum Effect: Equatable, Sendable {
+        /// Start no further background work.
+        case pause
+        /// Start the work that has waited.
+        case resume
+    }
+
+    /// The minimum time between two changes of the rate. Latencies need not be reported more often.
+    public static let window = Duration.milliseconds(100)
+    /// The time without reports of latencies after which work runs at full speed.
+    public static let idleTime = Duration.seconds(1)
+    /// The lowest rate, in bytes per second.
+    public static let minimumRate = Double(2 << 20)
+    /// The highest rate, at which a full batch still causes a pause.
+    private static let maximumRate = Double(200 << 20)
+    /// Shorter pauses are added up, to save timers. Longer ones would let the requests of other nodes time out.
+    private static let pauses = Duration.milliseconds(1)...Duration.seconds(1)
+    /// The latency in nanoseconds that is never late. On a nearly idle node, any work would exceed the baseline.
+    private static let harmlessLatency: Int64 = 2_000_000
+    /// The relative change of the rate for each percent of requests by which a window misses the goal.
+    private static let gain = 0.05
+    /// The number of windows in each half of the baseline.
+    private static let baselineWindows = 50
+
+    /// The rate in bytes per second that applies while there are requests.
+    public private(set) var rate = 4 * minimumRate
+    /// Whether background work has to wait.
+    public private(set) var isPaused = false
+    private var readyAt = Instant.zero
+    private var idleAt = Instant.zero
+    /// The time from which requests count as undisturbed. A slow batch can take several windows without a pause.
+    private var quietAt = Instant.zero
+    private var current = Window(began: .zero)
+    private var baseline = (older: RequestLatencies(), newer: RequestLatencies(), windows: 0)
+
+    private struct Window {
+        let began: Instant
+        var latencies = RequestLatencies()
+        var hasPaused = false
+    }
+
+    /// Creates a pacer that has seen no requests.
+    public init() {}
+
+    /// The end of the pause.
+    public var nextDeadline: Instant? { isPaused ? readyAt : nil }
+
+    /// Handles an event in O(1).
+    public mutating func receive(_ event: consuming Event, at now: Instant, into effects: inout Effects<Effect>) {
+        switch consume event {
+        case .measured(let latencies):
+            if now < idleAt {
+                current.latencies.merge(latencies)
+                if current.began.advanced(by: Self.window) <= now { endWindow(at: now) }
+            } else {
+                // These requests may have met work at full speed, so they do not count.
+                current = Window(began: now)
+            }
+            idleAt = now.advanced(by: Self.idleTime)
+        case .worked(let byteCount):
+            guard now < idleAt, byteCount > 0 else { return }
+            let cost = min(Double(byteCount) / rate * 1e9, Double(Self.pauses.upperBound.nanoseconds))
+            readyAt = min(
+                max(readyAt, now).advanced(byNanoseconds: Int64(cost)), now.advanced(by: Self.pauses.upperBound))
+            guard !isPaused, now.advanced(by: Self.pauses.lowerBound) <= readyAt else { return }
+            isPaused = true
+            current.hasPaused = true
+            quietAt = readyAt.advanced(by: Self.idleTime)
+            effects.emit(.pause)
+        }
+    }
+
+    /// Ends the pause if it is time.
+    public mutating func expire(at now: Instant, into effects: inout Effects<Effect>) {
+        guard isPaused, readyAt <= now else { return }
+        isPaused = false
+        effects.emit(.resume)
+    }
+
+    private mutating func endWindow(at now: Instant) {
+        let ended = current
+        current = Window(began: now, hasPaused: isPaused)
+        guard ended.latencies.count > 0 else { return }
+        if quietAt <= now || rate == Self.minimumRate {
+            if baseline.windows == Self.baselineWindows {
+                baseline = (baseline.newer, RequestLatencies(), 0)
+            }
+            baseline.newer.merge(ended.latencies)
+            baseline.windows += 1
+        }
+        guard ended.hasPaused else { return }
+        var usual = baseline.older
+        usual.merge(baseline.newer)
+        let late = ended.latencies.count(above: max(usual.p99 / 4 * 5, Self.harmlessLatency))
+        let percent = 100 * Double(late) / Double(ended.latencies.count)
+        // One slow sync delays many requests, so a single window can at most halve the rate.
+        rate = min(max(rate / min(1 + Self.gain * (percent - 1), 2), Self.minimumRate), Self.maximumRate)
+    }
+}

@@ -1,0 +1,54 @@
+import Causality
+import ReplicaHandoff
+import Ring
+import StateMachines
+import Testing
+
+@testable import NodeCore
+
+/// How latencies reach the pacer, and what its pauses stop.
+@Suite struct PacedTransferTests {
+    @Test(arguments: [(10, [11, 10, 10]), (500, [])])
+    func `a shard reports latencies once per window, unless it is nearly idle`(milliseconds: Int, counts: [Int]) throws
+    {
+        var run = try RequestShardTests.Run()
+        var reported: [Int] = []
+        for _ in 0..<31 {
+            let (own, others, _) = try run.beginWrite()
+            var effects = run.wait(.milliseconds(1)) + run.receive(.committed(own, nil))
+            for call in others {
+                effects += run.receive(.replicaResponse(call, .stored(durable: true)))
+            }
+            for case .paceTransfers(let latencies) in effects + run.wait(.milliseconds(milliseconds - 1)) {
+                reported.append(latencies.count)
+            }
+        }
+        #expect(reported == counts)
+    }
+
+    @Test func `a limited number of pulls wait for the end of a pause`() {
+        let (own, ring) = (NodeID(high: 1, low: 1), RingConfiguration.standard)
+        let all = PartitionSet.all(of: ring.partitions)
+        let member = Member(id: own, name: "n1", host: "10.0.0.1", port: 7400, state: .up, holdings: all)
+        var control = ControlPlane(
+            own: own, membership: Membership([member]), restoredIncarnation: 1,
+            configuration: ControlConfiguration(cluster: "virtual", ring: ring), seed: 1)
+        var effects = Effects<ControlEffect>()
+        let caller = ControlCaller(connection: 1, requestID: 1)
+        let entry = TransferEntry(key: ByteBuffer(repeating: 0, count: 1 << 16), object: Object())
+        let batch = PulledBatch(entries: [entry], next: nil, refused: all, bytesLeft: 0)
+        control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
+        control.receive(.stored(.request(caller), .pulled(batch)), at: .zero, into: &effects)
+        _ = effects.takeAll()
+
+        let pull = HandoffRequest.pull(PullRequest(partitions: all, from: 0, byteLimit: 1, epoch: .zero))
+        for _ in 0...WaitingPull.limit {
+            control.receive(.handoffRequested(pull, from: NodeID(high: 2, low: 2), caller), at: .zero, into: &effects)
+        }
+        let rejections = effects.takeAll().map { if case .answerHandoff(.busy, _) = $0 { true } else { false } }
+        #expect(rejections == [true])
+        control.expire(at: control.nextDeadline ?? .zero, into: &effects)
+        let reads = effects.takeAll().count { if case .storage(.pull, _) = $0 { true } else { false } }
+        #expect(reads == WaitingPull.limit)
+    }
+}
