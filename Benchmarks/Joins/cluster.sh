@@ -82,7 +82,7 @@ admit() {
 # await_joined NODE: sets `joined` to the seconds from the admission until the node has all its partitions. It reads the
 # log, because asking for the status would take processor time from the nodes.
 await_joined() {
-    until grep -q '^ready ' "$folder/n$1.log"; do keep_waiting 0.05; done
+    until grep -q 'this node is up' "$folder/n$1.log"; do keep_waiting 0.05; done
     joined="($EPOCHREALTIME - $admitted)"
 }
 
