@@ -14,7 +14,11 @@ extension LogEngine {
         }
     }
 
-    /// Makes sure that `byteCount` bytes fit after the end of the log without a change of metadata.
+    /// The size from which it costs more to write a batch's blocks twice than to sync the length of the file.
+    private static let largeBatchByteCount = 192 << 10
+
+    /// Makes sure that `byteCount` bytes fit after the end of the log. Unless the batch is large, the new space is
+    /// filled with zeros, so that syncs change no metadata.
     func makeRoom(for byteCount: Int, _ use: SpaceUse, _ writer: inout Writer) throws(StorageFailure) {
         guard let active = writer.active, active.end + byteCount <= active.capacity else {
             try openSegment(for: byteCount, use, &writer)
@@ -24,7 +28,11 @@ extension LogEngine {
         guard needed > active.allocated else { return }
         let wanted = min(active.capacity, max(needed, active.allocated + configuration.preallocationByteCount))
         let target = try extent(from: active.allocated, needed: needed, wanted: wanted, use, &writer)
-        try active.file.preallocate(target)
+        // If space may run out, the zeros also show that before the batch is written.
+        let hasAmpleSpace = reserve.byteCount > 0 && target == wanted && !writer.isShort
+        if byteCount < Self.largeBatchByteCount || !hasAmpleSpace {
+            try active.file.preallocate(target)
+        }
         writer.active?.allocated = target
     }
 

@@ -8,7 +8,7 @@ struct FullStoreTests {
     /// An engine on a small disk, and its expected content.
     private struct FullStore {
         let disk: VirtualFileSystem
-        let engine: LogEngine
+        var engine: LogEngine
         var model: [Int: Int] = [:]
         var generator: SeededGenerator
 
@@ -47,6 +47,18 @@ struct FullStoreTests {
             }
             #expect(engine.statistics.records == model.count, comment)
         }
+    }
+
+    @Test("large batches are written without zeros ahead, unless space is short", arguments: [false, true])
+    func largeBatches(isShort: Bool) throws {
+        var store = try FullStore(capacity: (isShort ? 400 : 1000) << 20, reserved: 256 << 20, seed: 1)
+        for (number, count) in [3 << 20, 2 << 20, 100].enumerated() {
+            #expect(try store.put(number, count: count))
+        }
+        #expect(store.disk.usedBytes >> 20 == (isShort ? 8 : 5))
+        store.disk.crash(using: &store.generator)
+        store.engine = try LogEngine(store.disk, directory: "node", configuration: LogEngine.Configuration())
+        try store.check("after a crash")
     }
 
     @Test(
