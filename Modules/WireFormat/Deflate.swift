@@ -12,7 +12,7 @@ enum Deflate {
     }
 
     /// The size of the sample that decides whether to compress. Shorter data is always compressed.
-    private static let sampleByteCount = 1 << 14
+    private static let sampleByteCount = 1 << 12
 
     /// Returns the CRC-32 of RFC 1952.
     static func checksum(of bytes: ByteBuffer) -> UInt32 {

@@ -44,6 +44,32 @@ import WireFormat
         #expect(entries.map(\.token) == [1000])
     }
 
+    @Test(arguments: [false, true])
+    func `a comparison finds exactly the missing entries of an offer, in any order`(isShuffled: Bool) throws {
+        let store = try store()
+        for index in 0..<600 {
+            let write = ClientWrite(
+                token: UInt64(index / 3 * 2), key: ByteBuffer(string: "key-\(index)"),
+                content: .value(ByteBuffer(), contentType: ""), seeing: .everythingHere)
+            _ = store.prepare(.write(write), wall: 1)
+        }
+        try store.commit()
+        let stored = store.reader.page(tokens: 0...UInt64.max, limit: 600).entries.map {
+            OfferRequest.Entry(token: $0.token, hash: $0.hash)
+        }
+        var entries = stored.flatMap {
+            [$0, .init(token: $0.token, hash: 0), .init(token: $0.token + 1, hash: $0.hash)]
+        }
+        entries.append(.init(token: .max, hash: 0))
+        entries.sort { isShuffled ? $0.hash < $1.hash : $0.token < $1.token }
+
+        let offer = OfferRequest(partition: PartitionID(index: 0), entries: entries, epoch: .zero)
+        let known = Set(stored)
+        #expect(
+            StorageTask.compare(offer).read(from: store.reader, ring: try ring())
+                == .missing(entries.indices.filter { !known.contains(entries[$0]) }))
+    }
+
     @Test func `a pull reports damaged partitions, and all partitions if records may be missing`() throws {
         let disk = VirtualFileSystem()
         let (store, engine) = try DamagedStoreTests.store(on: disk)

@@ -149,10 +149,22 @@ extension ObjectReader {
         return (result, unreadable)
     }
 
+    /// Returns the indices of the offered entries that are not stored here. It reads the index in pages, because
+    /// threads that take its lock for each entry spend most of their time waiting for each other.
     fileprivate func missing(of offer: OfferRequest) -> [Int] {
-        offer.entries.indices.filter { index in
+        var stored: ArraySlice<IndexEntry> = []
+        var covered: ClosedRange<UInt64>?
+        return offer.entries.indices.filter { index in
             let entry = offer.entries[index]
-            return !entries(of: entry.token).contains { $0.hash == entry.hash }
+            if let tokens = covered, tokens.contains(entry.token) {
+                stored = stored.drop { $0.token < entry.token }
+                covered = entry.token...tokens.upperBound
+            } else {
+                let page = page(tokens: entry.token...UInt64.max, limit: min(offer.entries.count - index, 128))
+                stored = page.entries[...]
+                covered = entry.token...(page.next.map { $0 - 1 } ?? .max)
+            }
+            return !stored.prefix { $0.token == entry.token }.contains { $0.hash == entry.hash }
         }
     }
 
