@@ -7,8 +7,7 @@ for index in 1 2 3 4 5; do
     ports[index]=$port
 done
 data=${DATA:-$folder}/$megabytes
-# The fourth node gets three quarters of the keys.
-load=("$PROGRAMS/toystore-bench" load --json --value-size 1024 --keys $((megabytes * 1000000 / 1024 * 4 / 3)))
+load=("$PROGRAMS/toystore-bench" load --json --value-size 1024)
 seeds=()
 for index in 1 2 3; do
     load+=(--target "127.0.0.1:${ports[index]}")
@@ -55,8 +54,10 @@ stop_nodes() {
 
 create_data() {
     start_three --expect 3 --durability interval
-    "${load[@]}" --mix get --w all --in-flight 64 --warmup 1ms --duration 100ms | jq -e '.unwrittenKeys == 0' \
-        >/dev/null || fail "not all keys were written" "$folder/n1.log"
+    # The fourth node gets three quarters of the keys.
+    "${load[@]}" --keys $((megabytes * 1000000 / 1024 * 4 / 3)) --mix get --w all --in-flight 64 --warmup 1ms \
+        --duration 100ms | jq -e '.unwrittenKeys == 0' >/dev/null ||
+        fail "not all keys were written" "$folder/n1.log"
     kill "${started[@]}"
     wait
     started=()
@@ -64,7 +65,7 @@ create_data() {
     mv "$folder/nodes" "$data"
 }
 
-# Starts three nodes with a copy of the data, which is then in the page cache.
+# Starts three nodes with a copy of the data.
 restore_cluster() {
     SECONDS=0
     stop_nodes
