@@ -9,11 +9,11 @@ public import StateMachines
 ///      └──────── after bytes ÷ rate, at most 1 s ───────┘
 /// ```
 /// The *baseline* is the 99th percentile of the last 5 to 10 seconds of requests without background work. A request is
-/// *late* if it takes a quarter longer than that, and more than 2 ms. After each ``window``, the rate rises if fewer
+/// *late* if it takes an eighth longer than that, and more than 2 ms. After each ``window``, the rate rises if fewer
 /// than one in a hundred requests were late, and falls if more were.
 ///
-/// The rate never falls below ``minimumRate``. Requests at that rate count for the baseline too. So if requests have
-/// become slow for another reason, such as more clients, the baseline follows them and the rate rises again.
+/// The rate never falls below ``minimumRate``. After three seconds near it, requests count for the baseline again. So
+/// if they have become slow for another reason, such as more clients, the baseline follows them and the rate rises.
 public struct TransferPacer: StateMachine, Sendable {
     /// What the pacer is told.
     public enum Event: Sendable {
@@ -47,6 +47,8 @@ public struct TransferPacer: StateMachine, Sendable {
     private static let gain = 0.05
     /// The number of windows in each half of the baseline.
     private static let baselineWindows = 50
+    /// The number of windows near the lowest rate after which the queues that faster work has caused are gone.
+    private static let settlingWindows = 30
 
     /// The rate in bytes per second that applies while there are requests.
     public private(set) var rate = 4 * minimumRate
@@ -56,6 +58,8 @@ public struct TransferPacer: StateMachine, Sendable {
     private var idleAt = Instant.zero
     /// The time from which requests count as undisturbed. A slow batch can take several windows without a pause.
     private var quietAt = Instant.zero
+    /// The number of consecutive windows near the lowest rate.
+    private var slowWindows = 0
     private var current = Window(began: .zero)
     private var baseline = (older: RequestLatencies(), newer: RequestLatencies(), windows: 0)
 
@@ -70,6 +74,12 @@ public struct TransferPacer: StateMachine, Sendable {
 
     /// The end of the pause.
     public var nextDeadline: Instant? { isPaused ? readyAt : nil }
+
+    /// Returns how many bytes a batch should have at most. A request may have to wait for a whole batch, so batches
+    /// shrink with the rate.
+    public func batchByteLimit(at now: Instant) -> Int {
+        now < idleAt ? max(Int(rate) / 128, 64 << 10) : .max
+    }
 
     /// Handles an event in O(1).
     public mutating func receive(_ event: consuming Event, at now: Instant, into effects: inout Effects<Effect>) {
@@ -107,7 +117,8 @@ public struct TransferPacer: StateMachine, Sendable {
         let ended = current
         current = Window(began: now, hasPaused: isPaused)
         guard ended.latencies.count > 0 else { return }
-        if quietAt <= now || rate == Self.minimumRate {
+        slowWindows = rate < 2 * Self.minimumRate ? slowWindows + 1 : 0
+        if quietAt <= now || slowWindows > Self.settlingWindows {
             if baseline.windows == Self.baselineWindows {
                 baseline = (baseline.newer, RequestLatencies(), 0)
             }
@@ -117,7 +128,7 @@ public struct TransferPacer: StateMachine, Sendable {
         guard ended.hasPaused else { return }
         var usual = baseline.older
         usual.merge(baseline.newer)
-        let late = ended.latencies.count(above: max(usual.p99 / 4 * 5, Self.harmlessLatency))
+        let late = ended.latencies.count(above: max(usual.p99 / 8 * 9, Self.harmlessLatency))
         let percent = 100 * Double(late) / Double(ended.latencies.count)
         // One slow sync delays many requests, so a single window can at most halve the rate.
         rate = min(max(rate / min(1 + Self.gain * (percent - 1), 2), Self.minimumRate), Self.maximumRate)

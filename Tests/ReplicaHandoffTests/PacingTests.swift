@@ -30,7 +30,9 @@ import Testing
 
     @Test func `work pauses only while there are requests, and for at most a second`() {
         #expect(bench.tell(.worked(byteCount: .max)).isEmpty)
+        #expect(bench.machine.batchByteLimit(at: bench.now) == .max)
         run(windows: 1, isWorking: false)
+        #expect(bench.machine.batchByteLimit(at: bench.now) == 64 << 10)
         #expect(bench.tell(.worked(byteCount: 1 << 20)) == [.pause])
         #expect(bench.machine.nextDeadline == bench.now.advanced(by: .milliseconds(125)))
         #expect(bench.tell(.worked(byteCount: .max)).isEmpty)
@@ -48,7 +50,7 @@ import Testing
     @Test func `the rate has a floor, and recovers if requests have become slow for another reason`() {
         run(windows: 20, isWorking: false)
         #expect((1...4).map { run(windows: 1, milliseconds: 10 << $0) } == [4, 2, 2, 2])
-        #expect(run(windows: 100, milliseconds: 160) > 100)
+        #expect(run(windows: 130, milliseconds: 160) > 100)
     }
 
     @Test func `the baseline forgets a slow period`() {

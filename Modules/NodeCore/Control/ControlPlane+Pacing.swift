@@ -51,8 +51,27 @@ extension ControlPlane {
     private mutating func read(_ pull: WaitingPull, at now: Instant, into effects: inout Effects<ControlEffect>) {
         let view = publisher.adopted
         let refused = view.refusals(of: pull.request, by: pull.node)
-        effects.emit(.storage(.pull(pull.request, refused: refused, heldCount: view.held.count), .request(pull.caller)))
+        let task = StorageTask.pull(pull.request, refused: refused, heldCount: view.held.count)
+        effects.emit(.storage(paced(task, at: now), .request(pull.caller)))
         notifyPacer(.worked(byteCount: pull.request.known.entries.count * Self.knownEntryCost), at: now, into: &effects)
+    }
+
+    /// Returns a task whose batch is not larger than the pacer allows.
+    func paced(_ task: StorageTask, at now: Instant) -> StorageTask {
+        let allowed = pacer.batchByteLimit(at: now)
+        switch task {
+        case .pull(var request, let refused, let heldCount):
+            request.byteLimit = min(request.byteLimit, allowed)
+            return .pull(request, refused: refused, heldCount: heldCount)
+        case .loadEntries(let entries, let byteLimit):
+            return .loadEntries(entries, byteLimit: min(byteLimit, allowed))
+        case .scan(let partitions, let from, let limit):
+            // The drops of all concurrent pushes may share one commit with the writes of clients.
+            let share = allowed / Self.offeredEntryCost / max(configuration.outbound.concurrency, 1)
+            return .scan(partitions, from: from, limit: min(limit, max(share, 1)))
+        case .compare, .merge, .scanHints, .loadHinted, .dropHints, .dropEntries, .clearDirty:
+            return task
+        }
     }
 
     /// Tells the pacer what the store has read for a transfer. Only work that stops during a pause counts, because

@@ -42,7 +42,7 @@ extension ControlPlane {
         case .store(.merge(let entries), let ticket):
             merge(entries, .transfer(kind, ticket), at: now, into: &effects)
         case .store(let task, let ticket):
-            effects.emit(.storage(task, .transfer(kind, ticket)))
+            effects.emit(.storage(kind == .inbound ? task : paced(task, at: now), .transfer(kind, ticket)))
         case .claim(let partitions):
             effects.emit(.observe(.acquired(partitions: partitions.count)))
             amendOwnRecord(into: &effects) { record in
