@@ -43,7 +43,7 @@ start_three() {
 }
 
 start_waiting() {
-    start_node "$1" --join manual
+    start_node "$1" --join manual "${@:2}"
     await "any(.members[]; .name == \"n$1\" and .answered)"
 }
 
