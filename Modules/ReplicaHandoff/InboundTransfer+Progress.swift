@@ -28,7 +28,7 @@ extension InboundTransfer {
         public var bytesDone: UInt64
         /// The number of bytes left, or 0 if it is not known yet.
         public var bytesLeft: UInt64
-        /// The smoothed rate in bytes per second, or the average of the last transfer if nothing is needed.
+        /// The smoothed rate in bytes per second, or the average of the last transfer once it has ended.
         public var bytesPerSecond: Double
         /// The estimated time left, or `nil` if it is unknown.
         public var remaining: Duration?
@@ -63,6 +63,17 @@ extension InboundTransfer {
             bytesDone: list.reduce(0) { $0 &+ $1.bytesDone }, bytesLeft: bytesLeft, bytesPerSecond: rate,
             remaining: isKnown && !needed.isEmpty ? .milliseconds(Int64(seconds * 1000)) : nil, sources: list)
     }
+
+    /// Measures a transfer until the former owners have relinquished its partitions, because an operator waits as long.
+    mutating func updateMeter(_ view: TransferView, at now: Instant) {
+        guard needed.isEmpty else { return meter.begin(at: now) }
+        guard meter.isRunning else { return }
+        let hasFormerOwners = view.owned.contains { partition in
+            view.holders(of: partition).contains { view.isReachable($0) && !view.isOwner($0, of: partition) }
+        }
+        if hasFormerOwners { meter.count(0, at: now) } else { meter.end(at: now) }
+    }
+
     /// For each partition of which no holder has sent everything, the one that probably will.
     private var expectedSenders: [NodeID] {
         var missing = needed.subtracting(claimed)

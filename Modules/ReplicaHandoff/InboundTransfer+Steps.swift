@@ -56,11 +56,7 @@ extension InboundTransfer {
         if claimed.isEmpty {
             claimDeadline = nil
         }
-        if needed.isEmpty {
-            meter.end(at: now)
-        } else {
-            meter.begin(at: now)
-        }
+        updateMeter(view, at: now)
         self.view = view
         updateSources(view)
         // Whether a partition is complete depends on its holders, which may have changed.

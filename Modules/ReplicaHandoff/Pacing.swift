@@ -63,6 +63,8 @@ struct RateMeter: Sendable {
     private var total = (bytes: 0.0, seconds: 0.0)
     private var last: Instant?
 
+    var isRunning: Bool { last != nil }
+
     /// Begins a transfer, unless one is running.
     mutating func begin(at now: Instant) {
         last = last ?? now

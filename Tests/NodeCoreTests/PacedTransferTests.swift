@@ -1,4 +1,5 @@
 import Causality
+import Coordinator
 import ReplicaHandoff
 import Ring
 import StateMachines

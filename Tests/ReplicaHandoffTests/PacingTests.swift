@@ -70,6 +70,14 @@ import Testing
         #expect((latencies.p99...latencies.p99 / 8 * 9).contains(values.sorted(by: >)[5]))
     }
 
+    @Test func `a transfer is measured until the former owners have relinquished it`() {
+        let pulls = PullBench()
+        for (holders, isRunning) in [([2], true), ([1, 2], true), ([1], false)] as [([UInt64], Bool)] {
+            _ = pulls.tell(.viewChanged(view(owners: [1], holders: holders)))
+            #expect(pulls.machine.meter.isRunning == isRunning)
+        }
+    }
+
     @Test func `the rate of a finished transfer is its average, without the time before it`() {
         var meter = RateMeter()
         for (start, byteCount) in [(0, 4000), (100, 8000)] {
