@@ -19,8 +19,12 @@ cluster_status() { curl -sf -m 5 "http://127.0.0.1:$((ports[1] + 1))/v1/cluster"
 # member NODE FILTER: prints a part of a member's status.
 member() { cluster_status | jq ".members[] | select(.name == \"n$1\") | $2"; }
 
-# keep_waiting SECONDS: sleeps, or ends the script if the run has taken half an hour.
+# keep_waiting SECONDS: sleeps, or ends the script if a node has ended or the run has taken half an hour.
 keep_waiting() {
+    local index
+    for index in "${!pids[@]}"; do
+        kill -0 "${pids[index]}" 2>/dev/null || fail "n$index has ended" "$folder/n$index.log"
+    done
     ((SECONDS < 1800)) || fail "the run has not ended after half an hour" "$folder/n1.log"
     sleep "$1"
 }
@@ -49,7 +53,7 @@ start_waiting() {
 
 stop_nodes() {
     ((${#started[@]})) && kill_now "${started[@]}"
-    started=()
+    started=() pids=()
 }
 
 create_data() {
