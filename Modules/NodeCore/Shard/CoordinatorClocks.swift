@@ -22,6 +22,8 @@ struct CoordinatorClocks {
 
     /// How long a silent node is avoided, in nanoseconds. Then one write tries it again.
     private static let avoidance: Int64 = 2_000_000_000
+    /// The longest round trip that a late reply doubles, in nanoseconds. Any number of them can arrive in a row.
+    private static let doublingLimit: Int64 = 60_000_000_000
 
     /// Whether any node may be silent.
     var hasSilent: Bool { !silent.isEmpty }
@@ -43,7 +45,7 @@ struct CoordinatorClocks {
 
     /// Records a reply that has arrived after ``patience(with:within:)``: the next request gets more time.
     mutating func record(lateTime time: NodeTime, of node: NodeID, at now: Instant) {
-        let roundTrip = clocks[node]?.roundTrip ?? 0
+        let roundTrip = min(clocks[node]?.roundTrip ?? 0, Self.doublingLimit)
         clocks[node] = Clock(time: time, received: now, roundTrip: max(2 * roundTrip, 50_000_000))
         markResponsive(node)
     }
