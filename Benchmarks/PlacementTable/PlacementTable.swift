@@ -18,6 +18,7 @@ enum PlacementTable {
         for partitions in [1024, 4096, 16_384] {
             table(partitions, [99])
         }
+        weights()
         print("")
         lookups()
     }
@@ -81,6 +82,29 @@ enum PlacementTable {
         guard new.members.count >= min(replicas, old.members.count) else { return plan.transfers == 0 ? 1 : .nan }
         let owned = [old, new].map { ring in ring.index(of: member.id).map(ring.ownedCount(of:)) ?? 0 }
         return Double(plan.transfers) / Double(owned[0] + owned[1])
+    }
+
+    /// Prints how well shares follow the weights 1, 2 and 4, and what moves if a weight of 1 becomes 2: the worst seed.
+    static func weights() {
+        print("\n| members | zones | least share | greatest share | moves |\n|---|---|---|---|---|")
+        for (count, zones) in [(9, 1), (9, 3), (18, 1), (18, 3)] {
+            var (shares, moves) = ([Double](), 0.0)
+            for seed in seeds {
+                var members = makeMembers(count, zones: zones, seed: seed)
+                for index in members.indices {
+                    members[index].weight = 100 << (3 * index / count)
+                }
+                let before = HashRing(Membership(members), configuration: .standard)
+                members[0].weight *= 2
+                let after = HashRing(Membership(members), configuration: .standard)
+                let owned = (0..<MemberIndex(count)).map { (before.ownedCount(of: $0), after.ownedCount(of: $0)) }
+                let perWeight = Double(owned.reduce(0) { $0 + $1.0 }) / Double(before.members.reduce(0) { $0 + $1.weight })
+                shares += zip(owned, before.members).map { Double($0.0) / (perWeight * Double($1.weight)) }
+                let least = owned.reduce(0) { $0 + max($1.1 - $1.0, 0) }
+                moves = max(moves, Double(RingPlan(from: before, to: after)?.transfers ?? 0) / Double(least))
+            }
+            print("| \(count) | \(zones) | \(text(shares.min() ?? 0)) | \(text(shares.max() ?? 0)) | \(text(moves)) |")
+        }
     }
 
     static func makeMembers(_ count: Int, zones: Int, seed: UInt64) -> [Member] {

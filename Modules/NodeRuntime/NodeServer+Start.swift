@@ -138,6 +138,7 @@ extension NodeServer {
         let loops = Array(group.makeIterator())
         var controlConfiguration = ControlConfiguration(cluster: configuration.cluster, ring: home.ring)
         controlConfiguration.evictAfter = configuration.evictAfter
+        controlConfiguration.limitTransfers(to: configuration.transferRate.map { UInt64(clamping: $0) })
         let machine = ControlPlane(
             own: home.node, membership: home.membership, restoredIncarnation: incarnation,
             configuration: controlConfiguration, seed: generator.next())

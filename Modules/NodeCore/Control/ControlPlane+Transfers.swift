@@ -42,7 +42,7 @@ extension ControlPlane {
         case .store(.merge(let entries), let ticket):
             merge(entries, .transfer(kind, ticket), at: now, into: &effects)
         case .store(let task, let ticket):
-            effects.emit(.storage(task, .transfer(kind, ticket)))
+            effects.emit(.storage(kind == .inbound ? task : paced(task, at: now), .transfer(kind, ticket)))
         case .claim(let partitions):
             effects.emit(.observe(.acquired(partitions: partitions.count)))
             amendOwnRecord(into: &effects) { record in
@@ -79,8 +79,7 @@ extension ControlPlane {
         let view = publisher.adopted
         switch request {
         case .pull(let pull) where pull.partitions.capacity == configuration.ring.partitions:
-            let refused = view.refusals(of: pull, by: node)
-            effects.emit(.storage(.pull(pull, refused: refused, heldCount: view.held.count), .request(caller)))
+            admit(WaitingPull(request: pull, node: node, caller: caller), at: now, into: &effects)
         case .offer(let offer) where view.canConfirm(offer.partition, at: offer.epoch):
             effects.emit(.storage(.compare(offer), .request(caller)))
         case .deliver(let entries, let epoch)
