@@ -98,7 +98,8 @@ enum PlacementTable {
                 members[0].weight *= 2
                 let after = HashRing(Membership(members), configuration: .standard)
                 let owned = (0..<MemberIndex(count)).map { (before.ownedCount(of: $0), after.ownedCount(of: $0)) }
-                let perWeight = Double(owned.reduce(0) { $0 + $1.0 }) / Double(before.members.reduce(0) { $0 + $1.weight })
+                let perWeight =
+                    Double(owned.reduce(0) { $0 + $1.0 }) / Double(before.members.reduce(0) { $0 + $1.weight })
                 shares += zip(owned, before.members).map { Double($0.0) / (perWeight * Double($1.weight)) }
                 let least = owned.reduce(0) { $0 + max($1.1 - $1.0, 0) }
                 moves = max(moves, Double(RingPlan(from: before, to: after)?.transfers ?? 0) / Double(least))

@@ -31,9 +31,9 @@ extension Simulation {
             try handle(next.event)
             try endRun(if: world.violation)
             if world.hasRingChanged {
-injector.retireRemovedNodes(in: world)
-injector.cancelTooLate(in: world)
-}
+                injector.retireRemovedNodes(in: world)
+                injector.cancelTooLate(in: world)
+            }
             if firstLoss == .max, injector.hasLoss {
                 firstLoss = world.now
             }

@@ -14,9 +14,6 @@ extension LogEngine {
         }
     }
 
-    /// The size from which it costs more to write a batch's blocks twice than to sync the length of the file.
-    private static let largeBatchByteCount = 192 << 10
-
     /// Makes sure that `byteCount` bytes fit after the end of the log. Unless the batch is large, the new space is
     /// filled with zeros, so that syncs change no metadata.
     func makeRoom(for byteCount: Int, _ use: SpaceUse, _ writer: inout Writer) throws(StorageFailure) {
@@ -30,7 +27,7 @@ extension LogEngine {
         let target = try extent(from: active.allocated, needed: needed, wanted: wanted, use, &writer)
         // If space may run out, the zeros also show that before the batch is written.
         let hasAmpleSpace = reserve.byteCount > 0 && target == wanted && !writer.isShort
-        if byteCount < Self.largeBatchByteCount || !hasAmpleSpace {
+        if byteCount < configuration.largeBatchByteCount || !hasAmpleSpace {
             try active.file.preallocate(target)
         }
         writer.active?.allocated = target

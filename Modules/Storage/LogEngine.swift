@@ -18,6 +18,9 @@ public final class LogEngine: StorageEngine {
         /// The number of bytes that are filled with zeros ahead of the log's end, so that most syncs change no
         /// metadata.
         public var preallocationByteCount = 4 << 20
+        /// The size in bytes from which a batch gets no zeros ahead of it: it costs more to write its blocks twice than
+        /// to sync the length of the file.
+        public var largeBatchByteCount = 192 << 10
         /// The bytes of the disk that new values leave free, for operations that empty a full store (``SpaceUse``).
         /// With `nil`, this is the size of the file system divided by ``reserveDivisor``, within ``reserveLimits``.
         public var reservedByteCount: Int?
@@ -159,7 +162,7 @@ struct Writer: Sendable {
         var end: Int
         /// The offset up to which everything is on disk.
         var durable: Int
-        /// The length of the file, in bytes.
+        /// The length of the file, in bytes, including what is reserved for it but not written yet.
         var allocated: Int
         var capacity: Int
     }

@@ -130,8 +130,9 @@ import Testing
         #expect(try apply([.setWeight(id[2], 50)], to: merged).conflicts.isEmpty)
         for record in merged.records {
             let survives = survivesDamage(
-                    record.directive, seed: 1, encode: { $0.encode(into: &$1) }, decode: { (buffer) throws(DecodingFailure) in try Directive(decoding: &buffer) })
-#expect(survives)
+                record.directive, seed: 1, encode: { $0.encode(into: &$1) },
+                decode: { (buffer) throws(DecodingFailure) in try Directive(decoding: &buffer) })
+            #expect(survives)
         }
     }
 

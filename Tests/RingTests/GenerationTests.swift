@@ -98,8 +98,10 @@ import Testing
         var bytes = ByteBuffer()
         record.encode(into: &bytes)
         #expect(try Member(decoding: &bytes).generation == 1)
-        let survives = survivesDamage(record, seed: 1, encode: { $0.encode(into: &$1) }, decode: { (buffer) throws(DecodingFailure) in try Member(decoding: &buffer) })
-#expect(survives)
+        let survives = survivesDamage(
+            record, seed: 1, encode: { $0.encode(into: &$1) },
+            decode: { (buffer) throws(DecodingFailure) in try Member(decoding: &buffer) })
+        #expect(survives)
     }
 
     @Test func `nothing is dropped while a member runs an earlier release`() {

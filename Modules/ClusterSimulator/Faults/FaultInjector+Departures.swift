@@ -94,7 +94,9 @@ extension FaultInjector {
     /// Cancels departures at the worst moment: the member has just left, and the others do not know that yet.
     mutating func cancelTooLate(in world: World) {
         for (index, departure) in departures.enumerated() where departure.cancelledAt ?? 0 > world.now {
-            guard world.hosts[departure.host].node?.exchange.membership[departure.member]?.state == .left else { continue }
+            guard world.hosts[departure.host].node?.exchange.membership[departure.member]?.state == .left else {
+                continue
+            }
             departures[index].cancelledAt = world.now
             world.mayStay.insert(departure.member)
             world.apply(.stay(departure.member))

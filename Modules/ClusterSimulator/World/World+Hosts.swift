@@ -106,6 +106,7 @@ extension World {
         var log = LogEngine.Configuration()
         log.segmentByteCount = 1 << 16
         log.preallocationByteCount = 4 << 10
+        log.largeBatchByteCount = 1 << 10
         log.reservedByteCount = Self.diskReserve
         log.shrink = { ObjectStore.shrunk($1, in: $0, endedBy: $2) }
         let engine = try LogEngine(

@@ -21,7 +21,9 @@ extension ControlPlane {
         func counted(_ count: Int, _ one: String, _ several: String) -> String {
             "\(count) \(count == 1 ? one : several)"
         }
-        if placed.isEmpty { return "no member remains to own the data: start new nodes with empty directories and --seed" }
+        if placed.isEmpty {
+            return "no member remains to own the data: start new nodes with empty directories and --seed"
+        }
         if placed.count < replicas {
             return "\(counted(placed.count, "copy", "copies")) of each key: "
                 + "\(counted(replicas - placed.count, "more member is", "more members are")) needed for \(replicas)"

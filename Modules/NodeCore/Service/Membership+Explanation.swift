@@ -20,7 +20,8 @@ extension Membership {
         case .replacesAnother: return "the new node already takes the place of another member"
         case .oldRelease(let id): return "\(name(of: id)) runs a release that does not support this: upgrade it first"
         case .leaving: return "\(member) is leaving, so its weight and zone do not matter"
-        case .beingRemoved: return "\(member) is removed as soon as others have its last copies, which cannot be changed"
+        case .beingRemoved:
+            return "\(member) is removed as soon as others have its last copies, which cannot be changed"
         case .notWaiting: return "\(member) does not wait to be admitted"
         }
     }
