@@ -48,7 +48,8 @@ extension PlantedBug {
         case .cancellationRevivesMember: Circumstances(faults: [.leave])
         case .hintsWaitForRemovedMember: Circumstances(faults: [.removeDead, .partition])
         case .cursorIsAheadOfDisk:
-            Circumstances(faults: [.join, .failedSync])
+            // With more nodes, the former owner soon delivers what is missing.
+            Circumstances(faults: [.join, .failedSync], nodes: 2)
         case .stalePlanIsApplied: Circumstances(faults: [.twoOperators, .weight])
         case .commitIgnoresRisks, .seatIsTakenByTwo, .concurrentLeavesAllApply: Circumstances(faults: [.twoOperators])
         case .earlierWriteConfirmsCommit: Circumstances(faults: [.twoOperators, .slowDisk])

@@ -53,8 +53,7 @@ final class World {
     /// Receives a line of text for each event.
     var tracer: ((String) -> Void)?
     /// The faults and their ends, for the story of a violation.
-    private(set) var incidents: [(time: Int64, what: String)] = []
-    private static let incidentLimit = 4096
+    var incidents: [(time: Int64, what: String)] = []
     /// The processes that ended during the current event, by host and life. The event loop schedules their restarts.
     var ended: [(host: Int, life: UInt32)] = []
 
@@ -73,7 +72,7 @@ final class World {
 
     /// Until when clients send ten times as many requests.
     var overloadedUntil: Int64 = 0
-    /// When a node that had not yet compared its clock with its peers' last handled an event.
+    /// When a node that could not know the right time last handled an event.
     var lastUncomparedClock: Int64 = -1
     /// The clocks of nodes when they answered reads of values that expire, by operation. Each is removed when its
     /// client gets the response.
@@ -190,7 +189,7 @@ final class World {
 
     private func carryOutEffects(of host: SimulatedHost, _ node: SingleThreadedNode) {
         lateWrites.record(node.coordinatedWrites, at: now)
-        if !node.hasComparedClocks {
+        if !node.knowsRightTime {
             lastUncomparedClock = now
         }
         effects.drain { effect in
@@ -277,7 +276,7 @@ final class World {
             let node = host.node
         else { return }
         clockReadings[operation] = ExpiryChecker.ClockReading(
-            actual: Self.firstWall + now / 1_000_000, estimated: node.time, isCompared: node.hasComparedClocks)
+            actual: Self.firstWall + now / 1_000_000, estimated: node.time, isCompared: node.knowsRightTime)
     }
 
     private func setWall(of node: SingleThreadedNode, _ host: SimulatedHost) {
@@ -324,73 +323,9 @@ final class World {
             preconditionFailure("an encoded response cannot be decoded: \(error)")
         }
     }
+}
 
-    // MARK: - The trace
-
-    /// Records a fault or its end.
-    func report(_ what: String) {
-        if incidents.count < Self.incidentLimit {
-            incidents.append((now, what))
-        }
-        tracer?("\(instant) \(what)")
-    }
-
-    /// Adds an event of a node to the trace and its hash.
-    private func note(_ event: NodeEvent, _ host: SimulatedHost) {
-        switch event {
-        case .datagram(let bytes, _): note(3, host, bytes)
-        case .asked(let frame, _, _): note(4, host, frame.payload)
-        case .answered(let frame, _, _): note(5, host, frame.payload)
-        case .pushPullAnswered(let frame): note(6, host, frame.payload)
-        case .notSent(let frame, _, _): note(7, host, frame.payload)
-        case .reached(let node, let lane): note(8 &+ UInt64(lane ?? 0) << 4 &+ node.low << 8, host)
-        case .lost(let node, let lane): note(9 &+ UInt64(lane ?? 0) << 4 &+ node.low << 8, host)
-        case .contacted(let node): note(13 &+ node.low << 8, host)
-        case .start: note(10, host)
-        case .finish: note(12, host)
-        case .request(let request, _): note(11, host, request.key)
-        case .commit(let order, _): note(14 &+ order.token.changes[0].member.low << 8, host)
-        }
-        tracer?("\(instant) host \(host.index) < \(event)")
-    }
-
-    /// Records what the checkers of hints, evictions and moved partitions need.
-    private func recordForCheckers(_ observation: NodeObservation, of host: SimulatedHost) {
-        switch observation {
-        case .shard(.hinted(let recipient, let key, let dot)):
-            // A write may outlast the ring with which it began. A node that has lost the key meanwhile needs no hint.
-            guard let ring = host.node?.view.ring,
-                HintChecker.isOwner(recipient, of: ring.tokenSpace.token(of: key), by: ring)
-            else {
-                return
-            }
-            hintEvents.append(
-                .hinted(
-                    host: host.index, life: host.life, owner: recipient, key: key,
-                    token: ring.tokenSpace.token(of: key), dot: dot))
-        case .control(.evicted(let member)):
-            report("host \(host.index) evicts \(member.name)")
-            let limit = options.evictAfter ?? .nanoseconds(Int64.max)
-            violation = violation ?? evictions.check(evictionOf: member, by: host, after: limit, at: now)
-        case .control(.ringChanged):
-            if let ring = host.node?.view.ring {
-                hintEvents.append(.ring(ring))
-                hasRingChanged = true
-            }
-        default:
-            break
-        }
-    }
-
-    /// Adds an event to the hash of the trace. The kinds are arbitrary numbers, so that different events have different
-    /// hashes.
-    func note(_ kind: UInt64, _ host: SimulatedHost) {
-        trace.mix(UInt64(bitPattern: now) ^ UInt64(host.index) << 56)
-        trace.mix(kind)
-    }
-
-    private func note(_ kind: UInt64, _ host: SimulatedHost, _ bytes: ByteBuffer) {
-        note(kind, host)
-        trace.mix(bytes)
-    }
+extension SingleThreadedNode {
+    /// Whether the node has compared enough clocks to outvote a wrong one. Of two, either may be wrong.
+    fileprivate var knowsRightTime: Bool { hasComparedClocks && view.ring.members.count > 2 }
 }
