@@ -188,10 +188,10 @@ extension HintDelivery {
         for index in recipients.indices where recipients[index].isActive {
             advance(index, view, at: now, into: &effects)
         }
-        var free = configuration.concurrency - activeCount
-        while free > 0, let index = nextRecipient(at: now) {
+        // A recipient that turns out to need nothing now does not use up a slot.
+        for _ in recipients.indices {
+            guard activeCount < configuration.concurrency, let index = nextRecipient(at: now) else { break }
             advance(index, view, at: now, into: &effects)
-            free -= 1
         }
         recipients.removeAll { !$0.isActive && !$0.hasWork }
     }
