@@ -64,7 +64,7 @@ import Testing
                 partitions: 64
                 replicas: 5
                 hash: md5
-                evict-after: 2h
+                evict-after: "2h"
                 data-dir: "/var/lib/toystore"
                 engine: memory
                 durability: interval
