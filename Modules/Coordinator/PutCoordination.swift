@@ -57,7 +57,8 @@ public enum PutOutcome: Hashable, Sendable {
 /// - When the put finishes, this node stores a durable hint for every owner or holder that has not acknowledged, even
 ///   if it was considered reachable. The exception is a replica with a fallback, because a fallback sends its copies to
 ///   all owners itself.
-/// - Acknowledgements are counted among holders and among owners (see ``QuorumRequirement``).
+/// - Acknowledgements are counted among holders and among owners (see ``QuorumRequirement``). While a partition moves,
+///   that can take more than W nodes. If no further node can answer, any W are enough for a sloppy put without PW.
 public struct PutCoordination: Sendable {
     private var map: ReplicaMap
     private let requirement: QuorumRequirement
@@ -103,7 +104,9 @@ public struct PutCoordination: Sendable {
             fallbackCount -= 1
         }
         let primaries = (reachable & map.owners).count
-        if let (required, available) = shortfall(represented, primaries: primaries, durable: represented.count) {
+        if let (required, available) = shortfall(represented, primaries: primaries, durable: represented.count),
+            !sufficeAsLastResort(represented, durable: represented.count)
+        {
             hasReplied = true
             return PutStep(
                 reply: .unavailable(required: required, available: available, .notApplied), isFinished: true)
@@ -213,7 +216,15 @@ public struct PutCoordination: Sendable {
     }
 
     private var shortfall: (required: Int, available: Int)? {
-        shortfall(represented, primaries: (acknowledged & map.owners).count, durable: durable.count)
+        if outstanding.isEmpty, sufficeAsLastResort(represented, durable: durable.count) { return nil }
+        return shortfall(represented, primaries: (acknowledged & map.owners).count, durable: durable.count)
+    }
+
+    /// Whether there are W copies if new and former owners count for each other. Without the change of the membership,
+    /// one would have been the fallback of the other, and the change must not make a key unwritable.
+    private func sufficeAsLastResort(_ represented: PositionSet, durable: Int) -> Bool {
+        isSloppy && requirement.primaries == 0 && durable >= requirement.durable
+            && (represented & map.replicas).count >= requirement.owners
     }
 
     /// Returns the first count that is not reached, with the current number; `nil` if all are reached.

@@ -61,6 +61,8 @@ public struct QuorumRequirement: Hashable, Sendable {
     /// growing from one or two members. The other owners will merge their data from these few, so all of them may
     /// be needed, but no more.
     private static func among(_ map: ReplicaMap, wanted: Int) -> Int {
+        // Operators have removed all members at once, which only keep their copies for new ones.
+        if map.owners.isEmpty { return max(map.holders.count, wanted) }
         let extra = map.holders.count - map.owners.count
         if PlantedBug.formerHoldersAreNotCounted.isPlanted, extra > 0 { return wanted }
         return extra >= 0 ? wanted + extra : min(wanted, max(map.holders.count, 1))

@@ -1,7 +1,7 @@
 extension HashRing {
     /// Returns the members that take writes for owners that cannot be reached: all placed members that are not
     /// replicas of the partition. The best bidder of each zone without an owner comes first, then the others in the
-    /// order of their bids.
+    /// order of their bids. Members that are leaving come last, because they have to hand the writes over again.
     ///
     /// Computed on demand in O(n log n) for n members: tens of nanoseconds per member.
     public func fallbacks(of partition: PartitionID) -> [MemberIndex] {
@@ -29,6 +29,9 @@ extension HashRing {
                 first.append(candidates.placed[position])
             }
         }
-        return first + rest
+        let leaving = (0..<MemberIndex(members.count)).filter {
+            members[Int($0)].effectiveState == .leaving && !replicas.contains($0)
+        }
+        return first + rest + leaving
     }
 }

@@ -39,6 +39,8 @@ struct PutRun {
 
     private var outstanding: PositionSet { sent - acknowledged - failed }
 
+    private var acceptsAnyCopies: Bool { world.isSloppy && required.primaries == 0 }
+
     var enabled: [Event] {
         guard !isFinished else { return [] }
         return outstanding.flatMap { [.answer($0), .fail($0)] } + (isImpatient ? [] : [.patience]) + [
@@ -52,8 +54,9 @@ struct PutRun {
         let silent = map.replicas - map.reachable
         let helpers = world.isSloppy ? (map.reachable & map.fallbacks).count : 0
         let represented = (map.replicas & map.reachable) | PositionSet(Array(silent.prefix(helpers)))
-        guard
-            (represented & map.owners).count >= required.owners, (represented & map.holders).count >= required.holders,
+        let isJoint =
+            (represented & map.owners).count >= required.owners && (represented & map.holders).count >= required.holders
+        guard isJoint || acceptsAnyCopies && represented.count >= required.owners,
             (map.owners & map.reachable).count >= required.primaries, represented.count >= required.durable
         else {
             guard case .unavailable(let required, let available, .notApplied)? = step.reply else {
@@ -159,6 +162,11 @@ struct PutRun {
         var standing = acknowledged
         for (replica, standIn) in standIns where acknowledged.contains(standIn) {
             standing.insert(replica)
+        }
+        if acceptsAnyCopies, outstanding.isEmpty, (standing & map.replicas).count >= required.owners,
+            (acknowledged & durable).count >= required.durable
+        {
+            return nil
         }
         let counts = [
             (required.owners, (standing & map.owners).count), (required.holders, (standing & map.holders).count),

@@ -61,6 +61,22 @@ import WireFormat
         }
     }
 
+    @Test(arguments: 0..<3)
+    func `with two of four members down, every key stays writable during a change`(kind: Int) throws {
+        let cluster = try VirtualCluster.resting(4)
+        cluster.crash(2)
+        cluster.crash(3)
+        cluster.run(.seconds(5))
+        let changes: [MembershipChange] = [
+            .leave(cluster.hosts[1].id), .remove(cluster.hosts[2].id), .setWeight(cluster.hosts[1].id, 10),
+        ]
+        try cluster.apply([changes[kind]], through: 0)
+        cluster.run(.seconds(5))
+        for key in 0..<40 {
+            #expect(try cluster.put("\(key)", "value", of: key % 2).failure == nil)
+        }
+    }
+
     @Test func `of two members that leave on two sides of a partition, one stays, and all nodes say why`() throws {
         let cluster = try VirtualCluster.resting(4)
         cluster.partition([0, 1], from: [2, 3])

@@ -87,7 +87,9 @@ import Testing
                 let even = zones.values.allSatisfy { $0 <= zones[zone, default: 0] + 1 }
                 require(even, "zones are not even", partition)
             }
-            let others = placed.filter { !set.contains($0) }
+            let others = (0..<MemberIndex(ring.members.count)).filter {
+                ring.members[Int($0)].effectiveState != .waiting && !set.contains($0)
+            }
             require(ring.fallbacks(of: partition).sorted() == others, "the fallbacks are not the others", partition)
         }
         #expect(problems.isEmpty, comment)

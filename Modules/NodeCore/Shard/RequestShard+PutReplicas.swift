@@ -87,7 +87,7 @@ extension RequestShard {
             plan.addFallbacks(down: down)
         }
         guard let own = plan.ownPosition else {
-            // This node is leaving, and is not even a fallback of the partition now. Its copy is a stray, which is sent
+            // This node has left, and is not even a fallback of the partition now. Its copy is a stray, which is sent
             // to the owners.
             let step = puts.change(slot) { $0.coordination.expire() }
             apply(step, of: slot, at: now, into: &effects)
