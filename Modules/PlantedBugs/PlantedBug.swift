@@ -162,6 +162,8 @@
     case forgottenMemberReturns
     /// The record of a former member is dropped, although the seat of its replacement depends on it.
     case forgettingVacatesSeats
+    /// A member is stopped before the others know that it has left, so that they wait for it for good.
+    case stopsBeforeOthersKnow
 
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between

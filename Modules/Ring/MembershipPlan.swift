@@ -49,6 +49,9 @@ public struct MembershipPlan: Hashable, Sendable {
     public let risks: [Risk: Int]
     /// The least number of complete copies of a partition while the data moves, at members that can be reached.
     public let leastCopies: Int
+    /// The number of partitions of which a quorum of the copies is removed, with those removed earlier and not restored
+    /// yet. The remaining copies may lack acknowledged writes.
+    public let partitionsLosingQuorum: Int
     /// The membership after the changes. To apply the plan, merge it.
     public let result: Membership
 
@@ -104,6 +107,10 @@ public struct MembershipPlan: Hashable, Sendable {
         token = PlanToken(changes: changes, basis: Self.basis(of: membership))
         moves = Self.moves(from: before, to: HashRing(changed, configuration: configuration, after: after))
         leastCopies = copies.min() ?? 0
+        partitionsLosingQuorum = after.partitions.count { partition in
+            let (had, left) = (before.replicas(of: partition), after.replicas(of: partition).holderCount)
+            return left < had.holderCount && max(had.holderCount, had.ownerCount) - left > had.ownerCount / 2
+        }
         self.risks = risks
         result = changed
     }

@@ -19,6 +19,7 @@ grep -q 'cannot be reached: start or remove it' "$folder/waiting.log" || fail "w
 says n3 'this node waits for n2, n3, .* toystore remove n2 n3' 20
 
 "$toystore" plan --remove n2 --remove n3 >"$folder/plan.log" || fail "there is no plan" "$folder/plan.log"
+grep -q 'warning: .* lose most of their copies' "$folder/plan.log" || fail "the plan does not warn" "$folder/plan.log"
 "$toystore" remove n2 n3 >"$folder/remove.log" 2>&1 || fail "the old members cannot be removed" "$folder/remove.log"
 settle
 for ((key = 0; key < keys; key++)); do

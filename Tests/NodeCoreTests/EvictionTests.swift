@@ -55,7 +55,7 @@ import WireFormat
         #expect(try cluster.ask(VirtualCluster.write("key", "value", RequestOptions(write: .one)), of: 3).dot != nil)
         cluster.heal()
         cluster.run(.seconds(60))
-        #expect(removed(cluster) == [3] && cluster.hosts[3].node?.view.ownIndex == nil)
+        #expect(removed(cluster) == [3] && cluster.hosts[3].node?.notes.first?.hasSuffix("was removed") == true)
         #expect(try cluster.get("key", of: 0).values == ["value"])
     }
 

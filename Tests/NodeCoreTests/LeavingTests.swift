@@ -47,6 +47,20 @@ import WireFormat
         #expect(cluster.isAtRest, "\(cluster.summary)")
     }
 
+    @Test func `a member cannot be stopped before others know that it has left`() throws {
+        let cluster = try VirtualCluster.resting(3)
+        let index = try cluster.add(joiningThrough: 0, waits: true)
+        cluster.run(.seconds(5))
+        cluster.partition([index], from: [0, 1, 2])
+        let id = cluster.hosts[index].id
+        try cluster.apply([.leave(id)], through: index)
+        cluster.run(.seconds(10))
+        #expect(Self.state(of: id, at: index, in: cluster) == .left && cluster.hosts[index].node?.hasLeft == false)
+        cluster.heal()
+        #expect(cluster.run(within: .seconds(30)) { cluster.hosts[index].node?.hasLeft == true })
+        #expect((0..<3).count { Self.state(of: id, at: $0, in: cluster) == .left } >= 2)
+    }
+
     @Test func `a member that has left cannot stay`() throws {
         let cluster = try VirtualCluster.resting(4)
         let id = cluster.hosts[3].id

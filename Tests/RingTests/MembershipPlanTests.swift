@@ -21,6 +21,18 @@ import Testing
         }
     }
 
+    @Test func `removals can lose acknowledged writes if they take two of three copies, even one by one`() throws {
+        let members = makeMembers(5, seed: 3)
+        let (start, removals) = (settled(members, .standard), members[..<2].map { MembershipChange.remove($0.id) })
+        let shared = try #require(start[members[0].id]).holdings.intersection(
+            try #require(start[members[1].id]).holdings
+        ).count
+        let first = try MembershipPlan([removals[0]], to: start, configuration: .standard)
+        let second = try MembershipPlan([removals[1]], to: first.result, configuration: .standard)
+        let both = try MembershipPlan(removals, to: start, configuration: .standard)
+        #expect([first, second, both].map(\.partitionsLosingQuorum) == [0, shared, shared])
+    }
+
     @Test func `a member that gives partitions away sends them`() throws {
         let members = makeMembers(5, seed: 4)
         let plan = try MembershipPlan(

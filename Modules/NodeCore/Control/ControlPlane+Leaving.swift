@@ -8,7 +8,7 @@ extension ControlPlane {
     /// stopped for good, and its data directory deleted.
     ///
     /// Other nodes may send copies until they know that it has left. Those are handed over too.
-    public var hasLeft: Bool { ownRecord?.effectiveState == .left && hasHandedOver }
+    public var hasLeft: Bool { ownRecord?.effectiveState == .left && hasHandedOver && isDepartureKnown }
 
     /// What keeps this node from being stopped for good, in a sentence; `nil` if nothing does, because it has left or
     /// was removed.
@@ -16,7 +16,7 @@ extension ControlPlane {
         if ownRecord?.isHeldBack == true { return "its departure is held back; toystore status says why" }
         switch ownRecord?.effectiveState {
         case .removed: return nil
-        case .left where hasHandedOver: return nil
+        case .left where hasHandedOver: return isDepartureKnown ? nil : "too few members know yet that it has left"
         case .left: return "it hands over the last copies and hints"
         case .leaving: break
         case .waiting, .joining, .up, nil: return "it does not know yet that it should leave"
@@ -41,6 +41,28 @@ extension ControlPlane {
             && transfers.outbound.pending.isEmpty && transfers.hints.pending.isEmpty
     }
 
+    /// Whether as many members know that this node has left as would store a write. If it stopped earlier, it could
+    /// remain in their rings as a member that is down.
+    private var isDepartureKnown: Bool {
+        if PlantedBug.stopsBeforeOthersKnow.isPlanted { return true }
+        let staying = view.ring.members.filter(\.effectiveState.isPlaced)
+        return staying.count { departureWitnesses.contains($0.id) } > min(staying.count, configuration.ring.replicas)
+            / 2
+    }
+
+    /// Notes from a member's answer whether it knows that this node has left.
+    mutating func noteWitness(_ node: NodeID, with known: Membership) {
+        guard let record = ownRecord, record.state == .left else { return }
+        if known[own]?.state == .left || known.hasForgotten(record) { departureWitnesses.insert(node) }
+    }
+
+    /// Asks members until enough of them know. They answer before they have stored the news, and do not call a node
+    /// that has left.
+    mutating func announceDeparture(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        guard view.ownIndex == nil, ownRecord?.effectiveState == .left, !isDepartureKnown else { return }
+        startExchanges(at: now, into: &effects)
+    }
+
     /// Notes whether this node has to hand over its data, and how many partitions it has to begin with.
     mutating func noteDeparture() {
         isDeparting = [.leaving, .left].contains(ownRecord?.effectiveState)
@@ -54,7 +76,7 @@ extension ControlPlane {
         switch record.effectiveState {
         case .leaving where record.holdings.isEmpty || PlantedBug.leavesBeforeHandover.isPlanted:
             amendOwnRecord(into: &effects) { $0.state = .left }
-        case .left:
+        case .left where isDepartureKnown:
             isDeparting = false
             effects.emit(.observe(.left))
         default:

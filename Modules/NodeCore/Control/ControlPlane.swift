@@ -60,6 +60,8 @@ public struct ControlPlane: StateMachine, ~Copyable {
     var isDeparting = false
     /// The number of partitions that this node had when it began to leave, or when it started.
     var partitionsAtDeparture = 0
+    /// The members that have on disk that this node has left.
+    var departureWitnesses: Set<NodeID> = []
     var hasStarted = false
 
     /// Creates the control plane of the node `own`, whose record is in `membership`.
@@ -197,5 +199,6 @@ public struct ControlPlane: StateMachine, ~Copyable {
             forgetLossIfRestored(into: &effects)
         }
         leaveIfHandedOver(into: &effects)
+        announceDeparture(at: now, into: &effects)
     }
 }

@@ -66,6 +66,11 @@ public struct ChangePlan: Hashable, Sendable, Codable {
             guard case .remove(let id) = change, statistics[id] != nil else { return nil }
             return "\(member.name) is running: if it leaves instead, it hands over its data first"
         }
+        if plan.partitionsLosingQuorum > 0 {
+            warnings.append(
+                "\(plan.partitionsLosingQuorum) partitions lose most of their copies: writes that only the removed "
+                    + "members have are lost, even if they were acknowledged")
+        }
         let risks = MembershipPlan.Risk.allCases.compactMap { risk in
             plan.risks[risk].map { Risk(risk: risk.rawValue, detail: risk.detail($0)) }
         }
@@ -78,8 +83,9 @@ extension MembershipPlan.Risk {
     fileprivate func detail(_ count: Int) -> String {
         switch self {
         case .lastCopy: "no remaining member has a complete copy of \(count) partitions, whose data may be lost"
-        case .fewerCopies: "there will be only \(count) copies of each key, because there are too few members"
-        case .fewerZones: "the copies of a key will be in only \(count) zones"
+        case .fewerCopies:
+            "there will be only \(count) \(count == 1 ? "copy" : "copies") of each key, because there are too few members"
+        case .fewerZones: "the copies of a key will be in only \(count) \(count == 1 ? "zone" : "zones")"
         }
     }
 }

@@ -5,7 +5,8 @@ extension ControlPlane {
     /// What an operator should know about the membership, in a sentence each: too few copies or zones, and changes that
     /// do not take effect. Empty in a healthy cluster.
     public var notes: [String] {
-        [redundancy].compactMap(\.self) + membership.conflicts.map(membership.explain)
+        let absence = isInRing ? nil : "the node that answers is not a member any more: it has left, or was removed"
+        return [absence, redundancy].compactMap(\.self) + membership.conflicts.map(membership.explain)
             + [eviction.obstacle?.description].compactMap(\.self)
     }
 

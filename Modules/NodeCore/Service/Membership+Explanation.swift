@@ -31,12 +31,11 @@ extension Membership {
         switch conflict {
         case .leaveHeldBack(let id):
             "the departure of \(name(of: id)) is held back: with changes that were made at the same time, too few "
-                + "members or zones would remain; add a member, or repeat toystore leave \(name(of: id)) with --cancel "
-                + "or --force"
+                + "members or zones would remain; add a member, or run toystore leave \(name(of: id)) --cancel"
         case .removalHeldBack(let id):
             "the removal of \(name(of: id)) is held back: with changes that were made at the same time, the last "
-                + "copies of some partitions would be lost; keep it running until others have them, or repeat "
-                + "toystore remove \(name(of: id))"
+                + "copies of some partitions would be lost; keep it running until others have them, or, if its disk is "
+                + "gone, repeat toystore remove \(name(of: id))"
         case .seatTaken(let id, let wanted, let winner):
             "\(name(of: id)) was to replace \(name(of: wanted)), but \(name(of: winner)) has; it has a share of its own "
                 + "instead, and can leave if it is not needed"

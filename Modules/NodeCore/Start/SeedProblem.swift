@@ -106,7 +106,7 @@ extension StartRefusal: CustomStringConvertible {
         case .nameTaken(let name, let id, let address):
             "the name \"\(name)\" belongs to a member that is running, \(id) at \(address); choose another with --name"
         case .removed(let directory):
-            "this node was removed from its cluster, by an operator or by --evict-after, and the others have restored its copies from their own; to join again as a new member, move \(directory) away and start with --seed"
+            "this node was removed from its cluster, by an operator or by --evict-after, and its copies no longer count; to join again as a new member, move \(directory) away and start with --seed"
         case .lastCopies(let member, let partitions):
             "no running member has a complete copy of \(partitions) partitions of \(member), whose data would be lost; start the members that are down first, or start without --replace"
         case .replacedMemberIsBack(let member, let directory):
