@@ -61,6 +61,7 @@ struct ChangeChecker {
             if let violation = checkFormerMembers(before, membership, at: host) ?? checkSeats(
                 ring, membership, at: host)
                 ?? (hasSafeguards ? checkDepartures(ring, at: host, hasLostDisk: hasLostDisk) : nil)
+                ?? (node.hasLeft && !hasLostDisk ? checkWitnesses(of: host, among: hosts) : nil)
             {
                 return violation
             }
@@ -74,6 +75,13 @@ struct ChangeChecker {
             return Violation(.formerMembersStayGone, "\(record.name) owns partitions again for host \(host.index)")
         }
         return nil
+    }
+
+    /// Checks that another host knows that a member has left. One that is down may know it.
+    private func checkWitnesses(of host: SimulatedHost, among hosts: [SimulatedHost]) -> Violation? {
+        let isKnown = hosts.contains { $0 !== host && $0.node?.exchange.membership[host.id]?.state ?? .left == .left }
+        return isKnown
+            ? nil : Violation(.departuresAreSafe, "host \(host.index) may stop, but nobody knows that it has left")
     }
 
     private func checkSeats(_ ring: HashRing, _ membership: Membership, at host: SimulatedHost) -> Violation? {

@@ -42,7 +42,7 @@ extension Invariant {
         "a plan that a node confirms is on its disk, was made for its members, and has only accepted risks")
     package static let departuresAreSafe = Invariant(
         "departuresAreSafe",
-        "unless an operator accepts it, no member leaves fewer than N behind, and every partition has a holder")
+        "no member leaves unnoticed; unless an operator accepts it, N remain, and every partition has a holder")
     package static let formerMembersStayGone = Invariant(
         "formerMembersStayGone", "a member that has left or was removed never owns partitions again")
     package static let seatsAreInherited = Invariant(

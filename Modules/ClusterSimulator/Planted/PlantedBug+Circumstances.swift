@@ -45,7 +45,7 @@ extension PlantedBug {
         case .ownClockDecidesExpiry, .ownClockDecidesWhatShrinks: Circumstances(faults: [.clock])
         case .waitingMemberOwns: Circumstances(faults: [.join, .admit])
         case .weightUndoesDeparture: Circumstances(faults: [.weight, .leave, .partition], seconds: 240)
-        case .cancellationRevivesMember: Circumstances(faults: [.leave])
+        case .cancellationRevivesMember, .stopsBeforeOthersKnow: Circumstances(faults: [.leave])
         case .hintsWaitForRemovedMember: Circumstances(faults: [.removeDead, .partition])
         case .cursorIsAheadOfDisk:
             // With more nodes, the former owner soon delivers what is missing.
