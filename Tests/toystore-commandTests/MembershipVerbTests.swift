@@ -203,7 +203,8 @@ import WireFormat
                 #expect(shown.status == .success)
                 #expect(shown.complaint == "cleo: it has 2 partitions (0 %)\ncleo has left, and stops\n")
             } else {
-                #expect(shown.status == .no && shown.complaint.hasSuffix("its departure was cancelled\n"))
+                #expect(
+                    shown.status == .no && shown.complaint.hasSuffix("its departure was cancelled, or is held back\n"))
             }
         }
     }

@@ -68,7 +68,7 @@ extension FaultInjector {
             world.report("host \(host.index) has left")
             world.marks.count(isCancelled ? .lateCancellation : .leave)
             // The operator needs some time, in which nothing may arrive that the others lack.
-            world.after(draw(Self.millisecond...2 * Self.second), .remedy(.switchOff(host: host.index)))
+            world.after(draw(Self.millisecond...2 * Self.second), .remedy(.switchOff(member: member)))
         } else if isOver, host.isDamaged, !isCancelled {
             // It cannot hand over what it cannot read, and the others have restored the rest.
             departures.remove(at: index)

@@ -57,8 +57,8 @@ extension FaultInjector {
             if !isOver { world.commit(PlanCommit(token), at: world.hosts[index]) }
         case .admit(let index):
             admit(world.hosts[index], in: world)
-        case .switchOff(let index):
-            switchOff(world.hosts[index], in: world)
+        case .switchOff(let member):
+            if let host = world.hosts.first(where: { $0.id == member }) { switchOff(host, in: world) }
         case .supervise(let member):
             supervise(member, in: world)
         case .restore(let index):

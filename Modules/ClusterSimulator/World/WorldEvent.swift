@@ -67,8 +67,8 @@ enum Remedy {
     case admit(host: Int)
     /// Looks after a member that leaves, as an operator would.
     case supervise(departing: NodeID)
-    /// Switches off the machine of a member that has left.
-    case switchOff(host: Int)
+    /// Switches off the machine of a member that has left, unless a new member runs there by then.
+    case switchOff(member: NodeID)
     /// Replaces the disk that has unreadable sectors.
     case replaceDisk
     /// Restores a disk from an image.
