@@ -51,9 +51,10 @@ extension ControlPlane {
     }
 
     /// Notes from a member's answer whether it knows that this node has left.
-    mutating func noteWitness(_ node: NodeID, with known: Membership) {
+    mutating func noteWitness(_ node: NodeID, with known: Membership, into effects: inout Effects<ControlEffect>) {
         guard let record = ownRecord, record.state == .left else { return }
         if known[own]?.state == .left || known.hasForgotten(record) { departureWitnesses.insert(node) }
+        leaveIfHandedOver(into: &effects)
     }
 
     /// Asks members until enough of them know. They answer before they have stored the news, and do not call a node

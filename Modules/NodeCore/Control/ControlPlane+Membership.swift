@@ -111,7 +111,7 @@ extension ControlPlane {
             // The gossip protocol may not know the member's new address.
             notifyGossip(.callAnswered(by: node, at: address), at: now, into: &effects)
         }
-        noteWitness(node, with: exchange.membership)
+        noteWitness(node, with: exchange.membership, into: &effects)
         merge(exchange, from: node, at: now, into: &effects)
     }
 
