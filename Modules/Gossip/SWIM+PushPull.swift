@@ -12,7 +12,9 @@ extension SWIM {
     private static let searchPeriods = 30
 
     mutating func askSeeds(into effects: inout Effects<GossipEffect>) {
-        for _ in 0..<min(Self.firstSeedCount, seeds.count) {
+        // While there are members to probe, bad health makes the periods longer. The search must not slow down too.
+        let count = Self.firstSeedCount * (rotation.isEmpty ? 1 : health.score + 1)
+        for _ in 0..<min(count, seeds.count) {
             askNextSeed(into: &effects) { _ in true }
         }
     }
@@ -44,8 +46,9 @@ extension SWIM {
         if let address = pushPullCandidate {
             pushPullCandidate = nil
             effects.emit(.pushPull(state, to: address))
-        } else if rotation.isEmpty {
-            // Several at a time, because some of them may have failed or moved.
+        } else if !table.entries.contains(where: { $0?.member.status == .alive }) {
+            // Several at a time, because some of them may have failed or moved. Suspects do not count: nobody can
+            // confirm the suspicions, so they last long.
             askSeeds(into: &effects)
         } else if periods <= Self.searchPeriods {
             askUnknownSeed(into: &effects)

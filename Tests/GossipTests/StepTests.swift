@@ -444,6 +444,15 @@ import Testing
         #expect(asked >= 99)
     }
 
+    @Test func `a member that suspects all others asks three seeds a second, although its periods are longer`() {
+        var bench = Self.bench(others: 1)
+        _ = bench.receive(.join(seeds: (50..<60).map { Self.address($0) }))
+        var effects: [GossipEffect] = []
+        while bench.machine.member(Self.id(1))?.status == .alive { effects = bench.expire() }
+        #expect(bench.machine.health.score == 1)
+        #expect(effects.count { if case .pushPull = $0 { true } else { false } } == 6)
+    }
+
     @Test func `an unknown member that pings gets a push-pull`() {
         var bench = Self.bench(others: 1)
         let ping = GossipDatagram.Message.ping(sequence: 9, source: Self.id(5), target: Self.own, digest: 0)
