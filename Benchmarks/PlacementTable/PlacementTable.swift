@@ -86,17 +86,19 @@ enum PlacementTable {
 
     /// Prints how well shares follow the weights 1, 2 and 4, and what moves if a weight of 1 becomes 2: the worst seed.
     static func weights() {
-        print("\n| members | zones | least share | greatest share | moves |\n|---|---|---|---|---|")
-        for (count, zones) in [(9, 1), (9, 3), (18, 1), (18, 3)] {
+        print("\n| members | zones | Q | least share | greatest share | moves |\n|---|---|---|---|---|---|")
+        let shapes = [(9, 1, 1024), (9, 3, 1024), (18, 1, 1024), (18, 3, 1024), (18, 1, 4096), (18, 3, 4096)]
+        for (count, zones, partitions) in shapes {
+            guard let configuration = RingConfiguration(partitions: partitions) else { continue }
             var (shares, moves) = ([Double](), 0.0)
             for seed in seeds {
                 var members = makeMembers(count, zones: zones, seed: seed)
                 for index in members.indices {
                     members[index].weight = 100 << (3 * index / count)
                 }
-                let before = HashRing(Membership(members), configuration: .standard)
+                let before = HashRing(Membership(members), configuration: configuration)
                 members[0].weight *= 2
-                let after = HashRing(Membership(members), configuration: .standard)
+                let after = HashRing(Membership(members), configuration: configuration)
                 let owned = (0..<MemberIndex(count)).map { (before.ownedCount(of: $0), after.ownedCount(of: $0)) }
                 let perWeight =
                     Double(owned.reduce(0) { $0 + $1.0 }) / Double(before.members.reduce(0) { $0 + $1.weight })
@@ -104,7 +106,8 @@ enum PlacementTable {
                 let least = owned.reduce(0) { $0 + max($1.1 - $1.0, 0) }
                 moves = max(moves, Double(RingPlan(from: before, to: after)?.transfers ?? 0) / Double(least))
             }
-            print("| \(count) | \(zones) | \(text(shares.min() ?? 0)) | \(text(shares.max() ?? 0)) | \(text(moves)) |")
+            let range = "\(text(shares.min() ?? 0)) | \(text(shares.max() ?? 0))"
+            print("| \(count) | \(zones) | \(partitions) | \(range) | \(text(moves)) |")
         }
     }
 

@@ -1,3 +1,5 @@
+import StateMachines
+
 /// The members that placement can choose, with their bids, weights and zones.
 struct Candidates: Sendable {
     /// The indices in the ring of the members that can own partitions, in the order of their seats. So a replacement
@@ -10,6 +12,8 @@ struct Candidates: Sendable {
     /// For each placed member: its zone's number.
     let zones: [Int]
     let zoneCount: Int
+    /// Whether the weights differ, and every member in the ring runs a release that corrects for that.
+    let balancesWeights: Bool
     private let bits: UInt64
 
     init(_ members: [Member], seats: Seats, configuration: RingConfiguration) {
@@ -17,7 +21,6 @@ struct Candidates: Sendable {
         placed = members.indices.filter { members[$0].effectiveState.isPlaced }
             .sorted { seats[members[$0].id] < seats[members[$1].id] }.map { MemberIndex($0) }
         let chosen = placed.map { members[Int($0)] }
-        rendezvous = chosen.map { Rendezvous(seat: seats[$0.id], weight: $0.effectiveWeight) }
         weights = chosen.map { UInt64($0.effectiveWeight) }
         var numbers: [String: Int] = [:]
         zones = chosen.map { member in
@@ -26,6 +29,12 @@ struct Candidates: Sendable {
             return number
         }
         zoneCount = numbers.count
+        balancesWeights =
+            weights.min() != weights.max() && members.allSatisfy { Release.balancesWeights($0.softwareVersion) }
+        // If each zone has owners of every partition, members compete only within their zone.
+        let contests = (1...configuration.replicas).contains(zoneCount) ? zoneCount : 1
+        let winners = balancesWeights ? (configuration.replicas + contests - 1) / contests : 1
+        rendezvous = chosen.map { Rendezvous(seat: seats[$0.id], weight: $0.effectiveWeight, winners: winners) }
     }
 
     var count: Int { placed.count }

@@ -53,6 +53,7 @@ public final class HashRing: Sendable {
         left.elementsEqual(right) { left, right in
             left.id == right.id && left.effectiveState.isPlaced == right.effectiveState.isPlaced
                 && left.effectiveWeight == right.effectiveWeight && left.effectiveZone == right.effectiveZone
+                && left.softwareVersion == right.softwareVersion
         }
     }
 

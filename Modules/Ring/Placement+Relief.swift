@@ -1,3 +1,5 @@
+import HeapModule
+
 extension Placement {
     /// Reduces the load of members that exceed their capacity, if chains of exchanges can: one member gives a partition
     /// to another, which gives one of its own to a third, until one has spare capacity.
@@ -6,10 +8,7 @@ extension Placement {
     /// partition are full. Each search examines the partitions of at most ``searchLimit`` members, so the work is
     /// bounded. If a search finds nothing, the load limit stays exceeded.
     mutating func relieve() {
-        var loads = [Int](repeating: 0, count: candidates.count)
-        for owner in owners {
-            loads[Int(owner)] += 1
-        }
+        var loads = loads
         for member in 0..<candidates.count {
             while loads[member] > shares.capacities[member], let chain = chain(from: member, loads: loads) {
                 // Start at the far end, so that each exchange is applied in the state in which it was found. Stop if an
@@ -24,6 +23,43 @@ extension Placement {
                     loads[step.taker] += 1
                 }
             }
+        }
+    }
+
+    /// Gives each member below its minimum the partitions that it has lost most narrowly, if their owners can spare
+    /// them. O(owners) for each such member.
+    mutating func raiseLowLoads() {
+        var loads = loads
+        for taker in 0..<candidates.count where loads[taker] < shares.minimums[taker] {
+            var offers = Heap(
+                owners.indices.lazy.map { [self] position in
+                    let start = position / replicas * candidates.count
+                    let (bid, winning) = (costs[start + taker], costs[start + Int(owners[position])])
+                    return Offer(margin: bid - min(bid, winning), position: position)
+                })
+            while loads[taker] < shares.minimums[taker], let position = offers.popMin()?.position {
+                let giver = Int(owners[position])
+                guard loads[giver] > shares.minimums[giver], mayExchange(giver, for: taker, in: position / replicas)
+                else { continue }
+                owners[position] = MemberIndex(taker)
+                loads[giver] -= 1
+                loads[taker] += 1
+            }
+        }
+    }
+
+    /// The number of partitions that each member owns.
+    private var loads: [Int] {
+        owners.reduce(into: [Int](repeating: 0, count: candidates.count)) { $0[Int($1)] += 1 }
+    }
+
+    /// A position in ``owners``, and by how much another member's bid has missed it.
+    private struct Offer: Comparable {
+        let margin: UInt64
+        let position: Int
+
+        static func < (left: Offer, right: Offer) -> Bool {
+            (left.margin, left.position) < (right.margin, right.position)
         }
     }
 

@@ -48,6 +48,7 @@ struct Placement: Sendable {
         if complete() {
             relieve()
         }
+        raiseLowLoads()
         orderByPreference()
         electFirst()
         for position in owners.indices {

@@ -11,8 +11,10 @@ struct Shares: Sendable {
     let lower: [Int]
     /// For each zone: the maximum number of owners of a partition.
     let upper: [Int]
-    /// For each member: its capacity in partitions, which is its share plus 5%, rounded up.
+    /// For each member: its capacity in partitions, which is its share plus 5%.
     let capacities: [Int]
+    /// For each member: the number of partitions that it should own at least, which is its share less 5%, or 0.
+    let minimums: [Int]
     /// For each member: its share in units of 2^-16 partitions.
     let shares: [UInt64]
 
@@ -53,8 +55,14 @@ struct Shares: Sendable {
             }
         }
         self.shares = shares
-        capacities = shares.map(Self.capacity(for:))
+        let precise = candidates.balancesWeights ? Self.preciseShare : .max
+        capacities = shares.map { $0 < precise ? Self.capacity(for: $0) : Int(($0 + $0 / 20) >> 16) }
+        minimums = shares.map { $0 < precise ? 0 : Int(($0 - $0 / 20 + 0xffff) >> 16) }
     }
+
+    /// The share from which a load is kept within 5% on both sides, if weights differ: 128 partitions. Smaller loads
+    /// vary more by chance, and correcting them would move many other partitions with each change.
+    private static let preciseShare: UInt64 = 128 << 16
 
     /// Returns for how many partitions each member may be the first owner: a share proportional to its weight, limited
     /// by the partitions that it owns, plus 5%, rounded up.
