@@ -55,12 +55,12 @@ struct Shares: Sendable {
             }
         }
         self.shares = shares
-        let precise = candidates.balancesWeights ? Self.preciseShare : .max
-        capacities = shares.map { $0 < precise ? Self.capacity(for: $0) : Int(($0 + $0 / 20) >> 16) }
-        minimums = shares.map { $0 < precise ? 0 : Int(($0 - $0 / 20 + 0xffff) >> 16) }
+        let isPrecise = candidates.balancesWeights && shares.allSatisfy { $0 >= Self.preciseShare }
+        capacities = shares.map { isPrecise ? Int(($0 + $0 / 20) >> 16) : Self.capacity(for: $0) }
+        minimums = shares.map { isPrecise ? Int(($0 - $0 / 20 + 0xffff) >> 16) : 0 }
     }
 
-    /// The share from which a load is kept within 5% on both sides, if weights differ: 128 partitions. Smaller loads
+    /// If weights differ and every share has 128 partitions, loads are kept within 5% on both sides. Smaller loads
     /// vary more by chance, and correcting them would move many other partitions with each change.
     private static let preciseShare: UInt64 = 128 << 16
 

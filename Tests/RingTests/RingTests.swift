@@ -40,15 +40,22 @@ import Testing
         }
     }
 
-    @Test("Placement gives the golden result in every process, build and release")
-    func goldenPlacement() throws {
+    @Test(
+        "Placement gives the golden result in every process, build and release",
+        arguments: [
+            ("0.2.0", 256, 9_515_223_108_024_668_647), ("0.3.0", 256, 10_845_286_036_198_892_757),
+            ("0.3.0", 1024, 7_026_424_362_869_734_049),
+        ]
+            as [(String, Int, UInt64)])
+    func goldenPlacement(release: String, partitions: Int, checksum: UInt64) throws {
         var generator = SeededGenerator(seed: 1)
-        let members = (0..<9).map { number in
+        var members = (0..<9).map { number in
             makeMember(
                 NodeID(from: &generator), zone: "zone \(number % 4)", weight: [50, 100, 200][number % 3],
-                holdings: number % 2 == 0 ? .all(of: 256) : nil)
+                holdings: number % 2 == 0 ? .all(of: partitions) : nil)
         }
-        let ring = HashRing(Membership(members), configuration: try makeConfiguration(256, 3))
+        for index in members.indices { members[index].softwareVersion = release }
+        let ring = HashRing(Membership(members), configuration: try makeConfiguration(partitions, 3))
         var buffer = ByteBuffer()
         for partition in ring.partitions {
             buffer.writeInteger(ring.replicas(of: partition).fingerprint)
@@ -56,7 +63,7 @@ import Testing
                 buffer.writeInteger(fallback)
             }
         }
-        #expect(Checksum.of(buffer, seed: 0) == 9_515_223_108_024_668_647)
+        #expect(Checksum.of(buffer, seed: 0) == checksum)
     }
 
     @Test("A partition is the top bits of a token, and the partitions' tokens cover the space without overlap")

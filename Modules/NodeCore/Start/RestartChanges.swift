@@ -25,7 +25,7 @@ public struct RestartChanges: Hashable, Sendable, CustomStringConvertible {
         let settings = [
             ("name", quoted(old.name), quoted(new.name)), ("zone", quoted(old.zone), quoted(new.zone)),
             ("weight", "\(old.weight)", "\(new.weight)"),
-            ("address", "\(old.endpoint)", "\(new.endpoint)"),
+            ("address", "\(old.endpoint)", "\(new.endpoint)"), ("release", old.softwareVersion, new.softwareVersion),
         ]
         changes = settings.filter { $0.1 != $0.2 }.map { Change(setting: $0.0, old: $0.1, new: $0.2) }
         guard !changes.isEmpty else { return nil }
