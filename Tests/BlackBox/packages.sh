@@ -109,7 +109,7 @@ import ToystoreRing
     }
 }
 SWIFT
-with_copy swift build "${ci_options[@]}" --package-path shop --scratch-path "$root/.build" >"$folder/log" 2>&1 ||
+with_copy swift build "${test_options[@]}" --package-path shop --scratch-path "$root/.build" >"$folder/log" 2>&1 ||
     fail "a package with targets named ${own[*]} does not build" "$folder/log"
 said=$(with_copy "$root/.build/debug/shop" 2>"$folder/log")
 [[ $said == '9 ["milk"]' ]] || fail "the program against Toystore says '$said'" "$folder/log"

@@ -2,13 +2,13 @@
 
 # Releases have no debug information, which saves a tenth of the compiler's time.
 without_debug_information=(-debug-info-format none)
-# In continuous integration nobody debugs the result, or changes a file and builds again. There, each module is compiled
-# in one step instead of several, which saves another 30 %.
-ci_options=()
-if [[ -n ${CI-} ]]; then
-    ci_options=("${without_debug_information[@]}")
+# For tests, each module is also compiled in one step instead of several, which saves another 30 %. But if somebody
+# works here with plain `swift build`, the tests use that build, because other options would compile everything again.
+test_options=()
+if [[ -n ${CI-} || ! -e .build/debug.yaml ]] || grep -q -e -no-emit-module-separately-wmo .build/debug.yaml; then
+    test_options=("${without_debug_information[@]}")
     for option in -whole-module-optimization -disable-batch-mode -num-threads 1 -no-emit-module-separately-wmo; do
-        ci_options+=(-Xswiftc "$option")
+        test_options+=(-Xswiftc "$option")
     done
 fi
 
