@@ -47,7 +47,7 @@ let package = Package(
     name: "toystore",
     products: [
         library("StateMachines"), library("Hashing"), library("VirtualTime"), library("Causality"), library("Ring"),
-        library("Gossip"),
+        library("Gossip"), library("Reconciliation"), library("AntiEntropy"),
         library("Coordinator"), library("ReplicaHandoff"), library("Histories"), library("Storage"),
         library("VirtualDisk"), library("WireFormat"),
         library("PosixDisk"),
@@ -98,11 +98,22 @@ let package = Package(
         tests("Ring", ["StateMachines", "Hashing"]),
         module("Gossip", ["PlantedBugs", "StateMachines"]),
         tests("Gossip", ["StateMachines", "VirtualTime"]),
+        module("Reconciliation", ["Hashing"]),
+        tests("Reconciliation", ["StateMachines"]),
         // Layer 2
         module("Coordinator", ["PlantedBugs", "StateMachines", "Ring", "Causality"]),
         tests("Coordinator", ["StateMachines", "Ring", "Causality"]),
-        module("ReplicaHandoff", ["PlantedBugs", "StateMachines", "Ring", "Causality"]),
+        module("ReplicaHandoff", ["PlantedBugs", "StateMachines", "Ring", "Causality", "Reconciliation"]),
         tests("ReplicaHandoff", ["StateMachines", "VirtualTime", "Ring", "Causality"]),
+        module(
+            "AntiEntropy",
+            ["PlantedBugs", "StateMachines", "Hashing", "Ring", "Causality", "Reconciliation", "ReplicaHandoff"]),
+        tests(
+            "AntiEntropy",
+            [
+                "StateMachines", "Hashing", "Ring", "Causality", "Reconciliation", "ReplicaHandoff", "Storage",
+                "VirtualDisk", "NodeCore", "StoreFixture",
+            ]),
         // Layer 3
         module("Histories", ["StateMachines", "Hashing", "Causality", "Coordinator"]),
         tests("Histories", ["StateMachines", "Causality", "Coordinator"]),
@@ -115,23 +126,28 @@ let package = Package(
             name: "CSystemZlib", path: "Modules/CSystemZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
         module(
             "WireFormat",
-            ["StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "CSystemZlib"]),
+            [
+                "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Reconciliation",
+                "ReplicaHandoff", "AntiEntropy", "CSystemZlib",
+            ]),
         tests(
             "WireFormat",
-            ["StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "CSystemZlib"]),
+            [
+                "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Reconciliation",
+                "ReplicaHandoff", "AntiEntropy", "CSystemZlib",
+            ]),
         // Layer 4
         module(
             "NodeCore",
             [
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
-                "ReplicaHandoff", "Storage",
-                "WireFormat",
+                "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Storage", "WireFormat",
             ]),
         tests(
             "NodeCore",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "Storage",
-                "VirtualDisk", "VirtualTime", "WireFormat", "StoreFixture",
+                "AntiEntropy", "VirtualDisk", "VirtualTime", "WireFormat", "StoreFixture",
             ], excluding: ["Traces"]),
         .target(
             name: "StoreFixture", dependencies: ["StateMachines", "Causality", "Ring", "Storage", "NodeCore"],
@@ -168,7 +184,7 @@ let package = Package(
         tests(
             "NodeHTTPAPI",
             [
-                "StateMachines", "Causality", "Coordinator", "NodeCore", "ConnectionAdmission", nioHTTP1,
+                "StateMachines", "Causality", "Coordinator", "Ring", "NodeCore", "ConnectionAdmission", nioHTTP1,
                 serviceLifecycle, nioCore, nioPosix, nioEmbedded, logging,
             ]),
         module("ProcessOutput", [deque, logging]),
@@ -178,8 +194,7 @@ let package = Package(
             "NodeRuntime",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "Storage",
-                "VirtualDisk", "WireFormat",
-                "NodeCore",
+                "AntiEntropy", "VirtualDisk", "WireFormat", "NodeCore",
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging,
             ]),
         tests(
@@ -211,7 +226,7 @@ let package = Package(
             "ClusterSimulator",
             [
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
-                "ReplicaHandoff", "Histories",
+                "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Histories",
                 "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", deque,
             ]),
         tests(
@@ -300,7 +315,7 @@ let package = Package(
             ]),
         executable(
             "toystore-http-requests", in: "Benchmarks/HTTPRequests",
-            ["StateMachines", "Causality", "Coordinator", "NodeCore", "NodeHTTPAPI", nioCore, nioPosix]),
+            ["StateMachines", "Causality", "Coordinator", "Ring", "NodeCore", "NodeHTTPAPI", nioCore, nioPosix]),
         executable(
             "toystore-storage-table", in: "Benchmarks/StorageTable",
             ["PosixDisk", "Hashing", "StateMachines", "Storage"]),

@@ -5,6 +5,7 @@ import Glibc
 import NIOPosix
 import NodeCore
 import NodeHTTPAPI
+import Ring
 import StateMachines
 import Synchronization
 
@@ -171,6 +172,16 @@ private final class MemoryNode: NodeService {
 
     func commit(_ request: CommitRequest, completion: @escaping @Sendable (MembershipAnswer) -> Void) {
         completion(MembershipAnswer(.invalid, "there are no members"))
+    }
+
+    func repair(_ request: RepairRequest, completion: @escaping @Sendable (RepairStatus) -> Void) {
+        completion(RepairStatus(of: [], statistics: [:]))
+    }
+
+    func explain(_ key: ByteBuffer, completion: @escaping @Sendable (KeyExplanation) -> Void) {
+        completion(
+            KeyExplanation(
+                key: key, token: 0, in: HashRing(Membership(), configuration: .standard), reports: [:], at: 0))
     }
 
     func readiness(completion: @escaping @Sendable (Readiness) -> Void) {

@@ -9,6 +9,6 @@ struct ReproduceCommand: AsyncParsableCommand {
         discussion: "Exits with 1 if a figure is outside its tolerance.",
         subcommands: [
             ReproduceLifeguard.self, ReproduceSwim.self, ReproduceCausality.self, ReproducePlacement.self,
-            ReproduceStaleness.self, ReproduceHedging.self,
+            ReproduceStaleness.self, ReproduceHedging.self, ReproduceReconciliation.self,
         ])
 }

@@ -67,3 +67,13 @@ struct ReproduceHedging: ParsableCommand {
         try HedgingExperiment.run(runs: count.runs ?? 1_000_000).conclude()
     }
 }
+
+struct ReproduceReconciliation: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "reconciliation", abstract: "The cells that a Rateless IBLT needs to find the keys that differ.")
+    @OptionGroup var count: RunCount
+
+    func run() throws {
+        try ReconciliationExperiment.run(runs: count.runs ?? 100_000).conclude()
+    }
+}

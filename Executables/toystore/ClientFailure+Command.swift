@@ -4,6 +4,7 @@ import FoundationEssentials
 import NodeCore
 import RPC
 import StateMachines
+import WireFormat
 
 extension ClientFailure {
     /// The exit status of a command that failed this way.
@@ -26,6 +27,8 @@ extension ClientFailure {
             "Read the key before you write it again, allow more time with --timeout, or use another --node."
         case .malformedAnswer:
             "Make sure that toystore and the nodes are of the same release."
+        case .failed(.refused(.query, .invalid("query"))):
+            "The node runs an earlier release that lacks this command: upgrade it, or use another --node."
         case .failed(.unavailable):
             "Run toystore status to see which members are missing, or require fewer replicas."
         case .failed(.unattainable):

@@ -23,6 +23,11 @@ extension NodeService {
         try await withCallback { locate(key, completion: $0) }
     }
 
+    /// Returns what each member has of a key.
+    public func explain(_ key: ByteBuffer) async throws(CallCancelled) -> KeyExplanation {
+        try await withCallback { explain(key, completion: $0) }
+    }
+
     /// Returns what changes to the membership would do.
     public func plan(_ request: PlanRequest) async throws(CallCancelled) -> MembershipAnswer {
         try await withCallback { plan(request, completion: $0) }
@@ -31,6 +36,11 @@ extension NodeService {
     /// Applies planned changes to the membership. If the task is cancelled meanwhile, they may still take effect.
     public func commit(_ request: CommitRequest) async throws(CallCancelled) -> MembershipAnswer {
         try await withCallback { commit(request, completion: $0) }
+    }
+
+    /// Returns how much the copies differ, after the request's action.
+    public func repair(_ request: RepairRequest) async throws(CallCancelled) -> RepairStatus {
+        try await withCallback { repair(request, completion: $0) }
     }
 
     /// Returns whether the node is ready.

@@ -19,6 +19,17 @@ extension ToystoreClient {
         return try await query(.locate(key: key), timeout: timeout)
     }
 
+    /// Returns what each member has of a key of 1 to 4096 bytes: the JSON of `/v1/explain` in the HTTP API.
+    public func explain(_ key: ByteBuffer, timeout: Duration? = nil) async throws(ClientFailure) -> ByteBuffer {
+        try key.checkAsKey()
+        return try await query(.explain(key: key), timeout: timeout)
+    }
+
+    /// Returns the same for the key with a token, such as one that ``repair(_:timeout:)`` names.
+    public func explain(token: UInt64, timeout: Duration? = nil) async throws(ClientFailure) -> ByteBuffer {
+        try await query(.explainToken(token), timeout: timeout)
+    }
+
     /// Returns what changes to the membership would do. The request is the JSON of `POST /v1/cluster/plan` in the HTTP
     /// API, and the result has `outcome`, `detail` and `plan`.
     public func plan(_ changes: ByteBuffer, timeout: Duration? = nil) async throws(ClientFailure) -> ByteBuffer {
@@ -29,6 +40,12 @@ extension ToystoreClient {
     /// and the result has `outcome`, `detail` and `plan`.
     public func commit(_ plan: ByteBuffer, timeout: Duration? = nil) async throws(ClientFailure) -> ByteBuffer {
         try await query(.commit(plan), isRepeatable: false, timeout: timeout)
+    }
+
+    /// Returns how much the copies differ: the JSON of `/v1/repair` in the HTTP API. The request is a JSON object with
+    /// that route's parameters, such as `{"action":"compare","local":false}`. The action is optional.
+    public func repair(_ request: ByteBuffer, timeout: Duration? = nil) async throws(ClientFailure) -> ByteBuffer {
+        try await query(.repair(request), timeout: timeout)
     }
 
     /// Stops the process of the node that is asked, if it has left the cluster and the others have all of its data. The

@@ -1,3 +1,4 @@
+import AntiEntropy
 import Coordinator
 import Hashing
 import Histories
@@ -25,6 +26,7 @@ extension Simulation {
         cluster.drawMaintenance(seed: run.seed)
         cluster.drawReleases(seed: run.seed, nodes: run.nodes)
         cluster.drawPlacement(seed: run.seed)
+        cluster.drawRepair(seed: run.seed)
         return cluster
     }
 
@@ -89,6 +91,19 @@ extension WorldOptions {
         if maintenance.chance(1, in: 8) {
             durability = .interval
         }
+    }
+
+    /// Draws the pace of anti-entropy. Half of the runs have none, because it would hide bugs of hints and transfers.
+    fileprivate mutating func drawRepair(seed: UInt64) {
+        var pace = SeededGenerator(seed: seed ^ 0xae_1b17)
+        (repair.period, repair.scrubPeriod) = (nil, nil)
+        guard pace.chance(1, in: 2) else { return }
+        repair.period = .seconds(4 << pace.below(3))
+        repair.scrubPeriod = pace.chance(1, in: 2) ? .seconds(30 << pace.below(3)) : nil
+        repair.settlingTime = .milliseconds(1 << pace.below(8))
+        repair.concurrency = 1 + Int(pace.below(4))
+        repair.cellLimit = 1 << Int(pace.below(12))
+        (repair.batchBytes, repair.scanLimit) = transfer
     }
 
     /// Draws how many nodes begin with an earlier release.

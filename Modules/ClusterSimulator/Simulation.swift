@@ -14,6 +14,8 @@ import WireFormat
 ///   start ─► faults and load ─► load alone, 20 s ─► rest ─► read every key from all owners ─► rest ─► final checks
 /// ```
 ///
+/// With anti-entropy, the owners must agree before the keys are read, and again after copies were made to differ.
+///
 /// A run is deterministic: the same options give the same result and trace hash, in every build and process.
 public final class Simulation {
     let options: RunOptions
@@ -40,7 +42,7 @@ public final class Simulation {
 
     /// The maximum time for the start of the cluster, and for coming to rest, in nanoseconds.
     private static let startLimit: Int64 = 300 * FaultInjector.second
-    private static let restLimit: Int64 = 600 * FaultInjector.second
+    static let restLimit: Int64 = 600 * FaultInjector.second
     static let recoveryTime: Int64 = 20 * FaultInjector.second
 
     /// Creates a run.
@@ -84,6 +86,7 @@ public final class Simulation {
             try injectFaults()
             try comeToRest()
             try checkFinalState()
+            try divergeAndRepair()
         } catch {
             violation = error
             if let key = workload.history.keys.first(where: { $0.name == error.key }) {
@@ -149,6 +152,7 @@ public final class Simulation {
             throw Violation(.comesToRest, "the cluster does not come to rest after the faults")
         }
         try endRun(if: checkDelivery())
+        try awaitRepair()
         try audit()
         // Repairs that are in flight do not count as work of any node.
         try run(for: FaultInjector.second)
@@ -162,7 +166,8 @@ public final class Simulation {
         audited = Array(repeating: nil, count: workload.history.keys.count)
         auditedKeys = Array(repeating: false, count: workload.history.keys.count)
         for key in workload.history.keys.indices {
-            for attempt in 0..<5 where !auditedKeys[key] {
+            // A node of release 0.1 cannot tell others that its copy is damaged, so only its own read repairs it.
+            for attempt in 0...max(world.running.count, 4) where !auditedKeys[key] {
                 let running = world.running
                 workload.audit(key, at: running[(key + attempt) % running.count], in: world)
                 _ = try run(for: workload.options.timeout + FaultInjector.second) { $0.workload.isIdle }

@@ -42,7 +42,7 @@ struct BatchOperation: Decodable {
             throw Problem(.badRequest, "malformed", "an operation must be an object of strings, integers and booleans")
         }
         let operation = try text("op", in: fields)
-        let parameters = operation == "put" ? QueryParameters.Name.allCases : QueryParameters.Name.common
+        let parameters = operation == "put" ? QueryParameters.Name.put : QueryParameters.Name.common
         let names: [String]
         switch operation {
         case "get": names = Self.keyNames

@@ -46,12 +46,14 @@ extension HTTPAPI {
             return Reply(.ok, json: try await service.ringStatus())
         case .locate(let key):
             return Reply(.ok, json: try await service.locate(key))
+        case .explain(let key):
+            return Reply(.ok, json: try await service.explain(key))
         case .openAPI:
             var reply = Reply(.ok)
             reply.fields[.contentType] = "application/json"
             reply.body = Self.openAPIDocument
             return reply
-        case .keyValue, .batch, .plan, .commit, .cancel, .health, .readiness:
+        case .keyValue, .batch, .plan, .commit, .cancel, .repair, .health, .readiness:
             return Reply(.noSuchRoute)
         }
     }

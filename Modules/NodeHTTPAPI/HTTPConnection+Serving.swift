@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import NIOCore
+import NIOHTTP1
 import NodeCore
 import StateMachines
 
@@ -36,6 +37,10 @@ extension HTTPConnection {
             respond(with: .alive)
         case .status(.readiness):
             api.service.readiness { readiness in respondFromAnyThread { _ in Reply(readiness) } }
+        case .repair(let request):
+            api.service.repair(request) { status in
+                respondFromAnyThread { _ in Reply(request.action == nil ? .ok : .accepted, json: status) }
+            }
         case .batch:
             task = Task { [api] in
                 let reply = await api.batch(body)

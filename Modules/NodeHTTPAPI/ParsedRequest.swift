@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import NIOHTTP1
+import NodeCore
 import StateMachines
 
 /// A parsed request without its body. It is determined from the head alone, so that a body is read only if the request
@@ -18,6 +19,8 @@ enum ParsedRequest {
     case commit
     /// Cancels the departure of the member that is in the body.
     case cancel
+    /// Shows or directs anti-entropy.
+    case repair(RepairRequest)
     /// Anything that does not concern values.
     case status(Route)
 
@@ -30,7 +33,7 @@ enum ParsedRequest {
         switch self {
         case .get, .batch: true
         case .put(let put, _, _): put.returnsObject
-        case .plan, .commit, .cancel, .status: false
+        case .plan, .commit, .cancel, .repair, .status: false
         }
     }
 
@@ -39,7 +42,7 @@ enum ParsedRequest {
         switch self {
         case .put(_, _, let hasBody): hasBody
         case .batch, .plan, .commit, .cancel: true
-        case .get, .status: false
+        case .get, .repair, .status: false
         }
     }
 
@@ -63,6 +66,14 @@ enum ParsedRequest {
                 case .cancel: self = .cancel
                 default: self = .batch
                 }
+            case (.repair, .POST):
+                guard head.transferEncoding == nil, head.contentLength ?? "0" == "0" else {
+                    throw .invalid("body", "must be empty: give the action in the query, as in ?action=pause")
+                }
+                let request = try QueryParameters(query: target.query, known: [.action, .local], limits: limits).repair
+                self = .repair(RepairRequest(action: request.action ?? .compare, local: request.local))
+            case (.repair, _):
+                self = .repair(try QueryParameters(query: target.query, known: [.local], limits: limits).repair)
             default:
                 _ = try QueryParameters(query: target.query, known: [], limits: limits)
                 self = .status(route)
@@ -94,7 +105,7 @@ enum ParsedRequest {
         _ key: ByteBuffer, _ head: RequestHead, _ target: Target, _ limits: HTTPAPIConfiguration
     ) throws(Problem) -> ParsedRequest {
         let isPut = head.method == .PUT
-        let known = isPut ? QueryParameters.Name.allCases : QueryParameters.Name.common
+        let known = isPut ? QueryParameters.Name.put : QueryParameters.Name.common
         let parameters = try QueryParameters(query: target.query, known: known, limits: limits)
         let conditions = try WriteConditions(
             ifMatch: head.ifMatch, ifNoneMatch: head.ifNoneMatch, key: key)

@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import NodeCore
 
 /// The parameters of a request, from its query or from the keys of a batch operation.
 ///
@@ -10,10 +11,13 @@ struct QueryParameters {
     enum Name: String, CaseIterable {
         case r, w, pr, pw, dw, timeout, sloppy, ttl
         case returned = "return"
+        case action, local
 
         /// The parameters of every request for a key. Reads accept and ignore those of writes, and vice versa, so that
         /// a client can use one set of options.
         static let common: [Name] = [.r, .w, .pr, .pw, .dw, .timeout, .sloppy]
+        /// The parameters of a put.
+        static let put = common + [.ttl, .returned]
     }
 
     var options = RequestOptions()
@@ -21,6 +25,7 @@ struct QueryParameters {
     var timeToLive: Int?
     /// Whether a write returns the whole object.
     var returnsObject = false
+    var repair = RepairRequest()
     private var seen: Set<Name> = []
 
     init() {}
@@ -54,9 +59,13 @@ struct QueryParameters {
         case .dw: options.durableWrite = try quorum(name, value)
         case .timeout:
             options.timeout = Int64(try number(name, value, limit: limits.timeoutLimit, of: "milliseconds")) * 1_000_000
-        case .sloppy:
-            guard let flag = Bool(value) else { throw .invalid(name.rawValue, "must be true or false, not \(value)") }
-            options.sloppy = flag
+        case .sloppy: options.sloppy = try flag(name, value)
+        case .local: repair.local = try flag(name, value)
+        case .action:
+            repair.action = RepairRequest.Action(rawValue: value)
+            guard repair.action != nil else {
+                throw .invalid(name.rawValue, "must be compare, pause or resume, not \(value)")
+            }
         case .ttl:
             timeToLive = try number(name, value, limit: limits.ttlLimit, of: "seconds")
         case .returned:
@@ -67,6 +76,11 @@ struct QueryParameters {
 
     /// When a written value expires.
     var expiry: Expiry { timeToLive.map { .after(milliseconds: UInt64($0) * 1000) } ?? .never }
+
+    private func flag(_ name: Name, _ value: String) throws(Problem) -> Bool {
+        guard let flag = Bool(value) else { throw .invalid(name.rawValue, "must be true or false, not \(value)") }
+        return flag
+    }
 
     private func quorum(_ name: Name, _ value: String) throws(Problem) -> QuorumSize {
         guard let size = QuorumSize(value) else {

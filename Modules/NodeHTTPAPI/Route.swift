@@ -11,7 +11,9 @@ enum Route: Equatable {
     case commit
     case cancel
     case ring
+    case repair
     case locate(ByteBuffer)
+    case explain(ByteBuffer)
     case health
     case readiness
     case openAPI
@@ -21,7 +23,8 @@ enum Route: Equatable {
         switch self {
         case .keyValue: [.GET, .HEAD, .PUT, .DELETE]
         case .batch, .plan, .commit, .cancel: [.POST]
-        case .cluster, .ring, .locate, .health, .readiness, .openAPI: [.GET, .HEAD]
+        case .repair: [.GET, .HEAD, .POST]
+        case .cluster, .ring, .locate, .explain, .health, .readiness, .openAPI: [.GET, .HEAD]
         }
     }
 
@@ -37,6 +40,7 @@ enum Route: Equatable {
         case "/v1/cluster/commit": self = .commit
         case "/v1/cluster/cancel": self = .cancel
         case "/v1/ring": self = .ring
+        case "/v1/repair": self = .repair
         case "/healthz": self = .health
         case "/readyz": self = .readiness
         case "/openapi.json": self = .openAPI
@@ -45,6 +49,8 @@ enum Route: Equatable {
                 self = .keyValue(key)
             } else if let key = try Self.key(in: path, behind: "/v1/locate/") {
                 self = .locate(key)
+            } else if let key = try Self.key(in: path, behind: "/v1/explain/") {
+                self = .explain(key)
             } else {
                 throw .noSuchRoute
             }

@@ -29,7 +29,9 @@ final class ControlRunner: @unchecked Sendable {
     private var calls = ControlCalls()
     /// The callers that wait for the statistics of another node, by the number of their request.
     private var statisticsRequests: [UInt64: @Sendable (NodeStatistics?) -> Void] = [:]
-    private var lastStatisticsRequest: UInt64 = 0
+    /// The same for reports about copies.
+    private var reportRequests: [UInt64: @Sendable (CopyReport?) -> Void] = [:]
+    private var lastRequest: UInt64 = 0
     /// The operators that wait for the outcome of a commit, by the number of their request.
     private var commits: [UInt64: @Sendable (CommitOutcome) -> Void] = [:]
     private var lastCommit: UInt64 = 0
@@ -149,6 +151,8 @@ final class ControlRunner: @unchecked Sendable {
             self.servingCallbacks = []
             self.statisticsRequests.values.forEach { $0(nil) }
             self.statisticsRequests = [:]
+            self.reportRequests.values.forEach { $0(nil) }
+            self.reportRequests = [:]
             self.commits.values.forEach { $0(.notWritten) }
             self.commits = [:]
         }
@@ -179,18 +183,38 @@ final class ControlRunner: @unchecked Sendable {
 
     /// Returns the statistics of this node.
     func ownStatistics(for request: StatisticsRequest = StatisticsRequest()) -> NodeStatistics {
-        machine.statistics(of: storage.reader, for: request)
+        machine.statistics(of: storage.reader, for: request, at: Clock.now())
     }
 
     /// Requests the statistics of another node. The completion gets `nil` if that node does not answer in time.
     func ask(
         _ node: NodeID, for request: StatisticsRequest, _ completion: @escaping @Sendable (NodeStatistics?) -> Void
     ) {
-        lastStatisticsRequest += 1
-        statisticsRequests[lastStatisticsRequest] = completion
-        ask(.statistics(request), of: node, for: .statistics(lastStatisticsRequest))
+        lastRequest += 1
+        statisticsRequests[lastRequest] = completion
+        ask(.statistics(request), of: node, for: .statistics(lastRequest))
         carryOutEffects(at: Clock.now())
         finishBatch()
+    }
+
+    /// Puts a query to any member, which may be this one. The completion gets `nil` if it does not answer in time.
+    func ask(_ node: NodeID, _ query: CopyQuery, _ completion: @escaping @Sendable (CopyReport?) -> Void) {
+        lastRequest += 1
+        let number = lastRequest
+        reportRequests[number] = completion
+        guard node == machine.view.own else {
+            ask(.handoff(.inspect(query, epoch: machine.view.ring.epoch)), of: node, for: .report(number))
+            carryOutEffects(at: Clock.now())
+            return finishBatch()
+        }
+        let timeout = eventLoop.scheduleTask(in: TimeAmount(ControlCalls.Purpose.report(number).timeout)) {
+            self.apply(.report(number, nil))
+        }
+        storage.submit(.inspect(query)) { answer in
+            guard case .inspected(let report) = answer else { return }
+            timeout.cancel()
+            self.eventLoop.execute { self.apply(.report(number, report)) }
+        }
     }
 
     /// Applies an operator's plan.
@@ -319,6 +343,7 @@ final class ControlRunner: @unchecked Sendable {
         switch outcome {
         case .event(let event): pendingEvents.append(event)
         case .statistics(let number, let statistics): statisticsRequests.removeValue(forKey: number)?(statistics)
+        case .report(let number, let report): reportRequests.removeValue(forKey: number)?(report)
         }
     }
 }

@@ -73,7 +73,7 @@ final class LocalNodeService: NodeService {
     }
 
     /// Passes the current view to `body`, or the last one if the node has stopped.
-    private func readView(_ body: @escaping @Sendable (ClusterView) -> Void) {
+    func readView(_ body: @escaping @Sendable (ClusterView) -> Void) {
         onControlLoop {
             body(self.control.machine.view)
         } stopped: {
@@ -158,6 +158,9 @@ final class LocalNodeService: NodeService {
         case .locate(let key): locate(key) { encode($0) }
         case .plan(let json): decode(json) { plan($0) { encode($0) } }
         case .commit(let json): decode(json) { commit($0) { encode($0) } }
+        case .repair(let json): decode(json) { repair($0) { encode($0) } }
+        case .explain(let key): explain(key) { encode($0) }
+        case .explainToken(let token): explain(key: nil, token: token) { encode($0) }
         case .stop: stopFormerMember { encode($0) }
         }
     }

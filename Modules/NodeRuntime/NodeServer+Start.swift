@@ -1,3 +1,4 @@
+import AntiEntropy
 import ConnectionAdmission
 import Coordinator
 import Gossip
@@ -138,6 +139,8 @@ extension NodeServer {
         let loops = Array(group.makeIterator())
         var controlConfiguration = ControlConfiguration(cluster: configuration.cluster, ring: home.ring)
         controlConfiguration.evictAfter = configuration.evictAfter
+        controlConfiguration.repair.period = max(configuration.compareEvery, .seconds(1))
+        controlConfiguration.repair.scrubPeriod = max(configuration.scrubEvery, .seconds(1))
         controlConfiguration.limitTransfers(to: configuration.transferRate.map { UInt64(clamping: $0) })
         let machine = ControlPlane(
             own: home.node, membership: home.membership, restoredIncarnation: incarnation,

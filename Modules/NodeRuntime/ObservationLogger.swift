@@ -114,6 +114,8 @@ struct ObservationLogger: Sendable {
             logger.notice(
                 "damaged partitions were restored from the other holders",
                 metadata: ["partitions": .stringConvertible(partitions)])
+        case .repair(let observation, let name):
+            log(observation, name: name)
         case .relinquished(let partitions):
             logger.info(
                 "partitions handed off to their owners", metadata: ["partitions": .stringConvertible(partitions)])

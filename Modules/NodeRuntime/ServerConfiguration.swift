@@ -1,3 +1,4 @@
+import AntiEntropy
 import Causality
 public import Coordinator
 public import Hashing
@@ -90,8 +91,12 @@ public struct ServerConfiguration: Sendable {
     /// The maximum number of hints for single keys. Beyond it, a hint stands for a whole partition.
     public var hintLimit = ObjectStore.Configuration.standardHintLimit
     /// The maximum number of uncompressed bytes per second, or `nil` for no limit. It applies separately to the
-    /// partitions that this node pulls, to those that it hands off, and to hints.
+    /// partitions that this node pulls, to those that it hands off, to hints, and to repairs.
     public var transferRate: Int?
+    /// The time within which the node compares its copies with every other owner. Less than a second counts as one.
+    public var compareEvery = RepairConfiguration.standardPeriod
+    /// The time within which the node reads all of its objects to find damage. Less than a second counts as one.
+    public var scrubEvery = RepairConfiguration.standardScrubPeriod
     /// The number of event loops, each of which has a request shard, or `nil` for one for each core.
     public var eventLoops: Int?
     /// Subscribers to the node's observations, in addition to its log (``NodeObservers``).

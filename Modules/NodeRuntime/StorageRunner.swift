@@ -40,6 +40,8 @@ final class StorageRunner: Sendable {
     private let waitingReads = Atomic(0)
     private let writeThread: NIOThreadPool
     private let readThreads: NIOThreadPool
+    /// Transfers and comparisons have threads of their own, so that reads of clients never wait behind them.
+    private let taskThreads = NIOThreadPool(numberOfThreads: 3)
     private let writer: StorageWriter
     private let ring: RingConfiguration
     private let membershipFile: MembershipFile
@@ -62,6 +64,7 @@ final class StorageRunner: Sendable {
         readThreads = NIOThreadPool(numberOfThreads: 4)
         writeThread.start()
         readThreads.start()
+        taskThreads.start()
     }
 
     /// Submits operations of a shard.
@@ -160,6 +163,7 @@ final class StorageRunner: Sendable {
             }
         }
         try? await readThreads.shutdownGracefully()
+        try? await taskThreads.shutdownGracefully()
         try? await writeThread.shutdownGracefully()
     }
 
@@ -200,7 +204,7 @@ final class StorageRunner: Sendable {
                     observers.observe(.store(.overloaded(false)))
                 }
                 for (task, completion) in pass.finish(failure, on: writer.store) {
-                    readThreads.submit { state in
+                    taskThreads.submit { state in
                         guard case .active = state else { return completion(.failed) }
                         completion(task.read(from: self.reader, ring: self.ring))
                     }

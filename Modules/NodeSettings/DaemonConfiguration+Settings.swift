@@ -109,7 +109,13 @@ extension DaemonConfiguration: Configurable {
                 "The number of hints for single keys. Beyond it, a hint stands for a whole partition."),
             Setting(
                 "transfer-rate", \.server.transferRate, .byteCount(in: 64 << 10...1 << 40), default: "unlimited",
-                "The maximum bytes per second at which the node pulls partitions, hands them off, or delivers hints."),
+                "The maximum bytes per second for each of these: pulling partitions, handing them off, hints, repairs."),
+            Setting(
+                "compare-every", \.server.compareEvery, .duration(in: .seconds(1) ... .seconds(365 * 86_400)),
+                "The time within which the node compares its copies with every other owner, and repairs them."),
+            Setting(
+                "scrub-every", \.server.scrubEvery, .duration(in: .seconds(1) ... .seconds(365 * 86_400)),
+                "The time within which the node reads all of its data to find damage."),
         ]
     }
 

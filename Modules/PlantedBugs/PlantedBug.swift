@@ -165,6 +165,21 @@
     /// A member is stopped before the others know that it has left, so that they wait for it for good.
     case stopsBeforeOthersKnow
 
+    // MARK: Anti-entropy
+
+    /// A partition's digest is not updated when a record leaves the index.
+    case digestKeepsReplacedRecords
+    /// Anti-entropy does not exchange deleted keys.
+    case repairSkipsTombstones
+    /// A comparison that runs out of cells counts as complete.
+    case largeDifferenceIsSkipped
+    /// Two listings are compared up to the end of the local one, although the peer's ends earlier.
+    case listingSkipsToTheLaterEnd
+    /// After a comparison has failed, that peer is never compared again.
+    case failedComparisonIsNotRepeated
+    /// A key that differs from two peers counts as two divergent keys.
+    case gaugeCountsKeysTwice
+
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between
     /// runs.

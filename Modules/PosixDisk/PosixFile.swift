@@ -85,6 +85,10 @@ final class PosixFile: StorageFile {
         throw PosixFileSystem.failure(code, "read", path)
     }
 
+    func prefetch(_ byteCount: Int, at offset: Int) {
+        posix_fadvise(descriptor, off_t(offset), off_t(byteCount), POSIX_FADV_WILLNEED)
+    }
+
     func dataSync() throws(StorageFailure) {
         // Never retried, whatever the reason: see LogEngine.
         if fdatasync(descriptor) != 0 { throw failure("sync") }

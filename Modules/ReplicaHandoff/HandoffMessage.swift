@@ -24,6 +24,10 @@ public enum HandoffRequest: Equatable, Sendable {
     case offer(OfferRequest)
     /// The receiving owner should merge these entries into its copies, and reply when all are on disk.
     case deliver(entries: [TransferEntry], epoch: RingEpoch)
+    /// An owner asks another about its copies.
+    case inspect(CopyQuery, epoch: RingEpoch)
+    /// A node passes on an operator's command. The response is ``HandoffResponse/delivered``.
+    case direct(RepairCommand, epoch: RingEpoch)
 }
 
 /// A request for the next batch of some partitions.
@@ -107,6 +111,8 @@ public enum HandoffResponse: Equatable, Sendable {
     case wanted([Int])
     /// The owner has merged all delivered entries into its copies, which are on disk.
     case delivered
+    /// The answer to a query.
+    case inspected(CopyReport)
     /// The nodes disagree about a partition. This is the epoch of the responding node's ring. They have to compare
     /// their memberships before the request is sent again.
     case differentView(RingEpoch)
@@ -144,9 +150,14 @@ public struct PulledBatch: Equatable, Sendable {
 
     /// The approximate size of the entries in a store, in bytes; O(entries). Rates and progress use it instead of the
     /// compressed size, so that they have the same unit as ``bytesLeft`` and the sizes in a plan.
-    public var storedByteCount: Int {
+    public var storedByteCount: Int { entries.storedByteCount }
+}
+
+extension [TransferEntry] {
+    /// The approximate size of the entries in a store, in bytes.
+    package var storedByteCount: Int {
         // The slack in the limit of an object's encoding is about as large as the head of its record.
-        entries.reduce(0) { $0 + $1.key.readableBytes + $1.object.encodedByteLimit }
+        reduce(0) { $0 + $1.key.readableBytes + $1.object.encodedByteLimit }
     }
 }
 
@@ -156,6 +167,7 @@ public enum HandoffLimits {
     public static let offerEntries = 4096
     /// The maximum number of keys in a batch.
     public static let batchEntries = 4096
-    /// The approximate maximum size of a batch in bytes. An entry that is larger is sent alone.
-    public static let batchBytes = 1 << 18
+    /// The approximate maximum size of a batch in bytes. An entry that is larger is sent alone. Buffers grow in powers
+    /// of two, so this leaves room for the last entry and the framing within 256 KiB.
+    public static let batchBytes = 240 << 10
 }

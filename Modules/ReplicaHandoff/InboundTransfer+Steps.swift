@@ -41,6 +41,7 @@ extension InboundTransfer {
         let before = needed
         // Damage matters only if this node owns or holds the partition. It can be repaired only if another node holds
         // it.
+        damaged.formUnion(unrestored)
         damaged = damaged.filtered { view.owned.contains($0) || view.held.contains($0) }
         needed = view.owned.subtracting(view.held)
         needed.formUnion(
@@ -70,7 +71,7 @@ extension InboundTransfer {
     /// Reads partitions from their other holders again, because this node's copies have lost records.
     mutating func recordDamage(_ partitions: PartitionSet, at now: Instant) {
         for index in sources.indices {
-            sources[index].readAgain(partitions.subtracting(damaged))
+            sources[index].readAgain(partitions)
         }
         damaged.formUnion(partitions)
         if let view { change(to: view, at: now) }
@@ -130,7 +131,7 @@ extension InboundTransfer {
         case .differentView:
             effects.emit(.exchangeNeeded(with: sources[index].node))
             fail(index, at: now)
-        case .busy, .failed, .wanted, .delivered:
+        case .busy, .failed, .wanted, .delivered, .inspected:
             fail(index, at: now)
         }
     }
@@ -232,6 +233,7 @@ extension InboundTransfer {
             if !restored.isEmpty {
                 effects.emit(.restored(restored))
                 damaged.subtract(restored)
+                unrestored.subtract(restored)
                 // The ring does not show that a copy is damaged, so no view will follow.
                 change(to: view, at: now)
             }

@@ -80,6 +80,9 @@ public struct InboundTransfer: TransferMachine, Sendable {
     var needed: PartitionSet
     /// The partitions of which this node's copies have lost records.
     public internal(set) var damaged: PartitionSet
+    /// The partitions with damaged records that were not restored, owned or not. Such a record cannot be dropped, and
+    /// would count as known if its partition came back to this node.
+    var unrestored: PartitionSet
     /// The complete partitions, which the next claim will include.
     var claimable: PartitionSet
     /// The partitions that were claimed, but that the view does not show as held yet.
@@ -101,6 +104,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
         throttle = Throttle(bytesPerSecond: configuration.bytesPerSecond)
         needed = .none(of: partitionCount)
         damaged = .none(of: partitionCount)
+        unrestored = .none(of: partitionCount)
         claimable = .none(of: partitionCount)
         claimed = .none(of: partitionCount)
     }
@@ -137,11 +141,12 @@ public struct InboundTransfer: TransferMachine, Sendable {
                 return
             }
         case .damaged(let partitions):
+            unrestored.formUnion(partitions)
             recordDamage(partitions, at: now)
         case .inventory(let inventory):
             guard inventory.mayLackRecords else { return }
             recordDamage(.all(of: damaged.capacity), at: now)
-        case .viewAdopted, .storedWithoutOwning, .hintAdded, .partitionDirtied, .paused:
+        case .viewAdopted, .storedWithoutOwning, .hintAdded, .partitionDirtied, .paused, .directed:
             return
         }
         proceed(at: now, into: &effects)

@@ -37,15 +37,15 @@ struct Backoff: Sendable {
 }
 
 /// Limits a rate in bytes per second: each batch delays the next one by the time that it takes at this rate.
-struct Throttle: Sendable {
+package struct Throttle: Sendable {
     let bytesPerSecond: UInt64?
-    private(set) var readyAt = Instant.zero
+    package private(set) var readyAt = Instant.zero
 
-    init(bytesPerSecond: UInt64?) {
+    package init(bytesPerSecond: UInt64?) {
         self.bytesPerSecond = bytesPerSecond.map { max(1, $0) }
     }
 
-    mutating func charge(_ byteCount: Int, at now: Instant) {
+    package mutating func charge(_ byteCount: Int, at now: Instant) {
         guard let bytesPerSecond else { return }
         let (high, low) = UInt64(clamping: byteCount).multipliedFullWidth(by: 1_000_000_000)
         let cost = high < bytesPerSecond ? bytesPerSecond.dividingFullWidth((high, low)).quotient : .max

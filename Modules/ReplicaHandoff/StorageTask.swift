@@ -22,8 +22,16 @@ public enum StorageTask: Equatable, Sendable {
     case dropHints(NodeID, [HintEntry])
     /// Delete the objects of a partition whose hashes are unchanged.
     case dropEntries(PartitionID, [OfferRequest.Entry])
+    /// Read the objects with these tokens into the page cache. Dropping an object takes its key, and the writes of
+    /// clients would wait while that is read from the disk.
+    case preload(tokens: ClosedRange<UInt64>)
     /// Remove a mark from a dirty partition, unless it was marked again since, with a higher generation.
     case clearDirty(DirtyPartition)
+    /// Answer a query of anti-entropy.
+    case inspect(CopyQuery)
+    /// Read a few objects from a token on, at most to the end of its partition, so that the store notices damage. At
+    /// that end, check the partition's digest.
+    case scrub(from: UInt64)
 }
 
 /// The result of a ``StorageTask``.
@@ -42,6 +50,10 @@ public enum StorageAnswer: Equatable, Sendable {
     /// Hints in the order of their tokens: all hints of a token, or none. The next scan begins at `next`, which is
     /// `nil` if there are no more.
     case hints([HintEntry], next: UInt64?)
+    /// The answer to a query.
+    case inspected(CopyReport)
+    /// The scrub has read all objects up to and including a token.
+    case scrubbed(through: UInt64, records: Int, byteCount: Int, isDigestWrong: Bool)
     /// The store failed. Writes may or may not have happened.
     case failed
 }

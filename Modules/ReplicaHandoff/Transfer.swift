@@ -33,6 +33,8 @@ public enum TransferEvent: Sendable {
     /// Whether to read no further batches of partitions, because requests of clients come first (``TransferPacer``).
     /// Hints for single keys are still delivered.
     case paused(Bool)
+    /// An operator has given a command, at this node or at another.
+    case directed(RepairCommand)
 }
 
 extension TransferEvent {
@@ -41,7 +43,7 @@ extension TransferEvent {
         switch self {
         case .answered(let ticket, _, _), .failed(let ticket), .stored(let ticket, _): ticket
         case .viewChanged, .viewAdopted, .returned, .inventory, .storedWithoutOwning, .hintAdded, .partitionDirtied,
-            .damaged, .paused:
+            .damaged, .paused, .directed:
             nil
         }
     }
@@ -62,6 +64,8 @@ public enum TransferEffect: Equatable, Sendable {
     case restored(PartitionSet)
     /// Compare memberships with a node that has another ring.
     case exchangeNeeded(with: NodeID)
+    /// Log or count an observation.
+    case observe(RepairObservation)
 }
 
 /// The pace of a machine that sends data.

@@ -3,6 +3,9 @@ public struct TransferTicket: Hashable, Sendable {
     /// The number, which a machine uses only once.
     public let rawValue: UInt64
 
+    /// The ticket of an effect whose result no machine waits for.
+    public static let ignored = TransferTicket(rawValue: 0)
+
     /// Creates the ticket with a number.
     public init(rawValue: UInt64) {
         self.rawValue = rawValue
@@ -10,10 +13,12 @@ public struct TransferTicket: Hashable, Sendable {
 }
 
 /// Issues the tickets of one machine.
-struct TicketSource: Sendable {
+package struct TicketSource: Sendable {
     private var last: UInt64 = 0
 
-    mutating func next() -> TransferTicket {
+    package init() {}
+
+    package mutating func next() -> TransferTicket {
         last += 1
         return TransferTicket(rawValue: last)
     }

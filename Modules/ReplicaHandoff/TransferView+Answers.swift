@@ -14,6 +14,12 @@ extension TransferView {
         request.partitions.filtered { !held.contains($0) || !isOwner(puller, of: $0) }
     }
 
+    /// Returns whether this node owns and holds all partitions of a query. Otherwise its copies are expected to differ.
+    public func canAnswer(_ query: CopyQuery) -> Bool {
+        query.partitions.map { $0.capacity == partitionCount && $0.subtracting(owned.intersection(held)).isEmpty }
+            ?? true
+    }
+
     /// Returns whether this node may reply as an owner to an offer of a partition, or to a delivery into it.
     ///
     /// The sender deletes its copy because of the reply. So this node must be an owner according to a membership with

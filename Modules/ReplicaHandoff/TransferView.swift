@@ -24,6 +24,8 @@ public struct TransferView: Sendable {
     let releasable: PartitionSet
     /// The members in the ring, sorted.
     public let members: [NodeID]
+    /// The members whose release does not answer a ``CopyQuery``.
+    public var membersWithoutRepair: [NodeID] = []
 
     private let isMemberReachable: [Bool]
     private let owners: MemberLists
@@ -103,6 +105,12 @@ public struct TransferView: Sendable {
         return owners[partition].contains(position)
     }
 
+    /// Returns the partitions that both this node and another own and hold. O(partitions).
+    public func partitions(sharedWith node: NodeID) -> PartitionSet {
+        guard let position = Self.position(of: node, in: members) else { return .none(of: partitionCount) }
+        return owned.intersection(held).filtered { owners[$0].contains(position) && holders[$0].contains(position) }
+    }
+
     /// Returns whether a node owns or holds a partition.
     func isOwnerOrHolder(_ node: NodeID, of partition: PartitionID) -> Bool {
         guard let position = Self.position(of: node, in: members) else { return false }
@@ -168,6 +176,7 @@ extension TransferView {
             }
             holders[start...].sort()
         }
+        membersWithoutRepair = ring.members.filter { !Release.comparesCopies($0.softwareVersion) }.map(\.id)
     }
 }
 

@@ -74,3 +74,12 @@ extension Instant: CustomStringConvertible {
         return "\(milliseconds < 0 ? "-" : "")\(milliseconds.magnitude / 1000).\(padding)\(fraction)s"
     }
 }
+
+extension Instant? {
+    /// Returns the earlier of two deadlines, or `nil` if there is neither.
+    @inlinable
+    public func orEarlier(_ other: Instant?) -> Instant? {
+        guard let self, let other else { return self ?? other }
+        return Swift.min(self, other)
+    }
+}

@@ -15,6 +15,12 @@ public enum Release {
         isAtLeast(minor: 3, version)
     }
 
+    /// Returns whether a release takes part in anti-entropy: releases from 0.3 on do. Returns `false` for text that is
+    /// not a version.
+    public static func comparesCopies(_ version: String) -> Bool {
+        isAtLeast(minor: 3, version)
+    }
+
     private static func isAtLeast(minor wanted: Int, _ version: String) -> Bool {
         // Each view asks this for every member, and nearly all of them run this release.
         if version == Self.version { return true }

@@ -1,4 +1,5 @@
-/// The damage in one file of a store. It is reported once for each segment, when all of it has been read.
+/// The damage in one file of a store. It is reported once for each segment, when all of it has been read, or for each
+/// record if the disk fails to read the rest.
 public struct SegmentDamage: Hashable, Sendable {
     /// The path of the file.
     public var path: String
@@ -24,6 +25,8 @@ struct DamageLedger: Sendable {
 
     /// Their sequence numbers, which are unique.
     private var sequences: Set<UInt64> = []
+    /// Those that were reported on their own.
+    private var reported: Set<UInt64> = []
     private var reports: [SegmentDamage] = []
 
     var count: Int { sequences.count }
@@ -35,10 +38,19 @@ struct DamageLedger: Sendable {
     /// Removes a record that has left the index: it was replaced, dropped, or repaired with another replica's copy.
     mutating func remove(_ sequence: UInt64) {
         if !sequences.isEmpty { sequences.remove(sequence) }
+        if !reported.isEmpty { reported.remove(sequence) }
     }
 
     mutating func report(_ damage: SegmentDamage) {
         if reports.count < Self.reportLimit { reports.append(damage) }
+    }
+
+    /// Reports a record that was inserted, unless that was done before.
+    mutating func report(_ slot: Slot, token: UInt64, in path: String) {
+        guard reports.count < Self.reportLimit, sequences.contains(slot.sequence),
+            reported.insert(slot.sequence).inserted
+        else { return }
+        reports.append(SegmentDamage(path: path, records: 1, bytes: slot.byteCount, tokens: [token]))
     }
 
     mutating func takeReports() -> [SegmentDamage] {

@@ -73,6 +73,9 @@ public protocol StorageFile: AnyObject, Sendable {
     /// Does the same from memory only. Returns `nil` if that would touch the disk.
     func readIfCached(_ byteCount: Int, at offset: Int) throws(StorageFailure) -> ByteBuffer?
 
+    /// Starts to load bytes into memory that will be read soon, and does not wait for them. Failures are ignored.
+    func prefetch(_ byteCount: Int, at offset: Int)
+
     /// Waits until everything written is on disk, with the metadata that is needed to read it. After a failure, all
     /// writes since the last success may be lost. A second call may succeed without them, since the kernel forgets
     /// them.
@@ -81,3 +84,8 @@ public protocol StorageFile: AnyObject, Sendable {
 
 /// The lock of a directory, which is held until the object is released.
 public protocol DirectoryLock: AnyObject, Sendable {}
+
+extension StorageFile {
+    /// Does nothing.
+    public func prefetch(_ byteCount: Int, at offset: Int) {}
+}

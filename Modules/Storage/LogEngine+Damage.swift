@@ -45,7 +45,12 @@ extension LogEngine {
             // It may have been replaced or moved in the meantime.
             guard catalog.slot(of: token, sequence: slot.sequence, in: space) == slot else { return }
             catalog.damage.insert(slot.sequence)
-            if let index = catalog.index(of: slot.segment) { catalog.segments[index].isDamaged = true }
+            guard let index = catalog.index(of: slot.segment) else { return }
+            catalog.segments[index].isDamaged = true
+            // Compaction leaves a segment alone that the disk fails to read, so it would not report this record.
+            if catalog.segments[index].isUnreadable || catalog.segments[index].refusals > 0 {
+                catalog.damage.report(slot, token: token, in: path(FileName.segment(slot.segment)))
+            }
         }
     }
 

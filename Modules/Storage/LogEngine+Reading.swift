@@ -1,3 +1,4 @@
+public import Ring
 public import StateMachines
 import Synchronization
 
@@ -60,6 +61,11 @@ extension LogEngine {
         }
     }
 
+    /// Returns a summary of each partition (``StorageEngine/summaries(in:)``).
+    public func summaries(in space: TokenSpace) -> [PartitionSummary] {
+        catalog.withLock { $0[.objects].summarize(in: space) }
+    }
+
     /// Counts the records of a token range (``StorageEngine/usage(of:tokens:)``).
     public func usage(of space: Space, tokens: ClosedRange<UInt64>) -> SpaceUsage {
         if tokens == 0...UInt64.max {
@@ -87,6 +93,8 @@ extension LogEngine {
     public func read(_ entries: [IndexEntry], in space: Space) throws(StorageFailure) -> [Record?] {
         var records = [Record?](repeating: nil, count: entries.count)
         let found = try locate(entries, in: space)
+        // Neighbors in the index lie anywhere in the log, and a disk is several times as fast with many reads at once.
+        for (_, candidate) in found.dropFirst() { candidate.prefetch() }
         var next = 0
         while next < found.count {
             // Read records that are close to each other on disk at once.
@@ -114,6 +122,11 @@ extension LogEngine {
             next = last + 1
         }
         return records
+    }
+
+    /// Starts to load records into memory (``StorageEngine/prefetch(_:in:)``).
+    public func prefetch(_ entries: [IndexEntry], in space: Space) {
+        for (_, candidate) in (try? locate(entries, in: space)) ?? [] { candidate.prefetch() }
     }
 
     /// Returns where the entries are now, sorted by their place on disk.
@@ -193,6 +206,10 @@ struct Candidate: Sendable {
         self.slot = slot
         file = segment.file
         nonce = segment.nonce
+    }
+
+    func prefetch() {
+        file.prefetch(slot.byteCount, at: slot.offset)
     }
 
     /// Decodes the record at an index of the bytes that were read. Everything that is returned has been verified by its

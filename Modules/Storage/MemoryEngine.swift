@@ -1,3 +1,4 @@
+public import Ring
 public import StateMachines
 import Synchronization
 
@@ -133,6 +134,11 @@ public final class MemoryEngine: StorageEngine {
                 }
             }
         }
+    }
+
+    /// Returns a summary of each partition (``StorageEngine/summaries(in:)``).
+    public func summaries(in space: TokenSpace) -> [PartitionSummary] {
+        state.withLock { $0.indexes[.objects].summarize(in: space) }
     }
 
     /// Counts the records of a token range (``StorageEngine/usage(of:tokens:)``).

@@ -1,3 +1,4 @@
+public import Ring
 public import StateMachines
 
 /// A store of records, whose keys and values are bytes that it does not interpret. An ``ObjectStore`` keeps its objects
@@ -42,9 +43,16 @@ public protocol StorageEngine: AnyObject, Sendable {
     /// the entries. A record is `nil` if it has been replaced or dropped since, or is damaged.
     func read(_ entries: [IndexEntry], in space: Space) throws(StorageFailure) -> [Record?]
 
+    /// Starts to load the records of these entries into memory, and does not wait for them.
+    func prefetch(_ entries: [IndexEntry], in space: Space)
+
     /// Returns how many records a token range has, and their size in bytes. O(1) for the whole space, otherwise
     /// O(records).
     func usage(of space: Space, tokens: ClosedRange<UInt64>) -> SpaceUsage
+
+    /// Returns a summary of the objects in each partition. Never touches the disk. The first call takes O(keys). Then
+    /// the index keeps the summaries up to date, and calls with the same token space take O(1).
+    func summaries(in space: TokenSpace) -> [PartitionSummary]
 
     /// Reclaims space, reading at most about `budget` bytes. Call it again while there is more to do.
     ///
@@ -89,6 +97,9 @@ public protocol StorageEngine: AnyObject, Sendable {
 }
 
 extension StorageEngine {
+    /// Does nothing.
+    public func prefetch(_ entries: [IndexEntry], in space: Space) {}
+
     /// Calls ``compactStep(budget:endedBy:)`` with 0: no value has expired.
     @discardableResult
     public func compactStep(budget: Int) throws(StorageFailure) -> CompactionProgress {

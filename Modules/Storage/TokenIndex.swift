@@ -33,6 +33,8 @@ struct TokenIndex: ~Copyable {
     private(set) var usage = SpaceUsage()
     /// The number of drops that are still needed.
     private(set) var dropCount = 0
+    /// The summaries of the partitions, once they were asked for.
+    var summaries: PartitionSummaries?
 
     /// Returns the position of the first entry whose token is not below this one. O(log n).
     func lowerBound(_ token: UInt64) -> Position {
@@ -106,14 +108,15 @@ struct TokenIndex: ~Copyable {
         if position.entry == 0 {
             lowerFirst(of: position, to: token)
         }
-        account(for: slot, sign: 1)
+        account(for: slot, of: token, sign: 1)
     }
 
     /// Replaces a slot by one with the same sequence number.
     mutating func replace(at position: Position, with slot: Slot) {
-        account(for: branches[position.branch].leaves[position.leaf].slots[position.entry], sign: -1)
+        let token = branches[position.branch].leaves[position.leaf].tokens[position.entry]
+        account(for: branches[position.branch].leaves[position.leaf].slots[position.entry], of: token, sign: -1)
         branches[position.branch].leaves[position.leaf].slots[position.entry] = slot
-        account(for: slot, sign: 1)
+        account(for: slot, of: token, sign: 1)
     }
 
     /// Removes a record and returns its slot, or `nil` if there is none. O(log n).
@@ -122,16 +125,17 @@ struct TokenIndex: ~Copyable {
         guard let position = position(of: token, sequence: sequence) else { return nil }
         let slot = branches[position.branch].leaves[position.leaf].slots.remove(at: position.entry)
         branches[position.branch].leaves[position.leaf].tokens.remove(at: position.entry)
-        account(for: slot, sign: -1)
+        account(for: slot, of: token, sign: -1)
         rebalance(at: position)
         return slot
     }
 
-    private mutating func account(for slot: Slot, sign: Int) {
+    private mutating func account(for slot: Slot, of token: UInt64, sign: Int) {
         if slot.isDrop {
             dropCount += sign
         } else {
             usage.count(slot, sign: sign)
+            summaries?.count(slot, of: token, sign: sign)
         }
     }
 }

@@ -14,6 +14,7 @@ import WireFormat
 
     private func name(_ outcome: ControlCalls.Outcome?) -> String {
         switch outcome {
+        case .report(let number, let report): "report \(number) \(report == nil ? "failed" : "answered")"
         case nil: "nothing"
         case .event(.exchangeAnswered): "exchange answered"
         case .event(.exchangeFailed): "exchange failed"

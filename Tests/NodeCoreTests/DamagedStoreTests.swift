@@ -136,6 +136,7 @@ private final class RecoveredEngine: StorageEngine {
     }
 
     func getIfCached(_ space: Space, token: UInt64, key: ByteBuffer) -> CachedRead { .wouldBlock }
+    func summaries(in space: TokenSpace) -> [PartitionSummary] { base.summaries(in: space) }
     func append(_ batch: WriteBatch, durability: Durability) throws(StorageFailure) -> UInt64 {
         try base.append(batch, durability: durability)
     }

@@ -122,6 +122,11 @@ extension KeyTrace {
         case .pull(let pull): pull.partitions.contains(partition) ? "pull the partition of \(Self.key)" : nil
         case .offer(let offer):
             offer.partition == partition ? "compare our copies of \(Self.key)" : nil
+        case .inspect(.digests(let partitions, let size), _):
+            "digests of \(partitions.count) partitions, in groups of \(size)?"
+        case .inspect(.cells(_, let range, _), _): "cells \(range)?"
+        case .inspect(.load, _): "send me your copy of \(Self.key)"
+        case .inspect, .direct: nil
         case .deliver(let entries, _):
             entries.isEmpty ? nil : "store " + entries.map { text(of: $0.object) }.joined(separator: ", ")
         }
@@ -160,6 +165,9 @@ extension KeyTrace {
             batch.refused.contains(partition)
                 ? "refused" : (batch.entries.map { text(of: $0.object) } + ["that is all"]).joined(separator: "; ")
         case .wanted(let places): places.isEmpty ? "the same, on disk" : "different: send me yours"
+        case .inspected(.loaded(let entries, _)): entries.map { text(of: $0.object) }.joined(separator: ", ")
+        case .inspected(.cells): "my cells"
+        case .inspected: "my digests"
         case .delivered: "stored on disk"
         case .differentView: "rejected: my ring differs"
         case .busy: "busy"

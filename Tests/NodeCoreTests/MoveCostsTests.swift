@@ -14,7 +14,7 @@ import WireFormat
         var statistics: [NodeID: NodeStatistics] = [:]
         for host in cluster.hosts {
             guard let node = host.node else { continue }
-            statistics[host.id] = node.control.statistics(of: node.reader, for: request)
+            statistics[host.id] = node.statistics(for: request)
         }
         return statistics
     }

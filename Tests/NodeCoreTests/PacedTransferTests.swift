@@ -27,7 +27,8 @@ import Testing
         #expect(reported == counts)
     }
 
-    @Test func `a limited number of pulls wait for the end of a pause`() {
+    @Test(arguments: [true, false])
+    func `a limited number of pulls and queries wait for the end of a pause`(isPull: Bool) {
         let (own, ring) = (NodeID(high: 1, low: 1), RingConfiguration.standard)
         let all = PartitionSet.all(of: ring.partitions)
         let member = Member(id: own, name: "n1", host: "10.0.0.1", port: 7400, state: .up, holdings: all)
@@ -43,13 +44,15 @@ import Testing
         _ = effects.takeAll()
 
         let pull = HandoffRequest.pull(PullRequest(partitions: all, from: 0, byteLimit: 1, epoch: .zero))
-        for _ in 0...WaitingPull.limit {
-            control.receive(.handoffRequested(pull, from: NodeID(high: 2, low: 2), caller), at: .zero, into: &effects)
+        let request = isPull ? pull : .inspect(.cells(all, 0..<1, seed: 0), epoch: .zero)
+        for _ in 0...WaitingRequest.limit {
+            control.receive(
+                .handoffRequested(request, from: NodeID(high: 2, low: 2), caller), at: .zero, into: &effects)
         }
         let rejections = effects.takeAll().map { if case .answerHandoff(.busy, _) = $0 { true } else { false } }
         #expect(rejections == [true])
         control.expire(at: control.nextDeadline ?? .zero, into: &effects)
-        let reads = effects.takeAll().count { if case .storage(.pull, _) = $0 { true } else { false } }
-        #expect(reads == WaitingPull.limit)
+        let reads = effects.takeAll().count { if case .storage = $0 { true } else { false } }
+        #expect(reads == WaitingRequest.limit)
     }
 }

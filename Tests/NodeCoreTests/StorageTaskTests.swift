@@ -130,4 +130,35 @@ import WireFormat
         #expect(keys.count == 80)
         #expect(Set(keys).count == 80)
     }
+
+    @Test func `the scrub finds a damaged value`() throws {
+        let disk = VirtualFileSystem()
+        let (store, _) = try DamagedStoreTests.store(on: disk)
+        try DamagedStoreTests.write("value", at: 7, to: store)
+        try DamagedStoreTests.damage("value", on: disk)
+        _ = StorageTask.scrub(from: 0).read(from: store.reader, ring: try ring())
+        #expect(store.reader.damagedRecords == 1)
+    }
+
+    @Test func `a full batch of the scrub ends before the first token that it has not read`() throws {
+        let store = try store()
+        try DamagedStoreTests.write(String(repeating: "x", count: HandoffLimits.batchBytes), at: 7, to: store)
+        try DamagedStoreTests.write("value", at: 8, to: store)
+        let answer = StorageTask.scrub(from: 0).read(from: store.reader, ring: try ring())
+        let byteCount = store.reader.usage(of: 7...7).bytes
+        #expect(answer == .scrubbed(through: 7, records: 1, byteCount: byteCount, isDigestWrong: false))
+    }
+
+    @Test func `a load counts entries that are gone, so that they are not requested forever`() throws {
+        let answer = StorageTask.inspect(.load([.zero], byteLimit: 1)).read(from: try store().reader, ring: try ring())
+        #expect(answer == .inspected(.loaded([], count: 1)))
+    }
+
+    @Test(arguments: [false, true])
+    func `an absent key is described as damaged if records may be missing`(hasLoss: Bool) throws {
+        let (store, engine) = try DamagedStoreTests.store(on: VirtualFileSystem())
+        if hasLoss { try engine.assumeLoss() }
+        let answer = StorageTask.inspect(.describe(token: 7)).read(from: store.reader, ring: try ring())
+        #expect(answer == .inspected(.described([], isDamaged: hasLoss, hintRecipients: [])))
+    }
 }

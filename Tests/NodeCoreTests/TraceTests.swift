@@ -1,8 +1,11 @@
 import Coordinator
-import NodeCore
+import ReplicaHandoff
+import StateMachines
 import Storage
 import Testing
 import VirtualDisk
+
+@testable import NodeCore
 
 /// The canonical stories of the store, as text files in `Traces`. They document how the parts work together, and a
 /// change of the protocol shows up as a difference in them.
@@ -101,6 +104,33 @@ import VirtualDisk
             Only a has the last write, because its messages do not reach the other owners. A strict get asks a and b.
             Before the client gets the value, b has to store it too. Otherwise a later get could ask b and c, and return
             the older value.
+            """)
+    }
+
+    @Test func `the repair of one key`() throws {
+        let trace = try KeyTrace(nodes: 2)
+        trace.crash("b")
+        trace.run(.seconds(5))
+        trace.put("apples", to: "a", RequestOptions(write: .one))
+        trace.run(.seconds(10))
+        let a = try #require(trace.cluster.hosts[trace.host("a")].node)
+        for hint in try a.reader.hints(for: trace.cluster.hosts[trace.host("b")].id, from: 0, limit: 1).hints {
+            _ = a.store.prepare(
+                .dropHint(recipient: hint.recipient, token: hint.token, key: hint.key, sequence: hint.sequence), wall: 0
+            )
+        }
+        try a.store.commit()
+        try trace.start("b")
+        trace.run(.seconds(10))
+        trace.skip()
+        trace.cluster.hosts[trace.host("b")].node?.inbox.emit(.control(.transfer(.directed(.compare))))
+        trace.run(.seconds(5))
+        try trace.expect(
+            matches: "repair",
+            """
+            The owner b has missed a write, and the hint for it was lost. Digests show b which partition differs, and
+            cells which entry. Each time, b looks again a moment later, because the write could still be in flight. Then
+            it fetches the object.
             """)
     }
 

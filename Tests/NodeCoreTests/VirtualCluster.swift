@@ -1,3 +1,4 @@
+import AntiEntropy
 import Causality
 import Coordinator
 import Gossip
@@ -133,6 +134,8 @@ final class VirtualCluster {
         log.reservedByteCount = 0
         let engine = try LogEngine(fileSystem, directory: VirtualHost.directory + "/store", configuration: log)
         var configuration = NodeConfiguration(control: ControlConfiguration(cluster: Self.cluster, ring: ring))
+        // Anti-entropy would hide what hints and transfers fail to do, so it runs only on command.
+        (configuration.control.repair.period, configuration.control.repair.scrubPeriod) = (nil, nil)
         configuration.control.evictAfter = options.evictAfter
         configuration.shards = options.shards
         configuration.hasSeeds = !seeds.isEmpty
@@ -437,6 +440,7 @@ final class VirtualCluster {
         case .finish: note(12, index)
         case .request(let request, _): note(11, index, request.key)
         case .commit: note(14, index)
+        case .repair: note(15, index)
         }
     }
 

@@ -2,6 +2,7 @@ import Causality
 import Coordinator
 import NodeCore
 import NodeHTTPAPI
+import Ring
 import StateMachines
 import Synchronization
 
@@ -141,6 +142,16 @@ final class FakeNode: NodeService {
                 state.commits.append(request)
                 return state.membershipAnswer
             })
+    }
+
+    func repair(_ request: RepairRequest, completion: @escaping @Sendable (RepairStatus) -> Void) {
+        completion(RepairStatus(of: [], statistics: [:]))
+    }
+
+    func explain(_ key: ByteBuffer, completion: @escaping @Sendable (KeyExplanation) -> Void) {
+        completion(
+            KeyExplanation(
+                key: key, token: 0, in: HashRing(Membership(), configuration: .standard), reports: [:], at: 0))
     }
 
     func readiness(completion: @escaping @Sendable (Readiness) -> Void) {

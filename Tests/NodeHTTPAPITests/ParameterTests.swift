@@ -52,10 +52,25 @@ struct ParameterTests {
         }
     }
 
+    @Test func `an action on repairs is only taken from the query of a POST`() async throws {
+        let cases = [
+            ("GET", "?local=true", "", 200), ("POST", "", "", 202), ("POST", "?action=pause", "", 202),
+            ("GET", "?action=pause", "", 400), ("POST", "?action=stop", "", 400), ("POST", "", "{}", 400),
+        ]
+        try await TestServer.run { server in
+            for (method, query, body, status) in cases {
+                let response = try await server.ask(method, "/v1/repair\(query)", body: body)
+                #expect(response.status == status, "\(method) \(query) \(body)")
+            }
+        }
+    }
+
     @Test("Paths without parameters reject any")
     func elsewhere() async throws {
         try await TestServer.run { server in
-            for path in ["/v1/cluster", "/v1/ring", "/v1/locate/a", "/healthz", "/readyz", "/openapi.json"] {
+            for path in [
+                "/v1/cluster", "/v1/ring", "/v1/repair", "/v1/locate/a", "/healthz", "/readyz", "/openapi.json",
+            ] {
                 let refused = try await server.ask("GET", "\(path)?r=1")
                 #expect(refused.status == 400)
                 #expect(try refused.problem().parameter == "r")

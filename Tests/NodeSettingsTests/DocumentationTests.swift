@@ -37,7 +37,7 @@ import Testing
     @Test func `every flag and variable that the node's texts mention is a setting`() throws {
         let settings = DaemonConfiguration.settings.flatMap { [$0.flag, $0.variable] } + ["--help", "--print-config"]
         // `toystore plan` has these.
-        let operatorOptions = ["--admit", "--commit", "--cancel"]
+        let operatorOptions = ["--admit", "--commit", "--cancel", "--resume"]
         let others = ["ClusterSimulator", "ModelChecker", "NodeSettings", "Teardown"]
         var mentions = 0
         for file in try Self.files(in: "Modules", except: others) + Self.files(in: "tools/lib/release") {

@@ -30,6 +30,8 @@ import Testing
                 accept-loss: "off"
                 hint-limit: 1000000
                 # transfer-rate: unlimited
+                compare-every: "1m"
+                scrub-every: "7d"
                 read: quorum
                 write: quorum
                 hedging: "on"
@@ -72,6 +74,8 @@ import Testing
                 accept-loss: "on"
                 hint-limit: 0
                 transfer-rate: "20MiB"
+                compare-every: "10s"
+                scrub-every: "1h"
                 read: one
                 write: 2
                 hedging: "off"

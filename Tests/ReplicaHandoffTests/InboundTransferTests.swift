@@ -166,6 +166,25 @@ import Testing
         #expect(bench.machine.damaged.isEmpty)
     }
 
+    @Test("Damage in a partition that this node has lost is restored when the partition comes back")
+    func damageComesBack() {
+        let bench = Bench(machine: InboundTransfer(partitionCount: 4, seed: 1))
+        _ = bench.tell(.viewChanged(view(owners: [2], holders: [2])))
+        #expect(bench.tell(.damaged(partitions(0))).isEmpty)
+        #expect(
+            bench.tell(.viewChanged(view(owners: [1], holders: [2])))
+                == [.store(.scan(partitions(), from: 0, limit: 2048), ticket(1))])
+    }
+
+    @Test("Further damage during a restoration has all holders read again")
+    func damagedTwice() {
+        let bench = PullBench()
+        _ = bench.tell(.viewChanged(view(owners: [1, 2, 3], holders: [1, 2, 3])))
+        #expect(bench.tell(.damaged(partitions(0))) == [pull(2)])
+        #expect(bench.finish(2) == [pull(3)])
+        #expect(bench.tell(.damaged(partitions(0))) == [pull(2)])
+    }
+
     @Test("An unreachable holder is not needed if at most quorum − 1 copies are missing")
     func unreachable() {
         let bench = PullBench()

@@ -103,7 +103,7 @@ extension World {
                 updateRecord(id) { $0.holdings.formUnion(partitions.map(\.index)) }
             case .relinquish(let partitions):
                 updateRecord(id) { $0.holdings.subtract(partitions.map(\.index)) }
-            case .restored:
+            case .restored, .observe:
                 break
             case .exchangeNeeded(let other):
                 post(.gossip(id, other), after: 2)
@@ -154,7 +154,7 @@ extension World {
         case .clearDirty(let partition):
             _ = nodes[id]?.ledger.clearDirty(partition)
             return .done
-        case .pull, .compare:
+        case .pull, .compare, .preload, .inspect, .scrub:
             return .failed
         }
     }
@@ -186,6 +186,8 @@ extension World {
             let next = unknown.count > 2 ? unknown[2].key : all.first { $0.key > pull.known.through }?.key
             return .pulled(
                 PulledBatch(entries: page, next: next, refused: refused, bytesLeft: UInt64(all.count - page.count)))
+        case .inspect, .direct:
+            return .failed
         case .offer(let offer):
             guard view.canConfirm(offer.partition, at: offer.epoch) else { return .differentView(view.epoch) }
             return .wanted(

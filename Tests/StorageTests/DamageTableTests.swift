@@ -249,6 +249,20 @@ struct DamageTableTests {
         }
     }
 
+    @Test("a damaged record is reported although compaction cannot read the rest of its segment")
+    func damageInUnreadableSegment() throws {
+        let disk = VirtualFileSystem()
+        let engine = try fill(disk)
+        let file = try path(of: .sealedSegment, on: disk)
+        try apply(.flippedByte, to: file, of: .sealedSegment, on: disk)
+        _ = countDamaged(in: engine, "after the damage")
+        disk.setUnreadable(100..<101, in: file)
+        while try engine.compactStep(budget: 1 << 20).hasMore {}
+        _ = engine.takeDamage()
+        for _ in 0..<2 { _ = countDamaged(in: engine, "after compaction has failed") }
+        #expect(engine.takeDamage().map(\.tokens.count) == [1])
+    }
+
     @Test("a loss is remembered over clean stops until it is cleared")
     func loss() throws {
         let disk = VirtualFileSystem()

@@ -75,8 +75,14 @@ let goldenHelp = """
                               then count as absent. (default: off)
       --hint-limit <number>   The number of hints for single keys. Beyond it, a hint stands for a whole
                               partition. (default: 1000000)
-      --transfer-rate <size>  The maximum bytes per second at which the node pulls partitions, hands
-                              them off, or delivers hints. (default: unlimited)
+      --transfer-rate <size>  The maximum bytes per second for each of these: pulling partitions,
+                              handing them off, hints, repairs. (default: unlimited)
+      --compare-every <duration>
+                              The time within which the node compares its copies with every other
+                              owner, and repairs them. (default: 1m)
+      --scrub-every <duration>
+                              The time within which the node reads all of its data to find damage.
+                              (default: 7d)
 
     REQUESTS:
       --read <number|quorum|all|one>

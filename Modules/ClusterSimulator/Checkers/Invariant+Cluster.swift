@@ -7,7 +7,7 @@ extension Invariant {
         .membershipConverges, .deadAreUnreachable, .membershipGrows, .operatorsDecide, .incarnationsGrow,
         .hintsAreConfirmed, .samePlacement, .zonesDistinct, .comesToRest, .goodput, .roomIsReclaimed, .starts,
         .answeredWritesAreOver, .plansAreKept, .departuresAreSafe, .formerMembersStayGone, .seatsAreInherited,
-        .evictionsAreSafe,
+        .evictionsAreSafe, .digestsAreRight, .repairConverges, .gaugeIsExact,
     ]
 
     /// All rules that the simulator checks.
@@ -51,6 +51,13 @@ extension Invariant {
     package static let evictionsAreSafe = Invariant(
         "evictionsAreSafe",
         "a member is evicted only by a majority that has missed it for the whole time, and has its writes")
+    package static let digestsAreRight = Invariant(
+        "digestsAreRight", "the digest that an index keeps for a partition is that of its entries")
+    package static let repairConverges = Invariant(
+        "repairConverges",
+        "in a cluster at rest, anti-entropy gives all owners the merge of their copies, without any read")
+    package static let gaugeIsExact = Invariant(
+        "gaugeIsExact", "in a cluster at rest, each owner counts exactly the keys that differ")
     package static let incarnationsGrow = Invariant(
         "incarnationsGrow",
         "no node has seen a higher incarnation of a member than the member itself, and a member's incarnation never "

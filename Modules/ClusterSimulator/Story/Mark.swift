@@ -1,6 +1,7 @@
 import Gossip
 import Histories
 import NodeCore
+import ReplicaHandoff
 import Ring
 
 /// A coverage mark: something that happens in some runs. Every mark must be hit in a soak, because code that is never
@@ -34,7 +35,7 @@ public enum Mark: Int, CaseIterable, Sendable {
     // Within nodes
     case hedged, fallbackUsed, repaired, disagreed, up, acquired, relinquished, rolledBack
     case hinted, hintGone, suspected, unreachable, refuted, metNewerSelf, wokeLate, unreadableRecord, notWritten
-    case compacted, checkpointed, diskRecovered, shrunkenValue
+    case compacted, checkpointed, diskRecovered, shrunkenValue, differenceFound, scrubbed
 
     /// The subject of a mark. The marks of a group are declared together, in the order of the groups.
     public enum Group: String, CaseIterable, Sendable {
@@ -151,6 +152,8 @@ public struct Marks: Equatable, Sendable {
         case .control(.gossip(.metNewerSelf, _)): count(.metNewerSelf)
         case .control(.gossip(.datagramsBlocked, _)): count(.datagramsReportedBlocked)
         case .control(.gossip(.wokeLate, _)): count(.wokeLate)
+        case .control(.repair(.compared, _)): count(.differenceFound)
+        case .control(.repair(.scrubbed, _)): count(.scrubbed)
         case .control: break
         case .store(.checkpointed): count(.checkpointed)
         case .store(.acceptsWrites): count(.diskRecovered)

@@ -1,3 +1,4 @@
+import AntiEntropy
 import Causality
 import Gossip
 import Histories
@@ -113,6 +114,8 @@ extension World {
             host.fileSystem, directory: SimulatedHost.directory + "/store", configuration: log)
         var configuration = NodeConfiguration(control: ControlConfiguration(cluster: Self.cluster, ring: ring))
         configuration.control.evictAfter = options.evictAfter
+        configuration.control.repair = options.repair
+        if host.isEarlierRelease { configuration.control.repair.period = nil }
         configuration.control.inbound.batchBytes = options.transfer.batchBytes
         configuration.control.hints.batchBytes = options.transfer.batchBytes
         configuration.control.hints.scanLimit = options.transfer.listing

@@ -100,6 +100,12 @@ extension World {
             at: max(now, cloggedUntil[pair]) + packetDelay())
     }
 
+    /// Delivers a request from outside the cluster, whose response goes nowhere.
+    func inject(_ frame: Frame, into host: SimulatedHost) {
+        connections.append(Connection(link: -1, generation: 0, lane: nil, life: host.life))
+        deliver(.node(.asked(frame, by: host.id, connection: UInt32(connections.count - 1))), to: host, life: host.life)
+    }
+
     func answer(_ frame: Frame, over number: Int, from host: SimulatedHost) {
         let connection = connections[number]
         guard connection.link >= 0 else { return }

@@ -3,6 +3,7 @@ import Coordinator
 import Hashing
 import Histories
 import NodeCore
+import ReplicaHandoff
 import Ring
 import StateMachines
 import WireFormat
@@ -29,6 +30,7 @@ extension World {
         case .reached(let node, let lane): note(8 &+ UInt64(lane ?? 0) << 4 &+ node.low << 8, host)
         case .lost(let node, let lane): note(9 &+ UInt64(lane ?? 0) << 4 &+ node.low << 8, host)
         case .contacted(let node): note(13 &+ node.low << 8, host)
+        case .repair: note(15, host)
         case .start: note(10, host)
         case .finish: note(12, host)
         case .request(let request, _): note(11, host, request.key)
@@ -55,6 +57,8 @@ extension World {
             report("host \(host.index) evicts \(member.name)")
             let limit = options.evictAfter ?? .nanoseconds(Int64.max)
             violation = violation ?? evictions.check(evictionOf: member, by: host, after: limit, at: now)
+        case .control(.repair(.wrongDigest(let partition), _)):
+            violation = violation ?? RepairChecker.wrongDigest(of: partition, at: host)
         case .control(.ringChanged):
             if let ring = host.node?.view.ring {
                 hintEvents.append(.ring(ring))

@@ -1,3 +1,4 @@
+public import AntiEntropy
 import Causality
 import NodeCore
 import ReplicaHandoff
@@ -45,6 +46,8 @@ public struct WorldOptions: Sendable {
     public var earlierReleases = 0
     /// How long a member may be absent before the nodes remove it; `nil` if they never do.
     public var evictAfter: Duration?
+    /// The pace of anti-entropy and of the scrub.
+    public var repair = RepairConfiguration()
 
     /// The maximum bytes in a batch and keys in a listing, for data that moves between nodes. With small values, a
     /// transfer needs several of each.

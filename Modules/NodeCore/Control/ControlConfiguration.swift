@@ -1,3 +1,4 @@
+public import AntiEntropy
 public import Gossip
 public import ReplicaHandoff
 public import Ring
@@ -16,6 +17,8 @@ public struct ControlConfiguration: Sendable {
     public var hints = TransferConfiguration(concurrency: 2)
     /// The pace at which this node sends data to its owners.
     public var outbound = TransferConfiguration()
+    /// The pace of anti-entropy and of the scrub.
+    public var repair = RepairConfiguration()
     /// The number of members to which a change is sent at once. They forward it to the others.
     public var exchangeFanout = 3
     /// How long a node waits after its start until a majority of its peers has answered, to find out whether its disk
@@ -42,5 +45,6 @@ public struct ControlConfiguration: Sendable {
         inbound.bytesPerSecond = bytesPerSecond
         hints.bytesPerSecond = bytesPerSecond
         outbound.bytesPerSecond = bytesPerSecond
+        repair.bytesPerSecond = bytesPerSecond
     }
 }

@@ -52,6 +52,8 @@ public enum ControlEvent: Sendable {
     case exchangeFailed(with: NodeID)
     /// An operator wants to apply a plan. The driver chooses the number of the request.
     case commit(PlanCommit, request: UInt64)
+    /// An operator has a command for the anti-entropy of all members.
+    case repair(RepairCommand)
     /// A connection to a node was opened. Transfers that wait after failures at this node are retried at once.
     case reached(NodeID)
     /// The connection to a node was lost, or could not be opened.

@@ -1,5 +1,6 @@
 public import Causality
 public import Gossip
+public import ReplicaHandoff
 public import Ring
 
 /// What a ``ControlPlane`` reports for logs and metrics.
@@ -36,6 +37,8 @@ public enum ControlObservation: Sendable {
     case restored(partitions: Int)
     /// A number of partitions were transferred to their owners.
     case relinquished(partitions: Int)
+    /// An observation of anti-entropy or of the scrub, with the name of the member that it is about.
+    case repair(RepairObservation, name: String?)
     /// The ring has changed.
     case ringChanged(epoch: RingEpoch, members: Int)
     /// A node of another cluster with the same name sent its membership.

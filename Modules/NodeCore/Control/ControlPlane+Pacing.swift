@@ -2,12 +2,12 @@ import ReplicaHandoff
 import Ring
 import StateMachines
 
-/// A pull of another node that waits for the end of a pause.
-struct WaitingPull {
-    /// The maximum number of waiting pulls. Each receiver sends one at a time.
+/// A request of another node that waits for the end of a pause.
+struct WaitingRequest {
+    /// The maximum number of waiting requests. Each node sends at most one pull and one query at a time.
     static let limit = 64
 
-    let request: PullRequest
+    let request: HandoffRequest
     let node: NodeID
     let caller: ControlCaller
 }
@@ -28,32 +28,21 @@ extension ControlPlane {
             notifyTransfers(.paused(effect == .pause), at: now, into: &effects)
             guard effect == .resume else { continue }
             // All of them are served, so that none starves. The next pause is longer for it.
-            let pulls = waitingPulls
-            waitingPulls = []
-            for pull in pulls {
-                read(pull, at: now, into: &effects)
+            let requests = waitingRequests
+            waitingRequests = []
+            for waiting in requests {
+                serveNow(waiting.request, from: waiting.node, waiting.caller, at: now, into: &effects)
             }
         }
     }
 
-    /// Serves a pull, at once or when the pause ends.
-    mutating func admit(_ pull: WaitingPull, at now: Instant, into effects: inout Effects<ControlEffect>) {
-        if !pacer.isPaused {
-            read(pull, at: now, into: &effects)
-        } else if waitingPulls.count < WaitingPull.limit {
-            waitingPulls.append(pull)
+    /// Keeps a request until the pause ends.
+    mutating func postpone(_ request: WaitingRequest, into effects: inout Effects<ControlEffect>) {
+        if waitingRequests.count < WaitingRequest.limit {
+            waitingRequests.append(request)
         } else {
-            effects.emit(.answerHandoff(.busy, pull.caller))
+            effects.emit(.answerHandoff(.busy, request.caller))
         }
-    }
-
-    /// Checks a pull against the view that all shards use now, and starts its read in the same step.
-    private mutating func read(_ pull: WaitingPull, at now: Instant, into effects: inout Effects<ControlEffect>) {
-        let view = publisher.adopted
-        let refused = view.refusals(of: pull.request, by: pull.node)
-        let task = StorageTask.pull(pull.request, refused: refused, heldCount: view.held.count)
-        effects.emit(.storage(paced(task, at: now), .request(pull.caller)))
-        notifyPacer(.worked(byteCount: pull.request.known.entries.count * Self.knownEntryCost), at: now, into: &effects)
     }
 
     /// Returns a task whose batch is not larger than the pacer allows.
@@ -69,7 +58,10 @@ extension ControlPlane {
             // The drops of all concurrent pushes may share one commit with the writes of clients.
             let share = allowed / Self.offeredEntryCost / max(configuration.outbound.concurrency, 1)
             return .scan(partitions, from: from, limit: min(limit, max(share, 1)))
-        case .compare, .merge, .scanHints, .loadHinted, .dropHints, .dropEntries, .clearDirty:
+        case .inspect(.load(let entries, let byteLimit)):
+            return .inspect(.load(entries, byteLimit: min(byteLimit, allowed)))
+        case .compare, .merge, .scanHints, .loadHinted, .dropHints, .dropEntries, .clearDirty, .preload, .inspect,
+            .scrub:
             return task
         }
     }
@@ -87,6 +79,10 @@ extension ControlPlane {
                 byteCount
             case (.scanned(let entries, _), .transfer(let kind, _)) where kind != .inbound:
                 entries.count * Self.offeredEntryCost
+            case (.inspected(.cells(_, _, let entryCount)), _): entryCount * Self.knownEntryCost
+            case (.inspected(.listed(let entries, _)), _): entries.count * Self.knownEntryCost
+            case (.inspected(.loaded(let entries, _)), _): entries.storedByteCount
+            case (.scrubbed(_, _, let byteCount, _), _): byteCount
             default: 0
             }
         notifyPacer(.worked(byteCount: byteCount), at: now, into: &effects)
@@ -95,5 +91,5 @@ extension ControlPlane {
     /// The number of bytes that cost about as much to send as it costs to offer an entry to its owners and drop it.
     private static let offeredEntryCost = 256
     /// The number of bytes that cost about as much to send as it costs to list and skip a known entry of a pull.
-    private static let knownEntryCost = 32
+    static let knownEntryCost = 32
 }

@@ -1,3 +1,4 @@
+import AntiEntropy
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -5,20 +6,16 @@ public import Storage
 public import WireFormat
 
 extension ControlPlane {
-    /// The maximum number of records that are counted for each partition (``NodeStatistics/partitionSizes``). With more
-    /// of them, the average size of a partition is a good estimate, and counting would delay the gossip.
-    static let countedRecordLimit = 4_000_000
-
-    /// Returns the statistics that this node reports to others. `reader` reads its store. O(stray partitions), or
-    /// O(records) if the request wants the sizes of partitions.
+    /// Returns the statistics that this node reports to others. `reader` reads its store. O(partitions × members).
     public func statistics(
-        of reader: ObjectReader, for request: StatisticsRequest = StatisticsRequest()
+        of reader: ObjectReader, for request: StatisticsRequest = StatisticsRequest(), at now: Instant
     ) -> NodeStatistics {
         let usage = reader.usage(of: 0...UInt64.max)
+        let summaries = reader.summaries(in: view.ring.tokenSpace)
         var strays = 0
         for partition in outboundPartitions
         where !(view.ownIndex.map { view.ring.replicas(of: partition).isHolder($0) } ?? false) {
-            strays += reader.usage(of: view.ring.tokens(of: partition)).records
+            strays += summaries[Int(partition.index)].records
         }
         let progress = inboundProgress
         let transfers = progress.sources.filter { $0.partitionsLeft > 0 }.prefix(NodeStatistics.transferLimit).map {
@@ -36,10 +33,11 @@ extension ControlPlane {
         statistics.inboundRate = UInt64(exactly: progress.bytesPerSecond.rounded()).flatMap { $0 > 0 ? $0 : nil }
         let isLeaving = ownRecord?.effectiveState == .leaving
         statistics.partitionsToMove = UInt64(isLeaving ? partitionsAtDeparture : progress.partitionsTotal)
-        if request.wantsPartitionSizes, usage.records <= Self.countedRecordLimit {
-            statistics.partitionSizes = view.ring.partitions.map {
-                UInt64(reader.usage(of: view.ring.tokens(of: $0)).bytes)
-            }
+        if request.wantsPartitionSizes {
+            statistics.partitionSizes = summaries.map { UInt64($0.bytes) }
+        }
+        if request.wantsRepair {
+            statistics.repair = RepairSummary(self.transfers.repair, self.transfers.scrub, at: now)
         }
         return statistics
     }

@@ -59,7 +59,31 @@ extension ControlPlane {
             effects.emit(.observe(.restored(partitions: partitions.count)))
         case .exchangeNeeded(let node):
             exchange(with: node, at: now, into: &effects)
+        case .observe(let observation):
+            let name = observation.peer.flatMap { membership[$0]?.name }
+            effects.emit(.observe(.repair(observation, name: name)))
         }
+    }
+
+    /// Carries out an operator's command, and passes it on to the members that can be reached. Their summaries show
+    /// whether it has arrived.
+    mutating func broadcast(_ command: RepairCommand, at now: Instant, into effects: inout Effects<ControlEffect>) {
+        let view = publisher.latestForTransfers
+        for node in view.members
+        where node != own && view.isReachable(node) && !view.membersWithoutRepair.contains(node) {
+            effects.emit(.handoff(.direct(command, epoch: view.epoch), to: node, .transfer(.repair, .ignored)))
+        }
+        notifyTransfers(.directed(command), at: now, into: &effects)
+    }
+
+    /// Has the store load listed strays while they are offered to their owners, because they are dropped next.
+    func preloadStrays(in answer: StorageAnswer, _ ticket: ControlTicket, into effects: inout Effects<ControlEffect>) {
+        // A few reads cost less than another task.
+        guard case .transfer(.outbound, _) = ticket, case .scanned(let entries, _) = answer, entries.count >= 8,
+            let first = entries.first?.token, let last = entries.last?.token,
+            !publisher.latestForTransfers.held.contains(configuration.ring.tokenSpace.partition(of: first))
+        else { return }
+        effects.emit(.storage(.preload(tokens: first...last), .transfer(.outbound, .ignored)))
     }
 
     /// Tells the store when its last damaged partition was restored, or is no longer on this node.
@@ -76,16 +100,34 @@ extension ControlPlane {
         _ request: HandoffRequest, from node: NodeID, _ caller: ControlCaller, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
+        guard !pacer.isPaused || !request.isPaced else {
+            return postpone(WaitingRequest(request: request, node: node, caller: caller), into: &effects)
+        }
+        serveNow(request, from: node, caller, at: now, into: &effects)
+    }
+
+    /// Checks a request against the view that all shards use now, and starts its task in the same step.
+    mutating func serveNow(
+        _ request: HandoffRequest, from node: NodeID, _ caller: ControlCaller, at now: Instant,
+        into effects: inout Effects<ControlEffect>
+    ) {
         let view = publisher.adopted
         switch request {
         case .pull(let pull) where pull.partitions.capacity == configuration.ring.partitions:
-            admit(WaitingPull(request: pull, node: node, caller: caller), at: now, into: &effects)
+            let task = StorageTask.pull(pull, refused: view.refusals(of: pull, by: node), heldCount: view.held.count)
+            effects.emit(.storage(paced(task, at: now), .request(caller)))
+            notifyPacer(.worked(byteCount: pull.known.entries.count * Self.knownEntryCost), at: now, into: &effects)
         case .offer(let offer) where view.canConfirm(offer.partition, at: offer.epoch):
             effects.emit(.storage(.compare(offer), .request(caller)))
         case .deliver(let entries, let epoch)
         where entries.allSatisfy({ view.canConfirm($0.partition(in: view), at: epoch) }):
             merge(entries, .request(caller), at: now, into: &effects)
-        case .pull, .offer, .deliver:
+        case .inspect(let query, _) where view.canAnswer(query):
+            effects.emit(.storage(paced(.inspect(query), at: now), .request(caller)))
+        case .direct(let command, _):
+            notifyTransfers(.directed(command), at: now, into: &effects)
+            effects.emit(.answerHandoff(.delivered, caller))
+        case .pull, .offer, .deliver, .inspect:
             effects.emit(.answerHandoff(.differentView(view.epoch), caller))
         }
     }
@@ -114,6 +156,14 @@ extension TransferEntry {
 }
 
 extension HandoffRequest {
+    /// Whether the request reads enough to wait for the end of a pause.
+    fileprivate var isPaced: Bool {
+        switch self {
+        case .pull, .inspect(.cells, _), .inspect(.list, _), .inspect(.load, _): true
+        case .offer, .deliver, .inspect, .direct: false
+        }
+    }
+
     /// Leaves out what a member of an earlier release cannot read. It then sends known entries too.
     fileprivate func readable(by member: Member?) -> HandoffRequest {
         guard case .pull(var request) = self, let member, !Release.readsExtensions(member.softwareVersion) else {
@@ -132,7 +182,8 @@ extension HandoffResponse {
             case .pulled(let batch): .pulled(batch)
             case .missing(let indices): .wanted(indices)
             case .done: .delivered
-            case .scanned, .loaded, .hints, .failed: .failed
+            case .inspected(let report): .inspected(report)
+            case .scanned, .loaded, .hints, .scrubbed, .failed: .failed
             }
     }
 }

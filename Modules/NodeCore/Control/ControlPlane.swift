@@ -13,7 +13,7 @@ import WireFormat
 ///     │                                    ├──► ViewPublisher ──► shards
 ///     └─────► DurableMembership ──► ring ──┘          │
 ///               ▲   ▲      ▲                          ▼
-///               │   │      └── claim, relinquish ── TransferHost: inbound, hints, outbound
+///               │   │      └── claim, relinquish ── TransferHost: inbound, hints, outbound, repair, scrub
 ///               │   └── StartupGuard, RollbackDetector: was the disk rolled back?
 ///               └── UnwrittenCommits, EvictionWatch: changes by operators, and without them
 /// ```
@@ -32,7 +32,7 @@ public struct ControlPlane: StateMachine, ~Copyable {
     var transfers: TransferHost
     var pacer = TransferPacer()
     var pacerEffects = Effects<TransferPacer.Effect>()
-    var waitingPulls: [WaitingPull] = []
+    var waitingRequests: [WaitingRequest] = []
 
     var durableMembership: DurableMembership
     var startup = StartupGuard()
@@ -96,10 +96,9 @@ public struct ControlPlane: StateMachine, ~Copyable {
     public private(set) var nextDeadline: Instant?
 
     private var earliestDeadline: Instant? {
-        [
-            gossip.nextDeadline, transfers.nextDeadline, durableMembership.nextDeadline, startup.nextDeadline,
-            rollback.nextDeadline, reachability.nextDeadline, eviction.nextDeadline, pacer.nextDeadline,
-        ].lazy.compactMap { $0 }.min()
+        gossip.nextDeadline.orEarlier(transfers.nextDeadline).orEarlier(durableMembership.nextDeadline)
+            .orEarlier(startup.nextDeadline).orEarlier(rollback.nextDeadline).orEarlier(reachability.nextDeadline)
+            .orEarlier(eviction.nextDeadline).orEarlier(pacer.nextDeadline)
     }
 
     /// Handles one event. O(partitions × members) if it changes the ring.
@@ -137,6 +136,8 @@ public struct ControlPlane: StateMachine, ~Copyable {
             exchanges.end(with: node)
         case .commit(let order, let request):
             commit(order, request: request, into: &effects)
+        case .repair(let command):
+            broadcast(command, at: now, into: &effects)
         case .reached(let node):
             reachability.opened(node)
             review(node, at: now, into: &effects)
@@ -162,6 +163,9 @@ public struct ControlPlane: StateMachine, ~Copyable {
         case .handoffRequested(let request, let node, let caller):
             serve(request, from: node, caller, at: now, into: &effects)
         case .handoffAnswered(let ticket, let response):
+            if case .inspected(.loaded(let entries, _)) = response {
+                notifyPacer(.worked(byteCount: entries.storedByteCount), at: now, into: &effects)
+            }
             let byteCount = if case .pulled(let batch) = response { batch.storedByteCount } else { 0 }
             deliverResult(of: ticket, at: now, into: &effects) { .answered($0, response, byteCount: byteCount) }
         case .handoffFailed(let ticket):
@@ -170,6 +174,7 @@ public struct ControlPlane: StateMachine, ~Copyable {
             chargePacer(for: answer, .request(caller), at: now, into: &effects)
             effects.emit(.answerHandoff(HandoffResponse(answer), caller))
         case .stored(let ticket, let answer):
+            preloadStrays(in: answer, ticket, into: &effects)
             chargePacer(for: answer, ticket, at: now, into: &effects)
             deliverResult(of: ticket, at: now, into: &effects) { .stored($0, answer) }
         }

@@ -1,5 +1,5 @@
 import Gossip
-import ReplicaHandoff
+public import ReplicaHandoff
 public import Ring
 public import StateMachines
 public import WireFormat
@@ -21,13 +21,16 @@ public struct ControlCalls {
         case handoff(ControlTicket)
         /// To get the other node's statistics. The driver chooses the number, which identifies who wants them.
         case statistics(UInt64)
+        /// To get the answer to a `CopyQuery` for an operator. The driver chooses the number.
+        case report(UInt64)
 
         /// The time after which the request has failed.
-        var timeout: Duration {
+        public var timeout: Duration {
             switch self {
             case .exchange: .seconds(5)
             case .handoff: .seconds(60)
             case .statistics: .seconds(1)
+            case .report: .seconds(2)
             }
         }
     }
@@ -38,6 +41,8 @@ public struct ControlCalls {
         case event(ControlEvent)
         /// The requested statistics; `nil` if the request has failed.
         case statistics(UInt64, NodeStatistics?)
+        /// The requested report; `nil` if the request has failed.
+        case report(UInt64, CopyReport?)
     }
 
     /// How to answer another node's request.
@@ -79,6 +84,7 @@ public struct ControlCalls {
         case .exchange: .event(.exchangeFailed(with: node))
         case .handoff(let ticket): .event(.handoffFailed(ticket))
         case .statistics(let number): .statistics(number, nil)
+        case .report(let number): .report(number, nil)
         }
     }
 
@@ -127,6 +133,11 @@ public struct ControlCalls {
                 return .event(.handoffAnswered(ticket, try HandoffResponse(decoding: &payload)))
             case .statistics(let number):
                 return .statistics(number, try NodeStatistics(decoding: &payload))
+            case .report(let number):
+                guard case .inspected(let report) = try HandoffResponse(decoding: &payload) else {
+                    return .report(number, nil)
+                }
+                return .report(number, report)
             }
         } catch {
             flaw = "\(error)"

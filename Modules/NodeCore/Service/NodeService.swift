@@ -17,11 +17,17 @@ public protocol NodeService: AnyObject, Sendable {
     /// Gets the owners and fallbacks of a key.
     func locate(_ key: ByteBuffer, completion: @escaping @Sendable (KeyLocation) -> Void)
 
+    /// Gets what each member has of a key.
+    func explain(_ key: ByteBuffer, completion: @escaping @Sendable (KeyExplanation) -> Void)
+
     /// Plans changes to the membership. Nothing changes.
     func plan(_ request: PlanRequest, completion: @escaping @Sendable (MembershipAnswer) -> Void)
 
     /// Applies planned changes to the membership.
     func commit(_ request: CommitRequest, completion: @escaping @Sendable (MembershipAnswer) -> Void)
+
+    /// Gets how much the copies differ, after the request's action.
+    func repair(_ request: RepairRequest, completion: @escaping @Sendable (RepairStatus) -> Void)
 
     /// Gets whether the node is ready.
     func readiness(completion: @escaping @Sendable (Readiness) -> Void)

@@ -86,7 +86,7 @@ extension StartRefusal: CustomStringConvertible {
         case .membershipMissing(let directory):
             "\(directory) has an identity file, but the membership file is missing; restore \(directory)/membership, or move \(directory) away and start with --seed as a new node"
         case .storeMissing(let directory):
-            "\(directory) has the identity of a member, but its data is missing, and the other members rely on it; restore \(directory)/store, or move \(directory) away and start with --seed as a new node"
+            "\(directory) has the identity of a member, but its data is missing, and the other members rely on it; put \(directory)/store back, or restore the whole directory from one backup, or move \(directory) away and start with --seed as a new node"
         case .otherClusterInDirectory(let directory, let name, let wanted):
             "the data in \(directory) belongs to the cluster \"\(name)\", but --cluster is \"\(wanted)\"; change --cluster, or choose another directory with --data-dir"
         case .otherPartitions(let found, let asked):

@@ -18,7 +18,7 @@ extension StorageTask {
             entries.map { .dropIfUnchanged(token: $0.token, hash: $0.hash) }
         case .clearDirty(let mark):
             [.clearDirty(mark)]
-        case .pull, .compare, .scan, .loadEntries, .scanHints, .loadHinted:
+        case .pull, .compare, .scan, .loadEntries, .scanHints, .loadHinted, .preload, .inspect, .scrub:
             nil
         }
     }
@@ -30,15 +30,24 @@ extension StorageTask {
             case .pull(let request, let refused, let heldCount):
                 return .pulled(try reader.batch(of: request, refused: refused, heldCount: heldCount, configuration))
             case .compare(let offer):
-                return .missing(reader.missing(of: offer))
+                return .missing(reader.missing(of: offer.entries))
             case .scan(let partitions, let from, let limit):
-                return reader.list(partitions, from: from, limit: limit, configuration.tokenSpace)
+                let (entries, next) = reader.list(partitions, from: from, limit: limit, configuration.tokenSpace)
+                return .scanned(entries, next: next)
             case .loadEntries(let entries, let byteLimit):
-                return try reader.loadEntries(entries, byteLimit: byteLimit)
+                let (loaded, byteCount) = try reader.loadEntries(entries, byteLimit: byteLimit)
+                return .loaded(loaded, byteCount: byteCount)
             case .scanHints(let recipient, let first, let limit):
                 return try reader.listHints(for: recipient, from: first, limit: limit)
             case .loadHinted(let entries, let byteLimit):
                 return try reader.loadHintedCopies(entries, byteLimit: byteLimit)
+            case .preload(let tokens):
+                reader.preload(tokens: tokens, limit: HandoffLimits.offerEntries)
+                return .done
+            case .inspect(let query):
+                return .inspected(try reader.report(query, in: configuration.tokenSpace))
+            case .scrub(let from):
+                return try reader.scrub(from: from, in: configuration.tokenSpace)
             case .merge, .dropHints, .dropEntries, .clearDirty:
                 return .failed
             }
@@ -49,20 +58,20 @@ extension StorageTask {
 }
 
 extension ObjectReader {
-    fileprivate func list(
+    func list(
         _ partitions: PartitionSet, from: UInt64, limit: Int, _ space: TokenSpace
-    ) -> StorageAnswer {
+    ) -> (entries: [OfferRequest.Entry], next: UInt64?) {
         var entries: [OfferRequest.Entry] = []
         for partition in partitions {
             let tokens = space.tokens(of: partition)
             guard from <= tokens.upperBound else { continue }
             let first = max(from, tokens.lowerBound)
-            guard entries.count < limit else { return .scanned(entries, next: first) }
+            guard entries.count < limit else { return (entries, first) }
             let page = page(tokens: first...tokens.upperBound, limit: limit - entries.count)
             entries += page.entries.map { .init(token: $0.token, hash: $0.hash) }
-            if let next = page.next { return .scanned(entries, next: next) }
+            if let next = page.next { return (entries, next) }
         }
-        return .scanned(entries, next: nil)
+        return (entries, nil)
     }
 
     /// Returns the next batch of a pull. It has all keys of a token or none of them, except those that the requesting
@@ -127,7 +136,7 @@ extension ObjectReader {
 
     /// Returns the current objects of the entries, and the tokens with an object that cannot be read. Reads an object
     /// again if it was replaced since the scan, because the puller may not get the new version in any other way.
-    private func current(
+    func current(
         of found: [IndexEntry]
     ) throws(StorageFailure) -> (entries: [Entry], unreadable: [UInt64]) {
         var result: [Entry] = []
@@ -151,16 +160,16 @@ extension ObjectReader {
 
     /// Returns the indices of the offered entries that are not stored here. It reads the index in pages, because
     /// threads that take its lock for each entry spend most of their time waiting for each other.
-    fileprivate func missing(of offer: OfferRequest) -> [Int] {
+    func missing(of offered: [OfferRequest.Entry]) -> [Int] {
         var stored: ArraySlice<IndexEntry> = []
         var covered: ClosedRange<UInt64>?
-        return offer.entries.indices.filter { index in
-            let entry = offer.entries[index]
+        return offered.indices.filter { index in
+            let entry = offered[index]
             if let tokens = covered, tokens.contains(entry.token) {
                 stored = stored.drop { $0.token < entry.token }
                 covered = entry.token...tokens.upperBound
             } else {
-                let page = page(tokens: entry.token...UInt64.max, limit: min(offer.entries.count - index, 128))
+                let page = page(tokens: entry.token...UInt64.max, limit: min(offered.count - index, 128))
                 stored = page.entries[...]
                 covered = entry.token...(page.next.map { $0 - 1 } ?? .max)
             }
@@ -168,9 +177,9 @@ extension ObjectReader {
         }
     }
 
-    fileprivate func loadEntries(
+    func loadEntries(
         _ wanted: [OfferRequest.Entry], byteLimit: Int
-    ) throws(StorageFailure) -> StorageAnswer {
+    ) throws(StorageFailure) -> (entries: [LoadedEntry], byteCount: Int) {
         var loaded: [LoadedEntry] = []
         var byteCount = 0
         for entry in wanted where loaded.isEmpty || byteCount < byteLimit {
@@ -192,7 +201,7 @@ extension ObjectReader {
                 loaded.append(isThere ? .unreadable : .gone)
             }
         }
-        return .loaded(loaded, byteCount: byteCount)
+        return (loaded, byteCount)
     }
 
     fileprivate func listHints(

@@ -1,4 +1,6 @@
+import AntiEntropy
 import ReplicaHandoff
+import Ring
 import StateMachines
 
 /// The transfer machines of a node: why data moves.
@@ -9,6 +11,10 @@ public enum TransferKind: Hashable, Sendable, CaseIterable {
     case hints
     /// Sends strays to their owners (`OutboundTransfer`).
     case outbound
+    /// Compares this node's copies with those of the other owners (`ReplicaRepair`).
+    case repair
+    /// Reads all objects to find damage (`Scrub`).
+    case scrub
 }
 
 /// Runs the transfer machines of a node, and routes events to them.
@@ -23,19 +29,24 @@ struct TransferHost: ~Copyable {
     private(set) var inbound: InboundTransfer
     private(set) var hints: HintDelivery
     private(set) var outbound: OutboundTransfer
+    private(set) var repair: ReplicaRepair
+    private(set) var scrub: Scrub
     private var effects = Effects<TransferEffect>()
 
     init(partitionCount: Int, configuration: ControlConfiguration, generator: inout SeededGenerator) {
         inbound = InboundTransfer(
             partitionCount: partitionCount, configuration: configuration.inbound, seed: generator.next())
         hints = HintDelivery(configuration: configuration.hints, seed: generator.next())
-        outbound = OutboundTransfer(
-            partitionCount: partitionCount, configuration: configuration.outbound, seed: generator.next())
+        let seed = generator.next()
+        outbound = OutboundTransfer(partitionCount: partitionCount, configuration: configuration.outbound, seed: seed)
+        repair = ReplicaRepair(configuration: configuration.repair, seed: seed &+ 1)
+        scrub = Scrub(period: configuration.repair.scrubPeriod, space: configuration.ring.tokenSpace, seed: seed &+ 2)
     }
 
     /// The earliest deadline of the machines.
     var nextDeadline: Instant? {
-        [inbound.nextDeadline, hints.nextDeadline, outbound.nextDeadline].lazy.compactMap { $0 }.min()
+        inbound.nextDeadline.orEarlier(hints.nextDeadline).orEarlier(outbound.nextDeadline)
+            .orEarlier(repair.nextDeadline).orEarlier(scrub.nextDeadline)
     }
 
     /// Passes an event to one machine, and returns the machine's effects.
@@ -44,6 +55,8 @@ struct TransferHost: ~Copyable {
         case .inbound: inbound.receive(event, at: now, into: &effects)
         case .hints: hints.receive(event, at: now, into: &effects)
         case .outbound: outbound.receive(event, at: now, into: &effects)
+        case .repair: repair.receive(event, at: now, into: &effects)
+        case .scrub: scrub.receive(event, at: now, into: &effects)
         }
         return effects.takeAll()
     }
@@ -54,6 +67,8 @@ struct TransferHost: ~Copyable {
         case .inbound: inbound.expire(at: now, into: &effects)
         case .hints: hints.expire(at: now, into: &effects)
         case .outbound: outbound.expire(at: now, into: &effects)
+        case .repair: repair.expire(at: now, into: &effects)
+        case .scrub: scrub.expire(at: now, into: &effects)
         }
         return effects.takeAll()
     }

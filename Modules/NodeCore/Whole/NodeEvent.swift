@@ -1,5 +1,6 @@
 public import Coordinator
 public import Gossip
+public import ReplicaHandoff
 public import StateMachines
 public import WireFormat
 
@@ -30,6 +31,8 @@ public enum NodeEvent: Sendable {
     case contacted(by: NodeID)
     /// An operator wants to apply a plan. The driver chooses the number of the request.
     case commit(PlanCommit, request: UInt64)
+    /// An operator has a command for the anti-entropy of all members.
+    case repair(RepairCommand)
     /// The task of a ``NodeEffect/begin(_:)`` is to be performed now.
     case finish(NodeTask)
 }

@@ -32,7 +32,7 @@ extension SingleThreadedNode {
                     inbox.emit(.control(event))
                 case .statistics(let request):
                     let caller = ControlCaller(connection: connection, requestID: frame.requestID)
-                    answer(.statistics(control.statistics(of: store.reader, for: request)), to: caller, into: &effects)
+                    answer(.statistics(statistics(for: request)), to: caller, into: &effects)
                 case .nothing:
                     break
                 }
@@ -66,7 +66,7 @@ extension SingleThreadedNode {
 
     /// Handles the outcome of a request of the control plane.
     func handle(_ outcome: ControlCalls.Outcome) {
-        // The other case, statistics of other nodes, is only for servers.
+        // The other cases, statistics and reports for operators, are only for servers.
         if case .event(let event) = outcome { inbox.emit(.control(event)) }
     }
 

@@ -141,6 +141,11 @@ public final class SingleThreadedNode: StateMachine {
     /// Reads the committed content of the store.
     public var reader: ObjectReader { store.reader }
 
+    /// Returns the statistics that the node reports to others.
+    public func statistics(for request: StatisticsRequest) -> NodeStatistics {
+        control.statistics(of: store.reader, for: request, at: now)
+    }
+
     /// The statistics of the storage engine.
     public var storageStatistics: StorageStatistics { engine.statistics }
 
@@ -252,6 +257,8 @@ public final class SingleThreadedNode: StateMachine {
             inbox.emit(.control(.contacted(by: node)))
         case .commit(let order, let request):
             inbox.emit(.control(.commit(order, request: request)))
+        case .repair(let command):
+            inbox.emit(.control(.repair(command)))
         case .finish(let task):
             perform(task.work, at: now, into: &effects)
         }

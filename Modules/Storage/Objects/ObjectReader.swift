@@ -1,4 +1,5 @@
 public import Causality
+public import Ring
 public import StateMachines
 
 /// Reads objects and hints. Any number of threads can use it, at the same time as the one that writes.
@@ -93,9 +94,19 @@ public struct ObjectReader: Sendable {
         }
     }
 
+    /// Starts to load the first `limit` objects of a token range into memory, and does not wait for them.
+    public func preload(tokens: ClosedRange<UInt64>, limit: Int) {
+        engine.prefetch(engine.scan(.objects, tokens: tokens, after: nil, limit: limit), in: .objects)
+    }
+
     /// Returns how many keys a range of tokens has, and their size on disk.
     public func usage(of tokens: ClosedRange<UInt64>) -> SpaceUsage {
         engine.usage(of: .objects, tokens: tokens)
+    }
+
+    /// Returns the digest and the size of each partition. O(1) for the token space of the ``ObjectStore``.
+    public func summaries(in space: TokenSpace) -> [PartitionSummary] {
+        engine.summaries(in: space)
     }
 
     /// Returns hints for one recipient in the order of tokens, from a token on, and the token to continue from, or
@@ -138,6 +149,12 @@ public struct ObjectReader: Sendable {
             token = next
         }
         return recipients.values.sorted()
+    }
+
+    /// Returns the recipients of the hints with a token that can be read, at most 64.
+    public func hintRecipients(of token: UInt64) throws(StorageFailure) -> [NodeID] {
+        try engine.readEach(engine.scan(.hints, tokens: token...token, after: nil, limit: 64), in: .hints)
+            .compactMap { $0.flatMap(HintRecord.init)?.recipient }
     }
 
     /// Whether records may be missing, so that no partition is certain to be complete.

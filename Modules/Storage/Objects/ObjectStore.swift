@@ -137,6 +137,8 @@ public final class ObjectStore {
         if PlantedBug.uncleanStopKeepsEpochs.isPlanted { epochFloor = identity.identity.epochFloor }
         if PlantedBug.cleanStopTrustsAll.isPlanted, isTrusted { epochFloor = 1 }
         marks = try Self.readMarks(from: engine)
+        // The first call reads the whole index, which would stall requests later.
+        _ = engine.summaries(in: configuration.tokenSpace)
         reserveEpochs()
     }
 

@@ -2,8 +2,9 @@ public import StateMachines
 
 /// A request about the cluster rather than its data, answered by JSON.
 ///
-/// One byte: 1 cluster, 2 ring, 3 locate, 4 plan, 5 commit, 6 stop. After 3 follows the key, after 4 and 5 the JSON of
-/// the request, each with a length prefix. Extension fields may follow.
+/// One byte: 1 cluster, 2 ring, 3 locate, 4 plan, 5 commit, 6 stop, 7 repair, 8 explain, 9 explain a token. After 3 and
+/// 8 follows the key, after 4, 5 and 7 the JSON of the request, each with a length prefix, and after 9 the token in 8
+/// bytes. Extension fields may follow.
 public enum ClusterRequest: Hashable, Sendable {
     /// Get the members, the partitions that they hold, and the running transfers.
     case cluster
@@ -17,6 +18,12 @@ public enum ClusterRequest: Hashable, Sendable {
     case commit(ByteBuffer)
     /// Stop the process of the node that is asked, if it has left the cluster and the others have all of its data.
     case stop
+    /// Get how much the copies differ. The JSON has `local`, and may have the `action` of `POST /v1/repair`.
+    case repair(ByteBuffer)
+    /// Get what each member has of a key.
+    case explain(key: ByteBuffer)
+    /// Get what each member has of the key with a token.
+    case explainToken(UInt64)
 
     /// The maximum size of the answer in bytes, if the connection's frame limit allows it: 64 MiB.
     public static let answerByteLimit = 64 << 20
@@ -25,7 +32,7 @@ public enum ClusterRequest: Hashable, Sendable {
 
     private enum Tag: UInt8 {
         case cluster = 1
-        case ring, locate, plan, commit, stop
+        case ring, locate, plan, commit, stop, repair, explain, explainToken
     }
 
     /// Writes the request.
@@ -46,6 +53,14 @@ public enum ClusterRequest: Hashable, Sendable {
             buffer.writePrefixed(json)
         case .stop:
             buffer.writeInteger(Tag.stop.rawValue)
+        case .explain(let key):
+            buffer.writeInteger(Tag.explain.rawValue)
+            buffer.writePrefixed(key)
+        case .explainToken(let token):
+            buffer.writeMultipleIntegers(Tag.explainToken.rawValue, token)
+        case .repair(let json):
+            buffer.writeInteger(Tag.repair.rawValue)
+            buffer.writePrefixed(json)
         }
     }
 
@@ -60,6 +75,10 @@ public enum ClusterRequest: Hashable, Sendable {
         case .plan: self = .plan(try buffer.decodePrefixed(limit: Self.requestByteLimit, "plan"))
         case .commit: self = .commit(try buffer.decodePrefixed(limit: Self.requestByteLimit, "commit"))
         case .stop: self = .stop
+        case .explain:
+            self = .explain(key: try buffer.decodeFields { (reader) throws(DecodingFailure) in try reader.decodeKey() })
+        case .explainToken: self = .explainToken(try buffer.decodeInteger("token"))
+        case .repair: self = .repair(try buffer.decodePrefixed(limit: Self.requestByteLimit, "repair"))
         }
         try buffer.decodeExtensions("query")
     }

@@ -23,4 +23,6 @@ extension ExtensionTag {
     static let partitionSizes = ExtensionTag(rawValue: 10)
     /// In a pull: the entries that the requesting node has already.
     static let knownEntries = ExtensionTag(rawValue: 11)
+    /// In ``NodeStatistics``: the summary of anti-entropy. In a request for it, the field is empty.
+    static let repair = ExtensionTag(rawValue: 12)
 }

@@ -7,6 +7,8 @@ public import StateMachines
 //     1   pull       from 8 bytes, byte limit varint, partitions as in PartitionSet+Encoding
 //     2   offer      partition varint, number of keys varint ≤ 4096, for each its token and hash: 16 bytes
 //     3   deliver    the entries as one ZlibBatch
+//     4   inspect    the query as in CopyQuery+Encoding
+//     5   direct     1 byte: 1 compare, 2 pause, 3 resume
 //
 // Extension field of a pull: the known entries, as the last token that they cover in 8 bytes, their number, and for
 // each its token and hash. Only written if there is a limit or an entry.
@@ -14,7 +16,7 @@ public import StateMachines
 extension HandoffRequest {
     private enum Tag: UInt8 {
         case pull = 1
-        case offer, deliver
+        case offer, deliver, inspect, direct
     }
 
     /// Writes the request; delivered entries are compressed as one batch.
@@ -41,6 +43,14 @@ extension HandoffRequest {
             buffer.writeInteger(Tag.deliver.rawValue)
             epoch.encode(into: &buffer)
             TransferEntry.encode(entries, into: &buffer)
+        case .inspect(let query, let epoch):
+            buffer.writeInteger(Tag.inspect.rawValue)
+            epoch.encode(into: &buffer)
+            query.encode(into: &buffer)
+        case .direct(let command, let epoch):
+            buffer.writeInteger(Tag.direct.rawValue)
+            epoch.encode(into: &buffer)
+            buffer.writeInteger(command.rawValue)
         }
     }
 
@@ -69,21 +79,30 @@ extension HandoffRequest {
                     partition: partition, entries: try OfferRequest.decodeEntries(from: &buffer), epoch: epoch))
         case .deliver:
             self = .deliver(entries: try TransferEntry.decode(from: &buffer), epoch: epoch)
+        case .inspect:
+            self = .inspect(try CopyQuery(decoding: &buffer), epoch: epoch)
+        case .direct:
+            guard let command = RepairCommand(rawValue: try buffer.decodeInteger("repair command")) else {
+                throw .invalid("repair command")
+            }
+            self = .direct(command, epoch: epoch)
         }
         try buffer.decodeExtensions("handoff request")
     }
 }
 
 extension OfferRequest {
-    fileprivate static func encode(_ entries: [Entry], into buffer: inout ByteBuffer) {
+    static func encode(_ entries: [Entry], into buffer: inout ByteBuffer) {
         buffer.writeNumber(entries.count)
         for entry in entries {
             buffer.writeMultipleIntegers(entry.token, entry.hash)
         }
     }
 
-    fileprivate static func decodeEntries(from buffer: inout ByteBuffer) throws(DecodingFailure) -> [Entry] {
-        let count = try buffer.decodeCount(limit: HandoffLimits.offerEntries, "keys of an offer")
+    static func decodeEntries(
+        from buffer: inout ByteBuffer, limit: Int = HandoffLimits.offerEntries
+    ) throws(DecodingFailure) -> [Entry] {
+        let count = try buffer.decodeCount(limit: limit, "keys of an offer")
         var entries: [Entry] = []
         // Reserve memory for the bytes that were received, not for the count that they claim.
         entries.reserveCapacity(min(count, buffer.readableBytes / 16))

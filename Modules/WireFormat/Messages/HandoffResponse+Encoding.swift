@@ -12,13 +12,14 @@ public import StateMachines
 //     5   wrong epoch            16 bytes: measure, digest
 //     6   busy
 //     7   failed
+//     8   inspected              the report as in CopyQuery+Encoding
 //
 // Extension field of a pulled batch: the damaged partitions, as in PartitionSet+Encoding.
 
 extension HandoffResponse {
     private enum Tag: UInt8 {
         case pulled = 1
-        case pulledLast, wanted, delivered, differentView, busy, failed
+        case pulledLast, wanted, delivered, differentView, busy, failed, inspected
     }
 
     /// Writes the response; pulled entries are compressed as one batch. Extension fields are only written if the
@@ -52,6 +53,9 @@ extension HandoffResponse {
             buffer.writeInteger(Tag.busy.rawValue)
         case .failed:
             buffer.writeInteger(Tag.failed.rawValue)
+        case .inspected(let report):
+            buffer.writeInteger(Tag.inspected.rawValue)
+            report.encode(into: &buffer)
         }
     }
 
@@ -67,7 +71,7 @@ extension HandoffResponse {
         case .pulledLast:
             self = .pulled(try PulledBatch(decoding: &buffer, next: nil))
         case .wanted:
-            self = .wanted(try Self.decodePlaces(from: &buffer))
+            self = .wanted(try Self.decodePlaces(from: &buffer, limit: HandoffLimits.offerEntries))
         case .delivered:
             self = .delivered
         case .differentView:
@@ -76,16 +80,18 @@ extension HandoffResponse {
             self = .busy
         case .failed:
             self = .failed
+        case .inspected:
+            self = .inspected(try CopyReport(decoding: &buffer))
         }
         try buffer.decodeExtensions("handoff response")
     }
 
-    private static func decodePlaces(from buffer: inout ByteBuffer) throws(DecodingFailure) -> [Int] {
-        let count = try buffer.decodeCount(limit: HandoffLimits.offerEntries, "wanted indices")
+    static func decodePlaces(from buffer: inout ByteBuffer, limit: Int) throws(DecodingFailure) -> [Int] {
+        let count = try buffer.decodeCount(limit: limit, "wanted indices")
         var places: [Int] = []
         places.reserveCapacity(min(count, buffer.readableBytes))
         for _ in 0..<count {
-            let place = try buffer.decodeCount(limit: HandoffLimits.offerEntries - 1, "wanted index")
+            let place = try buffer.decodeCount(limit: limit - 1, "wanted index")
             if let last = places.last, place <= last { throw .invalid("order of wanted indices") }
             places.append(place)
         }

@@ -1,3 +1,4 @@
+public import AntiEntropy
 public import Ring
 public import StateMachines
 
@@ -15,6 +16,7 @@ public import StateMachines
 /// | extension | bytes per second of the last inbound transfer, a varint |
 /// | extension | partitions to receive or to hand over, a varint |
 /// | extension | the size of each partition, a varint for each |
+/// | extension | the summary of anti-entropy |
 public struct NodeStatistics: Hashable, Sendable {
     /// The number of keys with a value on the node's disk, including expired ones.
     public var keys: UInt64
@@ -34,8 +36,10 @@ public struct NodeStatistics: Hashable, Sendable {
     /// are done, unless it has started again since. Zero if all are done.
     public var partitionsToMove: UInt64 = 0
     /// The size in bytes of each partition's records on the node's disk. Empty if they were not requested
-    /// (``StatisticsRequest``) or not counted, and not encoded if they take more than 64 KiB.
+    /// (``StatisticsRequest``), and not encoded if they take more than 64 KiB.
     public var partitionSizes: [UInt64] = []
+    /// What anti-entropy and the scrub have found; `nil` if it was not requested, or from a release before 0.3.
+    public var repair: RepairSummary?
 
     /// The maximum number of transfers in a message.
     public static let transferLimit = 64
@@ -75,6 +79,9 @@ public struct NodeStatistics: Hashable, Sendable {
                 for size in partitionSizes { field.writeVarint(size) }
             }
         }
+        if isExtended, let repair {
+            buffer.writeExtension(.repair) { repair.encode(into: &$0) }
+        }
     }
 
     /// Decodes statistics that fill the buffer.
@@ -96,6 +103,7 @@ public struct NodeStatistics: Hashable, Sendable {
                 while field.readableBytes > 0 {
                     partitionSizes.append(try field.decodeVarint("the size of a partition"))
                 }
+            case .repair: repair = try RepairSummary(decoding: &field)
             default: break
             }
         }

@@ -2,11 +2,14 @@ public import StateMachines
 
 /// A request for a node's ``NodeStatistics``. It has only extension fields, which releases before 0.2 ignore here.
 public struct StatisticsRequest: Hashable, Sendable {
-    /// Whether the answer should have the size of each partition, which takes time in proportion to the records.
+    /// Whether the answer should have the size of each partition.
     public var wantsPartitionSizes: Bool
+    /// Whether the answer should have the summary of anti-entropy.
+    public var wantsRepair: Bool
 
     /// Creates a request.
-    public init(wantsPartitionSizes: Bool = false) {
+    public init(wantsPartitionSizes: Bool = false, wantsRepair: Bool = false) {
+        self.wantsRepair = wantsRepair
         self.wantsPartitionSizes = wantsPartitionSizes
     }
 
@@ -15,14 +18,17 @@ public struct StatisticsRequest: Hashable, Sendable {
         if wantsPartitionSizes {
             buffer.writeExtension(.partitionSizes) { _ in }
         }
+        if wantsRepair {
+            buffer.writeExtension(.repair) { _ in }
+        }
     }
 
     /// Decodes a request that fills the buffer.
     public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        var wantsPartitionSizes = false
+        self.init()
         try buffer.decodeExtensions("a request for statistics") { (tag, _) throws(DecodingFailure) in
             if tag == .partitionSizes { wantsPartitionSizes = true }
+            if tag == .repair { wantsRepair = true }
         }
-        self.wantsPartitionSizes = wantsPartitionSizes
     }
 }

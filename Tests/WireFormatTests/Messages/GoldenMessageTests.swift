@@ -1,6 +1,8 @@
+import AntiEntropy
 import Causality
 import Coordinator
 import Gossip
+import Reconciliation
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -201,6 +203,49 @@ import WireFormat
         try expect(HandoffResponse.differentView(Self.epoch), "05", Self.epochBytes)
         try expect(HandoffResponse.busy, "06")
         try expect(HandoffResponse.failed, "07")
+    }
+
+    @Test func `the messages of anti-entropy`() throws {
+        let (entry, entryBytes) = (OfferRequest.Entry(token: 0xb1, hash: 0xc2), "00000000000000b1 00000000000000c2")
+        let queries: [(CopyQuery, String)] = [
+            (.digests(Self.holdings, groupSize: 2), "01 \(Self.holdingsBytes) 02"),
+            (.cells(Self.holdings, 3..<303, seed: 9), "02 \(Self.holdingsBytes) 03 ac02 0000000000000009"),
+            (.list(Self.holdings, from: 9, limit: 300), "03 \(Self.holdingsBytes) 0000000000000009 ac02"),
+            (.missing([entry]), "04 01 \(entryBytes)"), (.load([entry], byteLimit: 300), "05 01 \(entryBytes) ac02"),
+        ]
+        for (query, bytes) in queries {
+            try expect(HandoffRequest.inspect(query, epoch: Self.epoch), "04", Self.epochBytes, bytes)
+        }
+        let cell = Cell(sum: entry, checksum: 7, count: -1)
+        let reports: [(CopyReport, String)] = [
+            (.digests([9], entryCount: 300), "01 ac02 01 0000000000000009"),
+            (.cells([cell], digest: 9, entryCount: 300), "02 ac02 0000000000000009 01 \(entryBytes) 00000007 ff"),
+            (.listed([entry], next: 9), "03 01 \(entryBytes) 01 0000000000000009"),
+            (.listed([], next: nil), "03 00 00"),
+            (.missing([0, 16_383]), "04 02 00 ff7f"),
+        ]
+        for (report, bytes) in reports {
+            try expect(HandoffResponse.inspected(report), "08", bytes)
+        }
+        try expectBatch(HandoffResponse.inspected(.loaded(Self.entries, count: 3)), "08 05 03")
+        try expect(HandoffRequest.direct(.pause, epoch: Self.epoch), "05", Self.epochBytes, "02")
+        try expect(ClusterRequest.repair(ByteBuffer(string: "{}")), "07 02 7b7d")
+        try expect(ClusterRequest.explain(key: Self.key), "08", Self.keyBytes)
+        try expect(ClusterRequest.explainToken(9), "09 0000000000000009")
+        try expect(
+            HandoffRequest.inspect(.describe(token: 9), epoch: Self.epoch), "04", Self.epochBytes, "06 0000000000000009"
+        )
+        let described = CopyReport.described(Self.entries, isDamaged: true, hintRecipients: [NodeID(high: 1, low: 2)])
+        try expectBatch(HandoffResponse.inspected(described), "08 06 01 01 0000000000000001 0000000000000002")
+
+        var summary = RepairSummary()
+        (summary.isPaused, summary.pendingComparisons, summary.ageMilliseconds) = (true, 2, 2)
+        (summary.repairedKeys, summary.scrubPercent, summary.scrubPasses) = (4, 5, 6)
+        summary.divergentKeys = [PartitionID(index: 7): 8]
+        summary.divergentTokens = [9]
+        var statistics = NodeStatistics(keys: 0, bytes: 0, hintsPending: 0)
+        statistics.repair = summary
+        try expect(statistics, "00 00 00 00 0c 0012 01 02 03 04 05 06 01 07 08 01 0000000000000009")
     }
 
     static let entries = [TransferEntry(key: key, object: object)]

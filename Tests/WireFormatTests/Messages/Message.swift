@@ -47,7 +47,10 @@ extension HandoffResponse: Message {
     func encodePlain(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: false) }
 
     var isCanonical: Bool {
-        if case .pulled = self { false } else { true }
+        switch self {
+        case .pulled, .inspected(.loaded), .inspected(.described): false
+        default: true
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import Gossip
+import Reconciliation
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -88,13 +89,18 @@ struct MessageGenerator {
     }
 
     mutating func handoffRequest() -> HandoffRequest {
-        switch random.below(3) {
+        switch random.below(9) {
         case 0:
             .pull(
                 PullRequest(
                     partitions: partitions(), from: number(), byteLimit: count(),
                     known: coin() ? KnownEntries(offered(), through: number()) : KnownEntries(), epoch: epoch()))
         case 1: .offer(OfferRequest(partition: partition(), entries: offered(), epoch: epoch()))
+        case 2: .inspect(.digests(partitions(), groupSize: 1), epoch: epoch())
+        case 3: .inspect(.cells(.all(of: 64), Int(random.below(300))..<300, seed: number()), epoch: epoch())
+        case 4: .inspect(.list(partitions(), from: number(), limit: Int(random.below(4097))), epoch: epoch())
+        case 5: .inspect(coin() ? .missing(offered()) : .load(offered(), byteLimit: count()), epoch: epoch())
+        case 6: .direct(coin() ? .compare : .resume, epoch: epoch())
         default: .deliver(entries: entries(), epoch: epoch())
         }
     }
@@ -104,7 +110,7 @@ struct MessageGenerator {
     }
 
     mutating func handoffResponse() -> HandoffResponse {
-        switch random.below(6) {
+        switch random.below(10) {
         case 0:
             .pulled(
                 PulledBatch(
@@ -114,6 +120,12 @@ struct MessageGenerator {
         case 2: .delivered
         case 3: .differentView(epoch())
         case 4: .busy
+        case 5: .inspected(.digests(list(below: 9) { $0.number() }, entryCount: count()))
+        case 6:
+            .inspected(
+                .cells(offered().map { Cell(sum: $0, checksum: 1, count: -2) }, digest: number(), entryCount: count()))
+        case 7: .inspected(.listed(offered(), next: coin() ? number() : nil))
+        case 8: .inspected(coin() ? .missing([1, 300]) : .loaded(entries(), count: 7))
         default: .failed
         }
     }

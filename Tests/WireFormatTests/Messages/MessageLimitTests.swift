@@ -84,6 +84,18 @@ import WireFormat
         expect(HandoffResponse.wanted([4096]), .tooLarge("wanted index", limit: 4095))
     }
 
+    @Test func `a query limits the work and the memory that it asks for`() {
+        func cells(of partitions: Int, _ range: Range<Int>) -> HandoffRequest {
+            .inspect(.cells(.all(of: partitions), range, seed: 0), epoch: .zero)
+        }
+        expect(cells(of: 128, 0..<16_384), nil)
+        expect(cells(of: 256, 0..<1), .tooLarge("partitions to encode", limit: 128))
+        expect(cells(of: 1, 16_380..<16_385), .tooLarge("cells", limit: 4))
+        expect(
+            HandoffRequest.inspect(.list(.all(of: 1), from: 0, limit: 4097), epoch: .zero),
+            .tooLarge("entries to list", limit: 4096))
+    }
+
     @Test func `wanted indices must be ascending`() {
         for places in [[1, 0], [1, 1], [-1, 0]] {
             expect(HandoffResponse.wanted(places), .invalid("order of wanted indices"))

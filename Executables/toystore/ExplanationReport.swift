@@ -1,0 +1,61 @@
+import NodeCore
+
+/// What each member has of a key, for people.
+struct ExplanationReport {
+    private let explanation: KeyExplanation
+
+    init(_ explanation: KeyExplanation) {
+        self.explanation = explanation
+    }
+
+    /// What the copies amount to, and a row for each version at each member.
+    var text: String {
+        var table = Table(columns: [.left, .left, .left, .left, .left, .left])
+        table.add(["NAME", "ROLE", "COPY", "VERSION", "WRITTEN", "DOT"])
+        for replica in explanation.replicas {
+            let rows = replica.versions.map {
+                [
+                    $0.kind == .value ? Quantity.bytes(UInt64(clamping: $0.bytes)) : "\($0.kind)",
+                    ValueReport.time($0.writtenMilliseconds), $0.dot,
+                ]
+            }
+            table.add([replica.name, "\(replica.role)", "\(replica.state)"] + (rows.first ?? ["–", "", ""]))
+            rows.dropFirst().forEach { table.add(["", "", ""] + $0) }
+        }
+        let notes = findings.map { $0 + "\n" }.joined()
+        return "\(name), partition \(explanation.partition): \(outcome)\n\n" + table.text()
+            + (notes.isEmpty ? "" : "\n" + notes)
+    }
+
+    /// The key, and why its copies differ.
+    var line: String {
+        "\(name): \(findings.isEmpty ? "the copies agree now" : findings.joined(separator: "; "))\n"
+    }
+
+    /// Whether the copies of all owners and holders could be read.
+    var isComplete: Bool { !explanation.replicas.contains { $0.state == .damaged || $0.state == .unknown } }
+
+    /// The key with control characters escaped, because any client may have chosen it.
+    private var name: String { explanation.key?.debugDescription ?? "token \(explanation.token)" }
+
+    private var outcome: String {
+        let values = explanation.versions.count { $0.kind == .value }
+        guard values == 0 else { return values == 1 ? "one value" : "\(values) siblings, written concurrently" }
+        guard !explanation.versions.isEmpty else { return isComplete ? "no copy exists" : "unknown" }
+        return explanation.versions.contains { $0.kind == .expired } ? "expired" : "deleted"
+    }
+
+    private var findings: [String] {
+        explanation.replicas.flatMap { replica in
+            let state: [String] =
+                switch replica.state {
+                case .current: []
+                case .behind: ["lacks writes that others have"]
+                case .missing: ["has no copy"]
+                case .damaged: ["has a damaged or lost copy"]
+                case .unknown: ["has not answered: it is down, slow, or runs a release before 0.3"]
+                }
+            return (state + replica.hintsFor.map { "has a hint for \($0)" }).map { "\(replica.name) \($0)" }
+        }
+    }
+}

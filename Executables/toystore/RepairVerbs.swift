@@ -1,0 +1,135 @@
+import ArgumentParser
+import ClusterClient
+import NodeCore
+import StateMachines
+
+/// Shows and directs anti-entropy.
+struct Repair: Verb {
+    static let configuration = CommandConfiguration(
+        abstract: "Show how many keys differ between their owners, and what was repaired.",
+        usage: "toystore repair [--now | --pause | --resume] [--check] [<options>]",
+        discussion:
+            "The members compare and repair their copies all the time, so you need not schedule this. REPAIRED counts a key once for each of the member's comparisons that has repaired it, at either side."
+    )
+
+    @Flag(help: "Compare all copies now, and wait for the result.") var now = false
+    @Flag(help: "Only count the keys that differ. A member that restarts repairs again.") var pause = false
+    @Flag(help: "Repair again.") var resume = false
+    @Flag(help: "Exit with 1 if keys differ or are damaged, or if that is not known.") var check = false
+
+    @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
+
+    func run(on console: Console) async throws(CommandFailure) {
+        guard [now, pause, resume].count(where: { $0 }) <= 1 else {
+            throw CommandFailure(.usage, "give only one of --now, --pause and --resume.")
+        }
+        let result = try await cluster.repair(now ? .compare : pause ? .pause : resume ? .resume : nil, on: console)
+        let report = RepairReport(result.status)
+        try cluster.json ? console.write(json: result.json) : console.write(report.text)
+        if check, let problem = report.problem { throw CommandFailure(.no, problem) }
+        if let failure = result.failure { throw failure }
+    }
+}
+
+/// Compares all copies, and names the keys that differ.
+struct Verify: Verb {
+    static let configuration = CommandConfiguration(
+        abstract: "Compare all copies now, and name up to 100 keys that still differ.",
+        usage: "toystore verify [<options>]",
+        discussion: """
+            Comparisons repair what they can. To only look, use toystore repair --pause first. They read only the \
+            index: damage on a disk shows once a read or the scrub (--scrub-every) has met it. Exits with 1 if keys \
+            differ, if records are known to be damaged, or if not all owners could be compared.
+            """)
+
+    private struct Output: Encodable {
+        let repair: RepairStatus
+        var keys: [KeyExplanation] = []
+    }
+
+    @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
+
+    func run(on console: Console) async throws(CommandFailure) {
+        let result = try await cluster.repair(.compare, on: console)
+        var output = Output(repair: result.status)
+        for token in result.status.divergentTokens.compactMap({ UInt64($0) }) {
+            let json = try await cluster.withClient(on: console, to: "explain the key with the token \(token)") {
+                (client) async throws(ClientFailure) in
+                try await client.explain(token: token)
+            }
+            output.keys.append(try Self.decode(KeyExplanation.self, from: json))
+        }
+        let report = RepairReport(result.status)
+        let keys = output.keys.map { ExplanationReport($0).line }.joined()
+        try console.write(cluster.json ? output.json : report.text + (keys.isEmpty ? "" : "\n" + keys))
+        if let problem = report.problem { throw CommandFailure(.no, problem) }
+        if let failure = result.failure { throw failure }
+    }
+}
+
+/// Shows what each member has of a key.
+struct Explain: Verb {
+    static let configuration = CommandConfiguration(
+        abstract: "Show which versions of a key each member has, without read repair.",
+        usage: "toystore explain [<options>] <key>",
+        discussion: "Exits with 3 if the copy of some owner cannot be read.")
+
+    @OptionGroup var keyOptions: KeyOptions
+
+    @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
+
+    func run(on console: Console) async throws(CommandFailure) {
+        let key = try keyOptions.decoded()
+        let json = try await cluster.withClient(on: console, to: "explain \(key.quoted)") {
+            (client) async throws(ClientFailure) in
+            try await client.explain(key.bytes)
+        }
+        let report = ExplanationReport(try Self.decode(KeyExplanation.self, from: json))
+        try cluster.json ? console.write(json: json) : console.write(report.text)
+        guard report.isComplete else {
+            throw CommandFailure(.cannotServe, "not all copies could be read, so there may be other versions.")
+        }
+    }
+}
+
+extension ConnectionOptions {
+    /// Carries out an action, and waits for the comparisons if it is to compare. Returns the last status, and a failure
+    /// if that does not show the action at every member.
+    fileprivate func repair(
+        _ action: RepairRequest.Action?, on console: Console
+    ) async throws(CommandFailure) -> (json: ByteBuffer, status: RepairStatus, failure: CommandFailure?) {
+        let began = ContinuousClock.now
+        var (json, status) = try await ask(action, on: console)
+        var display = ProgressDisplay(on: console)
+        while action == .compare, let line = RepairReport(status).progress {
+            display.show(line, line: line, at: .now)
+            guard (try? await Task.sleep(for: .milliseconds(250))) != nil else {
+                throw CommandFailure(.cannotServe, "the wait was cancelled. The comparisons go on.")
+            }
+            (json, status) = try await ask(nil, on: console)
+        }
+        display.clear()
+        let elapsed = began.duration(to: .now) / .seconds(1)
+        let missed =
+            status.members.filter {
+                action == .compare ? $0.asOfSeconds ?? .infinity > elapsed : $0.paused != (action == .pause)
+            }.map(\.name) + status.unreported
+        guard let action, !missed.isEmpty else { return (json, status, nil) }
+        let names = missed.joined(separator: ", ")
+        let what = action == .compare ? "compare with all other owners" : "be told to \(action)"
+        return (
+            json, status,
+            CommandFailure(.cannotServe, "\(names) could not \(what). See toystore status, and try again.")
+        )
+    }
+
+    private func ask(
+        _ action: RepairRequest.Action?, on console: Console
+    ) async throws(CommandFailure) -> (ByteBuffer, RepairStatus) {
+        let json = try await withClient(on: console, to: "get the status of repairs") {
+            (client) async throws(ClientFailure) in
+            try await client.repair(ByteBuffer(string: RepairRequest(action: action).json))
+        }
+        return (json, try Repair.decode(RepairStatus.self, from: json))
+    }
+}

@@ -1,0 +1,132 @@
+import ReplicaHandoff
+import Ring
+import StateMachines
+
+/// One comparison with one peer. It carries out the steps of a ``DifferenceSearch``, and those of an ``ObjectExchange``
+/// for each difference that is found. One step is in progress at a time.
+///
+/// ```
+///   ready ── start ──► waiting for the store, the peer, or both ── results ──► ready, or ended
+/// ```
+struct Comparison: Sendable {
+    enum Phase: Equatable, Sendable {
+        case ready(at: Instant)
+        case waiting(until: Instant)
+        case ended(isComplete: Bool)
+    }
+
+    let peer: NodeID
+    let partitions: PartitionSet
+    let began: Instant
+    private(set) var phase: Phase
+    private(set) var repairedCount = 0
+    private(set) var divergence = Divergence()
+
+    private let configuration: RepairConfiguration
+    private let space: TokenSpace
+    private var search: DifferenceSearch
+    private var exchange: ObjectExchange?
+    /// The tickets of the results that have not arrived, and the results that have.
+    private var local: (ticket: TransferTicket?, answer: StorageAnswer?)
+    private var remote: (ticket: TransferTicket?, response: HandoffResponse?)
+
+    init(
+        of partitions: PartitionSet, with peer: NodeID, in space: TokenSpace, configuration: RepairConfiguration,
+        seed: UInt64, at now: Instant
+    ) {
+        self.peer = peer
+        self.partitions = partitions
+        self.configuration = configuration
+        self.space = space
+        began = now
+        phase = .ready(at: now)
+        search = DifferenceSearch(partitions, in: space, configuration: configuration, seed: seed)
+    }
+
+    /// Whether the next step moves objects, and so is subject to the limit of the rate.
+    var isExchanging: Bool { exchange != nil }
+
+    func isWaiting(for ticket: TransferTicket) -> Bool {
+        local.ticket == ticket || remote.ticket == ticket
+    }
+
+    /// Ends the comparison without a result.
+    mutating func abandon() {
+        phase = .ended(isComplete: false)
+    }
+
+    /// Starts the next step. Returns the size of the objects that it merges at either node, in bytes.
+    mutating func start(
+        epoch: RingEpoch, _ tickets: inout TicketSource, at now: Instant, into effects: inout Effects<TransferEffect>
+    ) -> Int {
+        var task: StorageTask?
+        var request: HandoffRequest?
+        var objects: [TransferEntry] = []
+        switch exchange?.step {
+        case nil, .done: (task, request) = (.inspect(search.query), .inspect(search.query, epoch: epoch))
+        case .fetch(let entries): request = .inspect(.load(entries, byteLimit: configuration.batchBytes), epoch: epoch)
+        case .merge(let entries): (task, objects) = (.merge(entries), entries)
+        case .load(let entries): task = .inspect(.load(entries, byteLimit: configuration.batchBytes))
+        case .deliver(let entries): (request, objects) = (.deliver(entries: entries, epoch: epoch), entries)
+        }
+        if let request {
+            let ticket = tickets.next()
+            remote.ticket = ticket
+            effects.emit(.send(request, to: peer, ticket))
+        }
+        if let task {
+            let ticket = tickets.next()
+            local.ticket = ticket
+            effects.emit(.store(task, ticket))
+        }
+        phase = .waiting(until: now.advanced(by: configuration.requestTimeout))
+        return objects.storedByteCount
+    }
+
+    /// Handles a result that the comparison waits for.
+    mutating func receive(
+        _ event: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
+    ) {
+        switch event {
+        case .stored(_, let answer):
+            local = (nil, answer)
+        case .answered(_, .differentView, _):
+            effects.emit(.exchangeNeeded(with: peer))
+            return abandon()
+        case .answered(_, let response, _):
+            remote = (nil, response)
+        default:
+            return abandon()
+        }
+        guard local.ticket == nil, remote.ticket == nil else { return }
+        let (answer, response) = (local.answer.take(), remote.response.take())
+        phase = .ready(at: now)
+        if exchange != nil {
+            exchange?.handle(local: answer, remote: response)
+        } else if case .inspected(let ours) = answer, case .inspected(let theirs) = response {
+            apply(search.handle(local: ours, remote: theirs), at: now)
+        } else {
+            abandon()
+        }
+        if exchange?.step == .done { endExchange(at: now) }
+    }
+
+    /// Counts what the exchange has not repaired, and continues the search. Does nothing while a step is in progress.
+    mutating func endExchange(at now: Instant) {
+        guard case .ready = phase, let ended = exchange.take() else { return }
+        let remaining = ended.remaining
+        repairedCount += ended.tokenCount - remaining.count
+        divergence.add(remaining, in: space)
+        apply(search.proceed(), at: now)
+    }
+
+    private mutating func apply(_ step: DifferenceSearch.Step, at now: Instant) {
+        switch step {
+        case .ask(let afterSettling):
+            phase = .ready(at: now.advanced(by: afterSettling ? configuration.settlingTime : .zero))
+        case .found(let difference): exchange = ObjectExchange(difference, in: space, seed: search.seed)
+        case .done: phase = .ended(isComplete: true)
+        case .failed: abandon()
+        }
+    }
+}

@@ -1,0 +1,217 @@
+import PlantedBugs
+public import ReplicaHandoff
+import Ring
+public import StateMachines
+
+/// Compares this node's copies with those of the other owners again and again, and merges the keys that differ.
+///
+/// ```
+///  each peer:
+///            due, reachable, free slot
+///   waiting ───────────────────────────► comparing
+///      ▲ ▲                                  │ │
+///      │ └── complete: due after ½ to ¾ ────┘ │
+///      │     of the period from its start     │
+///      └──── failed: due after 1/12 of it ────┘
+/// ```
+/// The peer that has been due for the longest time comes first. A comparison covers the partitions that both nodes own
+/// and hold. Transfers take care of the others.
+public struct ReplicaRepair: TransferMachine, Sendable {
+    struct Peer: Sendable {
+        let node: NodeID
+        /// When the next comparison should begin. It is in the distant future during one, unless another was requested.
+        var due: Instant
+        var isReachable = true
+        /// Whether an operator has asked for a comparison, and none that began since is complete.
+        var isRequested = false
+        /// When the last complete comparison began.
+        var comparedAt: Instant?
+        var divergence = Divergence()
+        /// The number of comparisons that have failed since the last complete one.
+        var failures = 0
+    }
+
+    /// The number of failures in a row after which the last result no longer counts, and no operator waits any longer.
+    private static let failureLimit = 3
+
+    private let configuration: RepairConfiguration
+    private var generator: SeededGenerator
+    private var tickets = TicketSource()
+    private var throttle: Throttle
+    private var comparisons: [Comparison] = []
+    /// Whether requests of clients come first (`TransferPacer`).
+    private var isYielding = false
+    private(set) var view: TransferView?
+    /// The other members, sorted by ID.
+    private(set) var peers: [Peer] = []
+    /// Whether an operator has paused the repairs.
+    private(set) var isPaused = false
+    private(set) var repairedCount = 0
+
+    /// The next timeout, step or comparison.
+    public private(set) var nextDeadline: Instant?
+
+    /// Creates a state machine that does nothing before the first view.
+    public init(configuration: RepairConfiguration = RepairConfiguration(), seed: UInt64) {
+        self.configuration = configuration
+        generator = SeededGenerator(seed: seed)
+        throttle = Throttle(bytesPerSecond: configuration.bytesPerSecond)
+    }
+
+    /// Handles an event in O(members + partitions), plus O(n log n) for a report of n items.
+    public mutating func receive(
+        _ event: consuming TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
+    ) {
+        switch event {
+        case .viewChanged(let view):
+            change(to: view, at: now)
+        case .answered(let ticket, _, _), .failed(let ticket), .stored(let ticket, _):
+            guard let index = comparisons.firstIndex(where: { $0.isWaiting(for: ticket) }) else { return }
+            comparisons[index].receive(event, at: now, into: &effects)
+        case .paused(let isPaused):
+            isYielding = isPaused
+        case .directed(let command):
+            obey(command, at: now, into: &effects)
+        case .viewAdopted, .returned, .inventory, .storedWithoutOwning, .hintAdded, .partitionDirtied, .damaged:
+            return
+        }
+        proceed(at: now, into: &effects)
+    }
+
+    /// Ends comparisons that have timed out, and starts what is due.
+    public mutating func expire(at now: Instant, into effects: inout Effects<TransferEffect>) {
+        guard let deadline = nextDeadline, deadline <= now else { return }
+        for index in comparisons.indices {
+            if case .waiting(let end) = comparisons[index].phase, end <= now { comparisons[index].abandon() }
+        }
+        proceed(at: now, into: &effects)
+    }
+
+    private mutating func change(to view: TransferView, at now: Instant) {
+        self.view = view
+        var known = peers[...]
+        peers = view.members.filter { $0 != view.own }.map { node in
+            known = known.drop { $0.node < node }
+            var peer =
+                known.first.flatMap { $0.node == node ? $0 : nil } ?? Peer(node: node, due: time(1...6, after: now))
+            let isReachable = view.isReachable(node) && !view.membersWithoutRepair.contains(node)
+            if isReachable, !peer.isReachable {
+                // Hints get a head start, because they need no search.
+                peer.due = max(peer.due, now.advanced(by: retryDelay))
+            }
+            peer.isReachable = isReachable
+            return peer
+        }
+        for (index, comparison) in comparisons.enumerated() {
+            let lost = comparison.partitions.subtracting(view.partitions(sharedWith: comparison.peer))
+            if !lost.isEmpty || !view.isReachable(comparison.peer) { comparisons[index].abandon() }
+        }
+    }
+
+    private mutating func obey(_ command: RepairCommand, at now: Instant, into effects: inout Effects<TransferEffect>) {
+        if command != .compare, isPaused != (command == .pause) {
+            isPaused.toggle()
+            effects.emit(.observe(.paused(isPaused)))
+        }
+        guard command != .pause else { return }
+        for index in peers.indices {
+            peers[index].due = min(peers[index].due, now)
+            peers[index].isRequested = true
+        }
+    }
+
+    private mutating func proceed(at now: Instant, into effects: inout Effects<TransferEffect>) {
+        guard let view else { return }
+        for index in comparisons.indices.reversed() {
+            if isPaused { comparisons[index].endExchange(at: now) }
+            guard case .ended(let isComplete) = comparisons[index].phase else { continue }
+            finish(comparisons.remove(at: index), isComplete: isComplete, at: now, into: &effects)
+        }
+        while let index = nextPeer, peers[index].due <= now {
+            begin(with: index, view, at: now)
+        }
+        // All that are ready take a step before the throttle is charged, so that none starves.
+        var byteCount = 0
+        for index in comparisons.indices {
+            guard case .ready = comparisons[index].phase, deadline(of: index) <= now else { continue }
+            byteCount += comparisons[index].start(epoch: view.epoch, &tickets, at: now, into: &effects)
+        }
+        throttle.charge(byteCount, at: now)
+        let next = comparisons.indices.reduce(nextPeer.map { peers[$0].due } ?? .distantFuture) {
+            min($0, deadline(of: $1))
+        }
+        nextDeadline = next == .distantFuture ? nil : next
+    }
+
+    /// The index of the peer to compare with next, or `nil` if there is none or no slot is free.
+    private var nextPeer: Int? {
+        guard comparisons.count < configuration.concurrency else { return nil }
+        return peers.indices.lazy
+            .filter { index in peers[index].isReachable && !comparisons.contains { $0.peer == peers[index].node } }
+            .min { peers[$0].due < peers[$1].due }
+    }
+
+    /// Returns when a comparison times out, or can take its next step.
+    private func deadline(of index: Int) -> Instant {
+        switch comparisons[index].phase {
+        case .waiting(let end): end
+        case .ready(let time) where !isYielding: comparisons[index].isExchanging ? max(time, throttle.readyAt) : time
+        case .ready, .ended: .distantFuture
+        }
+    }
+
+    private mutating func begin(with index: Int, _ view: TransferView, at now: Instant) {
+        let node = peers[index].node
+        let shared = view.partitions(sharedWith: node)
+        guard !shared.isEmpty else {
+            peers[index] = Peer(node: node, due: time(6...9, after: now))
+            return
+        }
+        peers[index].due = .distantFuture
+        comparisons.append(
+            Comparison(
+                of: shared, with: node, in: view.tokenSpace, configuration: configuration, seed: generator.next(),
+                at: now))
+    }
+
+    private mutating func finish(
+        _ comparison: Comparison, isComplete: Bool, at now: Instant, into effects: inout Effects<TransferEffect>
+    ) {
+        let (repaired, remaining) = (comparison.repairedCount, comparison.divergence.count)
+        repairedCount += repaired
+        if repaired + remaining > 0 {
+            effects.emit(.observe(.compared(with: comparison.peer, repaired: repaired, remaining: remaining)))
+        }
+        guard let index = peers.firstIndex(where: { $0.node == comparison.peer }) else { return }
+        guard isComplete else {
+            if PlantedBug.failedComparisonIsNotRepeated.isPlanted { return }
+            peers[index].due = now.advanced(by: retryDelay)
+            peers[index].failures += 1
+            if peers[index].failures >= Self.failureLimit {
+                (peers[index].comparedAt, peers[index].isRequested) = (nil, false)
+            }
+            if peers[index].failures == Self.failureLimit {
+                effects.emit(.observe(.notCompared(with: comparison.peer)))
+            }
+            return
+        }
+        peers[index].failures = 0
+        peers[index].comparedAt = comparison.began
+        peers[index].divergence = comparison.divergence
+        guard peers[index].due == .distantFuture else { return }
+        peers[index].isRequested = false
+        peers[index].due = time(6...9, after: comparison.began)
+    }
+
+    private var retryDelay: Duration {
+        min(configuration.period ?? RepairConfiguration.standardPeriod, RepairConfiguration.standardPeriod) / 12
+    }
+
+    /// Returns a random time, some twelfths of the period later, so that the nodes do not all compare at once.
+    private mutating func time(_ twelfths: ClosedRange<Int64>, after start: Instant) -> Instant {
+        guard let period = configuration.period else { return .distantFuture }
+        let twelfth = max(period.nanoseconds / 12, 1)
+        let jitter = generator.below(UInt64((twelfths.upperBound - twelfths.lowerBound) * twelfth))
+        return start.advanced(byNanoseconds: twelfths.lowerBound * twelfth + Int64(jitter))
+    }
+}

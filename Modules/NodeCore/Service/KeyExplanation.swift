@@ -1,0 +1,132 @@
+import Causality
+public import ReplicaHandoff
+public import Ring
+public import StateMachines
+
+/// What each member has of a key, without its values: the JSON of `GET /v1/explain/{key}`. Getting it repairs nothing.
+public struct KeyExplanation: Hashable, Sendable, Codable {
+    /// A write that no other write in the same copy has replaced.
+    public struct Version: Hashable, Sendable, Codable {
+        /// What a version is to a reader.
+        public enum Kind: String, Hashable, Sendable, Codable {
+            case value, expired, tombstone
+        }
+
+        /// The dot, which identifies the write.
+        public var dot: String
+        /// Whether a read returns it.
+        public var kind: Kind
+        /// The size of the value.
+        public var bytes: Int
+        /// When it was written, in milliseconds since 1970.
+        public var writtenMilliseconds: UInt64
+    }
+
+    /// What one member has.
+    public struct Replica: Hashable, Sendable, Codable {
+        /// Why the member has to do with the key.
+        public enum Role: String, Hashable, Sendable, Codable {
+            /// It owns and holds the partition.
+            case owner
+            /// It owns the partition, and is still receiving it.
+            case receiving
+            /// It is a former owner that still holds the partition.
+            case holder
+            /// It keeps a copy or a hint for the owners.
+            case fallback
+        }
+
+        /// How a copy compares with the merge of all copies.
+        public enum State: String, Hashable, Sendable, Codable {
+            /// It has every write that any member has, which may be none.
+            case current
+            /// It lacks some writes.
+            case behind
+            /// It does not exist.
+            case missing
+            /// It cannot be read, or may have been lost.
+            case damaged
+            /// The member has not answered.
+            case unknown
+        }
+
+        /// The member's name.
+        public var name: String
+        /// The member's role.
+        public var role: Role
+        /// The state of its copy.
+        public var state: State
+        /// The versions in its copy.
+        public var versions: [Version]
+        /// The names of the members to which it still has to deliver the key.
+        public var hintsFor: [String]
+    }
+
+    /// The key as text, with invalid UTF-8 replaced; `nil` if only the token was given, and no copy was found.
+    public var key: String?
+    /// The key's token in decimal.
+    public var token: String
+    /// The key's partition.
+    public var partition: Int
+    /// The versions in the merge of all copies. Reads return these once the owners agree.
+    public var versions: [Version]
+    /// The owners in the order of the preference list, the other holders, and further members that have something.
+    public var replicas: [Replica]
+
+    /// Combines the members' answers to `CopyQuery.describe`.
+    ///
+    /// - Parameters:
+    ///   - key: The key, or `nil` for the first one that is found under the token.
+    ///   - time: The time by which values have expired, in milliseconds since 1970.
+    public init(key: ByteBuffer?, token: UInt64, in ring: HashRing, reports: [NodeID: CopyReport], at time: UInt64) {
+        var (key, merged) = (key, Object())
+        var answers: [NodeID: (copy: Object, isDamaged: Bool, hints: [NodeID])] = [:]
+        for member in ring.members {
+            guard case .described(let entries, let isDamaged, let hints) = reports[member.id] else { continue }
+            key = key ?? entries.first?.key
+            let copy = entries.last { $0.key == key }?.object ?? Object()
+            merged.merge(copy)
+            answers[member.id] = (copy, isDamaged, hints)
+        }
+        let partition = ring.tokenSpace.partition(of: token)
+        let set = ring.replicas(of: partition)
+        var roles: [(Member, Replica.Role)] = set.indices.map {
+            (ring.members[Int(set[$0])], $0 >= set.ownerCount ? .holder : set.holds(at: $0) ? .owner : .receiving)
+        }
+        for (index, member) in ring.members.enumerated() where !set.contains(MemberIndex(index)) {
+            if let answer = answers[member.id], !answer.copy.isEmpty || !answer.hints.isEmpty {
+                roles.append((member, .fallback))
+            }
+        }
+        self.key = key.map { String(decoding: $0.readableBytesView, as: UTF8.self) }
+        self.token = "\(token)"
+        self.partition = Int(partition.index)
+        versions = merged.versions(at: time)
+        replicas = roles.map { member, role in
+            guard let (copy, isDamaged, hints) = answers[member.id] else {
+                return Replica(name: member.name, role: role, state: .unknown, versions: [], hintsFor: [])
+            }
+            let state: Replica.State =
+                isDamaged ? .damaged : copy.covers(merged) ? .current : copy.isEmpty ? .missing : .behind
+            let names = hints.map { id in ring.index(of: id).map { ring.members[Int($0)].name } ?? id.description }
+            return Replica(
+                name: member.name, role: role, state: state, versions: copy.versions(at: time), hintsFor: names)
+        }
+    }
+}
+
+extension Object {
+    fileprivate func versions(at time: UInt64) -> [KeyExplanation.Version] {
+        siblings.map {
+            KeyExplanation.Version(
+                dot: "\($0.dot)", kind: $0.content == .tombstone ? .tombstone : $0.isLive(at: time) ? .value : .expired,
+                bytes: $0.content.valueByteCount, writtenMilliseconds: $0.timestamp.milliseconds)
+        }
+    }
+}
+
+extension Sibling.Content {
+    fileprivate var valueByteCount: Int {
+        if case .value(let bytes, _) = self { bytes.readableBytes } else { 0 }
+    }
+}

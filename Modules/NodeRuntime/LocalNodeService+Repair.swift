@@ -1,0 +1,55 @@
+import Hashing
+import NIOCore
+import NodeCore
+import ReplicaHandoff
+import Ring
+import StateMachines
+import Synchronization
+import WireFormat
+
+extension LocalNodeService {
+    func repair(_ request: RepairRequest, completion: @escaping @Sendable (RepairStatus) -> Void) {
+        onControlLoop {
+            if let command = request.action?.command {
+                self.control.handle(request.local ? .transfer(.directed(command)) : .repair(command))
+                self.control.finishBatch()
+            }
+            let (view, wanted) = (self.control.machine.view, StatisticsRequest(wantsRepair: true))
+            if request.local {
+                let own = view.ring.members.filter { $0.id == view.own }
+                completion(RepairStatus(of: own, statistics: [view.own: self.control.ownStatistics(for: wanted)]))
+            } else {
+                self.gatherStatistics(wanted) { completion(RepairStatus(of: view.ring.members, statistics: $0)) }
+            }
+        } stopped: {
+            completion(RepairStatus(of: $0.view.ring.members, statistics: [:]))
+        }
+    }
+
+    func explain(_ key: ByteBuffer, completion: @escaping @Sendable (KeyExplanation) -> Void) {
+        readView { self.explain(key: key, token: $0.ring.tokenSpace.token(of: key).value, completion: completion) }
+    }
+
+    /// Asks all members, because strays and hints can be at any of them.
+    func explain(key: ByteBuffer?, token: UInt64, completion: @escaping @Sendable (KeyExplanation) -> Void) {
+        onControlLoop {
+            let (view, time) = (self.control.machine.view, self.control.storage.time.milliseconds())
+            let asked = view.ring.members.filter {
+                view.isReachable($0.id) && Release.comparesCopies($0.softwareVersion)
+            }
+            let reports = Mutex([NodeID: CopyReport]())
+            let countdown = CountdownLatch(asked.count) {
+                completion(
+                    KeyExplanation(key: key, token: token, in: view.ring, reports: reports.withLock { $0 }, at: time))
+            }
+            for member in asked {
+                self.control.ask(member.id, .describe(token: token)) { report in
+                    reports.withLock { $0[member.id] = report }
+                    countdown.countDown()
+                }
+            }
+        } stopped: {
+            completion(KeyExplanation(key: key, token: token, in: $0.view.ring, reports: [:], at: 0))
+        }
+    }
+}
