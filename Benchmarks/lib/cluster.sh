@@ -1,13 +1,20 @@
-# The cluster of Benchmarks/Joins/run. Nodes are given by number. Sourced, not run.
+# The cluster of the benchmark scripts. Nodes are given by number. Sourced, not run.
+export LC_ALL=C
+root=$(cd "$(dirname "$0")/../.." && pwd)
+if [[ -z ${PROGRAMS-} ]]; then
+    source "$root/tools/lib/builds.sh"
+    (cd "$root" && build_programs) >&2 || exit
+    PROGRAMS=$root/$static_programs
+fi
+source "$root/Tests/BlackBox/lib/nodes.sh"
 for tool in curl jq ss; do
     command -v "$tool" >/dev/null || fail "$tool is missing: install it"
 done
-for index in 1 2 3 4 5; do
+for index in {1..10}; do
     new_port
     ports[index]=$port
 done
-data=${DATA:-$folder}/$megabytes
-load=("$PROGRAMS/toystore-bench" load --json --value-size 1024)
+load=("$PROGRAMS/toystore-bench" load --json)
 seeds=()
 for index in 1 2 3; do
     load+=(--target "127.0.0.1:${ports[index]}")
@@ -56,47 +63,6 @@ stop_nodes() {
     started=() pids=()
 }
 
-create_data() {
-    start_three --expect 3 --durability interval
-    # The fourth node gets three quarters of the keys.
-    "${load[@]}" --keys $((megabytes * 1000000 / 1024 * 4 / 3)) --mix get --w all --in-flight 64 --warmup 1ms \
-        --duration 100ms | jq -e '.unwrittenKeys == 0' >/dev/null ||
-        fail "not all keys were written" "$folder/n1.log"
-    kill "${started[@]}"
-    wait
-    started=()
-    mkdir -p "$(dirname "$data")"
-    mv "$folder/nodes" "$data"
-}
-
-# Starts three nodes with a copy of the data.
-restore_cluster() {
-    SECONDS=0
-    stop_nodes
-    rm -rf "$folder/nodes"
-    cp -a "$data" "$folder/nodes" || fail "the data cannot be copied"
-    sync
-    start_three
-}
-
-admit() {
-    toystore plan --admit "n$1" --commit >"$folder/plan.log" 2>&1 || fail "n$1 is not admitted" "$folder/plan.log"
-    admitted=$EPOCHREALTIME
-}
-
-# await_joined NODE: sets `joined` to the seconds from the admission until the node has all its partitions. It reads the
-# log, because asking for the status would take processor time from the nodes.
-await_joined() {
-    until grep -q 'this node is up' "$folder/n$1.log"; do keep_waiting 0.05; done
-    joined="($EPOCHREALTIME - $admitted)"
-}
-
-# Sets `settled` to the seconds from the admission until the former owners have given up their partitions.
-await_settled() {
-    toystore wait --at-most 30m 2>"$folder/waiting.log" || fail "the cluster does not settle" "$folder/waiting.log"
-    settled="($EPOCHREALTIME - $admitted)"
-}
-
 # cpu_milliseconds NODE…: prints the processor time that the nodes have used.
 cpu_milliseconds() {
     local index
@@ -109,4 +75,17 @@ received_bytes() {
     local index
     for index in "$@"; do ss -tinpO | grep "pid=${pids[index]},"; done | grep -o 'bytes_received:[0-9]*' |
         awk -F : '{ sum += $2 } END { printf "%.0f\n", sum }'
+}
+
+# row OBJECT: evaluates an object of jq, and prints it as a row of the table.
+row() {
+    jq -cn "$1" >>"$folder/rows" || fail "a figure is missing: $1"
+    ((run == 1)) && print_cells run $(jq -r 'keys_unsorted[]' "$folder/rows")
+    print_cells "$run" $(jq -s 'last[] * 1000 | round / 1000' "$folder/rows")
+}
+
+print_cells() {
+    printf '%-6s' "$1"
+    printf ' %16s' "${@:2}"
+    echo
 }
