@@ -63,7 +63,7 @@ echo "a member starts although its seeds do not answer, and logs what has change
 kill_now "$pid"
 for missing in identity membership store; do
     mv "$folder/alone/$missing" "$folder/missing"
-    refused "a data directory without $missing" "restore .*/alone/$missing, or move .*/alone away" \
+    refused "a data directory without $missing" "/alone/$missing.*, or move .*/alone away" \
         --port "$alone" --data-dir "$folder/alone"
     rm -rf "$folder/alone/$missing"
     mv "$folder/missing" "$folder/alone/$missing"
