@@ -5,7 +5,7 @@ cd "$root" || exit 1
 source tools/lib/builds.sh
 teardown=$(dirname "$node_program")/toystore-teardown
 [[ -x $teardown ]] || fail "there is no $teardown: build it first (swift build --product toystore-teardown)"
-build_programs >"$folder/build.log" 2>&1 || fail "the nodes cannot be built" "$folder/build.log"
+build_programs toystore-node >"$folder/build.log" 2>&1 || fail "the nodes cannot be built" "$folder/build.log"
 
 for seed in 0 9 173; do
     "$teardown" run --seed "$seed" --nodes 4 --seconds 30 --node "$static_programs/toystore-node" \

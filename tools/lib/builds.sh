@@ -30,10 +30,10 @@ fi
 static_programs=$static_folder/release
 simulator=$simulator_folder/release/toystore-sim
 
-# Builds toystore-node, toystore and toystore-bench.
+# build_programs [PRODUCT…]: builds these programs, or else toystore-node, toystore and toystore-bench.
 build_programs() {
     local product
-    for product in toystore-node toystore toystore-bench; do
+    for product in ${*:-toystore-node toystore toystore-bench}; do
         swift build "${static_options[@]}" --product "$product" || return
     done
 }
