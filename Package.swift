@@ -47,7 +47,7 @@ let package = Package(
     name: "toystore",
     products: [
         library("StateMachines"), library("Hashing"), library("VirtualTime"), library("Causality"), library("Ring"),
-        library("Gossip"), library("Reconciliation"), library("AntiEntropy"),
+        library("Gossip"), library("Reconciliation"), library("AntiEntropy"), library("Reaping"),
         library("Coordinator"), library("ReplicaHandoff"), library("Histories"), library("Storage"),
         library("VirtualDisk"), library("WireFormat"),
         library("PosixDisk"),
@@ -114,6 +114,8 @@ let package = Package(
                 "StateMachines", "Hashing", "Ring", "Causality", "Reconciliation", "ReplicaHandoff", "Storage",
                 "VirtualDisk", "NodeCore", "StoreFixture",
             ]),
+        module("Reaping", ["PlantedBugs", "StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
+        tests("Reaping", ["StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
         // Layer 3
         module("Histories", ["StateMachines", "Hashing", "Causality", "Coordinator"]),
         tests("Histories", ["StateMachines", "Causality", "Coordinator"]),
@@ -128,26 +130,26 @@ let package = Package(
             "WireFormat",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Reconciliation",
-                "ReplicaHandoff", "AntiEntropy", "CSystemZlib",
+                "ReplicaHandoff", "AntiEntropy", "Reaping", "CSystemZlib",
             ]),
         tests(
             "WireFormat",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Reconciliation",
-                "ReplicaHandoff", "AntiEntropy", "CSystemZlib",
+                "ReplicaHandoff", "AntiEntropy", "Reaping", "CSystemZlib",
             ]),
         // Layer 4
         module(
             "NodeCore",
             [
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
-                "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Storage", "WireFormat",
+                "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Storage", "WireFormat",
             ]),
         tests(
             "NodeCore",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "Storage",
-                "AntiEntropy", "VirtualDisk", "VirtualTime", "WireFormat", "StoreFixture",
+                "AntiEntropy", "Reaping", "VirtualDisk", "VirtualTime", "WireFormat", "StoreFixture",
             ], excluding: ["Traces"]),
         .target(
             name: "StoreFixture", dependencies: ["StateMachines", "Causality", "Ring", "Storage", "NodeCore"],
@@ -194,7 +196,7 @@ let package = Package(
             "NodeRuntime",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "Storage",
-                "AntiEntropy", "VirtualDisk", "WireFormat", "NodeCore",
+                "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore",
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging,
             ]),
         tests(
@@ -226,7 +228,7 @@ let package = Package(
             "ClusterSimulator",
             [
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
-                "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Histories",
+                "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
                 "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", deque,
             ]),
         tests(

@@ -178,6 +178,10 @@ private final class MemoryNode: NodeService {
         completion(RepairStatus(of: [], statistics: [:]))
     }
 
+    func quarantine(_ request: QuarantineRequest, completion: @escaping @Sendable (QuarantinePage) -> Void) {
+        completion(QuarantinePage())
+    }
+
     func explain(_ key: ByteBuffer, completion: @escaping @Sendable (KeyExplanation) -> Void) {
         completion(
             KeyExplanation(

@@ -26,6 +26,9 @@ struct WorldArguments: ParsableArguments {
     @Option(help: "Faults and client turns to leave out, by number: kill:3,partition:0-7,client2:5-.")
     var omit: String?
 
+    @Option(help: "Whether nodes reap tombstones: true or false.")
+    var reaping = true
+
     func validate() throws {
         if let omit, Omissions(omit) == nil {
             throw ValidationError(
@@ -50,6 +53,7 @@ struct WorldArguments: ParsableArguments {
     func options(seed: UInt64) -> RunOptions {
         var options = RunOptions(seed: seed)
         options.nodes = nodes
+        options.isReaping = reaping
         options.seconds = seconds ?? (minutes ?? 1) * 60
         if let faults {
             options.faults = faults

@@ -22,7 +22,7 @@ struct ExplanationReport {
             table.add([replica.name, "\(replica.role)", "\(replica.state)"] + (rows.first ?? ["–", "", ""]))
             rows.dropFirst().forEach { table.add(["", "", ""] + $0) }
         }
-        let notes = findings.map { $0 + "\n" }.joined()
+        let notes = (findings + reaping).map { $0 + "\n" }.joined()
         return "\(name), partition \(explanation.partition): \(outcome)\n\n" + table.text()
             + (notes.isEmpty ? "" : "\n" + notes)
     }
@@ -45,6 +45,15 @@ struct ExplanationReport {
         return explanation.versions.contains { $0.kind == .expired } ? "expired" : "deleted"
     }
 
+    private var reaping: [String] {
+        let blockers = explanation.reapBlockedBy.joined(separator: ", ")
+        let isDeleted = !explanation.versions.isEmpty && !explanation.versions.contains { $0.kind == .value }
+        let reason =
+            blockers.isEmpty ? "waits for a round: see toystore reap" : "is not reaped yet because of \(blockers)"
+        return (isDeleted ? ["its tombstone \(reason)"] : [])
+            + explanation.quarantinedAt.map { "\($0) has values of it in quarantine: see toystore quarantine --help" }
+    }
+
     private var findings: [String] {
         explanation.replicas.flatMap { replica in
             let state: [String] =
@@ -53,7 +62,7 @@ struct ExplanationReport {
                 case .behind: ["lacks writes that others have"]
                 case .missing: ["has no copy"]
                 case .damaged: ["has a damaged or lost copy"]
-                case .unknown: ["has not answered: it is down, slow, or runs a release before 0.3"]
+                case .unknown: ["has not answered: it is down, slow, checking its store, or runs a release before 0.3"]
                 }
             return (state + replica.hintsFor.map { "has a hint for \($0)" }).map { "\(replica.name) \($0)" }
         }

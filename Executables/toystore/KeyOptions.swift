@@ -25,7 +25,14 @@ struct KeyOptions: ParsableArguments {
 
     /// Returns the decoded key.
     func decoded() throws(CommandFailure) -> Key {
-        switch encoding ?? .text {
+        try (encoding ?? .text).decode(key)
+    }
+}
+
+extension KeyEncoding {
+    /// Returns the key that is written in this way.
+    func decode(_ key: String) throws(CommandFailure) -> Key {
+        switch self {
         case .text:
             return Key(bytes: ByteBuffer(string: key))
         case .percent:

@@ -123,7 +123,8 @@ extension ConnectionOptions {
         )
     }
 
-    private func ask(
+    /// Carries out an action, and returns the status right after it.
+    func ask(
         _ action: RepairRequest.Action?, on console: Console
     ) async throws(CommandFailure) -> (ByteBuffer, RepairStatus) {
         let json = try await withClient(on: console, to: "get the status of repairs") {

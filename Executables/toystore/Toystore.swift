@@ -36,7 +36,7 @@ struct Toystore: ParsableCommand {
         version: Release.version,
         subcommands: [
             Get.self, Put.self, Delete.self, Status.self, Ring.self, Locate.self, Plan.self, Leave.self, Remove.self,
-            Weight.self, Zone.self, Wait.self, Repair.self, Verify.self, Explain.self,
+            Weight.self, Zone.self, Wait.self, Repair.self, Verify.self, Explain.self, Reap.self, Quarantine.self,
         ])
 
     static func main() async {

@@ -70,9 +70,12 @@ public struct ReplicaRepair: TransferMachine, Sendable {
             comparisons[index].receive(event, at: now, into: &effects)
         case .paused(let isPaused):
             isYielding = isPaused
+        case .directed(.reap), .directed(.pauseReaping), .directed(.resumeReaping):
+            return
         case .directed(let command):
             obey(command, at: now, into: &effects)
-        case .viewAdopted, .returned, .inventory, .storedWithoutOwning, .hintAdded, .partitionDirtied, .damaged:
+        case .viewAdopted, .returned, .inventory, .storedWithoutOwning, .hintAdded, .partitionDirtied, .damaged,
+            .generationSeen:
             return
         }
         proceed(at: now, into: &effects)

@@ -43,6 +43,11 @@ extension NodeService {
         try await withCallback { repair(request, completion: $0) }
     }
 
+    /// Returns a page of this node's quarantine, after the request's action on its keys.
+    public func quarantine(_ request: QuarantineRequest) async throws(CallCancelled) -> QuarantinePage {
+        try await withCallback { quarantine(request, completion: $0) }
+    }
+
     /// Returns whether the node is ready.
     public func readiness() async throws(CallCancelled) -> Readiness {
         try await withCallback { readiness(completion: $0) }

@@ -48,6 +48,12 @@ extension ToystoreClient {
         try await query(.repair(request), timeout: timeout)
     }
 
+    /// Returns a page of the quarantine of the node that is asked: the JSON of `/v1/quarantine` in the HTTP API. The
+    /// request is a JSON object such as `{"action":"restore","key":[107],"from":0}`, of which only `from` is required.
+    public func quarantine(_ request: ByteBuffer, timeout: Duration? = nil) async throws(ClientFailure) -> ByteBuffer {
+        try await query(.quarantine(request), isRepeatable: false, timeout: timeout)
+    }
+
     /// Stops the process of the node that is asked, if it has left the cluster and the others have all of its data. The
     /// result is JSON with `outcome` and `detail`. Only for a client of a single node.
     public func stopFormerMember(timeout: Duration? = nil) async throws(ClientFailure) -> ByteBuffer {

@@ -12,6 +12,8 @@ public struct RunOptions: Sendable {
     public var faults = FaultKind.allCases
     /// Whether exactly these classes are on. If not, the seed chooses some of them.
     public var areFaultsFixed = false
+    /// Whether nodes reap tombstones. Seeds that were recorded before there was reaping run without it.
+    public var isReaping = true
     /// The faults and the turns of clients that are left out.
     public var omissions = Omissions()
     /// Receives a line of text for each event.
@@ -30,6 +32,9 @@ public struct RunOptions: Sendable {
         var command = "--seed \(seed) --nodes \(nodes) --seconds \(seconds)"
         if areFaultsFixed {
             command += faults.isEmpty ? " --faults none" : " --faults \(faults.map(\.rawValue).joined(separator: ","))"
+        }
+        if !isReaping {
+            command += " --reaping false"
         }
         if !omissions.isEmpty {
             command += " --omit \(omissions)"

@@ -23,7 +23,7 @@ extension Simulation {
 
     private func checkHints() -> Violation? {
         defer { world.hintEvents.removeAll(keepingCapacity: true) }
-        return injector.disksLost == 0 ? hints.check(world, ring: world.mergedRing) : nil
+        return injector.disksLost == 0 ? hints.check(world, ring: world.mergedRing, keys: workload.history.keys) : nil
     }
 
     /// Checks that every owner has each acknowledged write, before the final reads could repair it.
@@ -71,7 +71,9 @@ extension Simulation {
 
     /// Checks all copies of a random key.
     func checkAnyCopies() -> Violation? {
-        check(workload.history.keys[Int(sampler.below(UInt64(workload.history.keys.count)))], in: world.mergedRing)
+        let index = Int(sampler.below(UInt64(workload.history.keys.count)))
+        let key = workload.history.keys[index]
+        return check(key, in: world.mergedRing) ?? reaping.checkCopies(of: index, key, in: world)
     }
 
     /// Checks the membership at every node, and the copies of keys whose partitions have moved. Called after a node has
@@ -186,7 +188,8 @@ extension Simulation {
             return
                 "\(name): members \(members), work \(node.workCount), outbound \(outbound), \(hints), \(pulls), "
                 + "\(node.reader.damagedRecords) damaged records\(node.reader.mayLackRecords ? " or more" : ""), epoch "
-                + "\(membership.epoch.measure)" + (host.failure.map { ", failed: \($0)" } ?? "")
+                + "\(membership.epoch.measure), generation \(node.reader.generation.number)"
+                + (node.reader.isSuspended ? ", suspended" : "") + (host.failure.map { ", failed: \($0)" } ?? "")
         }
     }
 }

@@ -2,6 +2,7 @@ import AntiEntropy
 import Coordinator
 import Hashing
 import Histories
+import Reaping
 import Ring
 import StateMachines
 import Storage
@@ -27,6 +28,8 @@ extension Simulation {
         cluster.drawReleases(seed: run.seed, nodes: run.nodes)
         cluster.drawPlacement(seed: run.seed)
         cluster.drawRepair(seed: run.seed)
+        cluster.drawReaping(seed: run.seed)
+        if !run.isReaping { cluster.reaping.period = nil }
         return cluster
     }
 
@@ -54,6 +57,10 @@ extension Simulation {
         load.drawStrictQuorums(seed: seed)
         load.drawSessions(seed: seed)
         load.drawValues(seed: seed)
+        if cluster.reaping.period != nil {
+            // With fewer keys, deletes more often meet an older value.
+            (load.hasLastingDeletes, load.unreadKeys) = (true, load.unreadKeys >> Int(seed % 5))
+        }
         return load
     }
 }
@@ -104,6 +111,18 @@ extension WorldOptions {
         repair.concurrency = 1 + Int(pace.below(4))
         repair.cellLimit = 1 << Int(pace.below(12))
         (repair.batchBytes, repair.scanLimit) = transfer
+    }
+
+    /// Draws the pace of reaping. It is far higher than in production, so that rounds fit between faults, and copies
+    /// are under way for longer than a generation.
+    fileprivate mutating func drawReaping(seed: UInt64) {
+        var pace = SeededGenerator(seed: seed ^ 0x4ea9_e4)
+        reaping.period = .milliseconds(500 << pace.below(4))
+        reaping.generationTime = .milliseconds(25 << pace.below(6))
+        reaping.requestTimeout = .seconds(2 << pace.below(3))
+        reaping.roundLimit = 1 << Int(pace.below(10))
+        reaping.batchLimit = 1 << Int(pace.below(4))
+        reaping.scanLimit = max(transfer.listing, 4)
     }
 
     /// Draws how many nodes begin with an earlier release.

@@ -30,7 +30,9 @@ extension Simulation {
             world.now = max(world.now, next.time)
             try handle(next.event)
             try endRun(if: world.violation)
+            if !world.removals.isEmpty { try checkRemovals() }
             if world.hasRingChanged {
+                noteFormerMembers()
                 injector.retireRemovedNodes(in: world)
                 injector.cancelTooLate(in: world)
             }
@@ -91,6 +93,9 @@ extension Simulation {
             injector.retireRemovedNodes(in: world)
             if world.options.evictAfter != nil { world.evictions.sample(world.hosts, at: world.now) }
             try endRun(if: checkRegularly() ?? world.compactAll())
+            for (frame, host) in world.lateCopies?.draw() ?? [] where world.hosts[host].node != nil {
+                world.inject(frame, into: world.hosts[host])
+            }
             world.after(FaultInjector.second, .check)
         }
     }
@@ -122,14 +127,13 @@ extension Simulation {
             workload.history.keys[operation.key].writes[write].hasComparedClocks =
                 world.lastUncomparedClock < operation.began
         }
-        if firstLapse == .max, injector.disksLost > 0, world.hosts.contains(where: { $0.node?.rebuiltCopies ?? 0 > 0 })
-        {
-            // The copy that replaces a damaged record may be older.
+        if firstLapse == .max, injector.disksLost > 0, world.hosts.contains(where: \.mayServeOlderCopies) {
             (firstLoss, firstLapse) = (min(firstLoss, world.now), world.now)
         }
         answers.isRegular = firstLoss == .max
         answers.keepsSessions = firstLapse == .max
         try endRun(if: answers.check(response, to: number, in: &workload.history))
+        try endRun(if: checkReaped(response, to: operation))
         if let reading {
             try endRun(if: ExpiryChecker().check(response, to: operation, seen: reading, in: &workload.history))
         }
@@ -166,4 +170,10 @@ extension Simulation {
                 key: workload.history.keys[operation.key].name)
         }
     }
+}
+
+extension SimulatedHost {
+    /// Whether damage may have left an older version of a key here: the one that a lost record had replaced, or the
+    /// copy from which a damaged record was rebuilt.
+    fileprivate var mayServeOlderCopies: Bool { isDamaged && hasLackedRecords || node?.rebuiltCopies ?? 0 > 0 }
 }

@@ -91,7 +91,8 @@ extension Simulation {
             var entry = TransferEntry(key: ByteBuffer(string: "divergent-\(number)"), object: Object())
             for host in owners(of: ring.tokenSpace.token(of: entry.key), ring) where sampler.chance(3, in: 4) {
                 let version = versions[Int(sampler.below(3))]
-                batches[host.index].append(TransferEntry(key: entry.key, object: version))
+                let generation = host.node?.reader.generation ?? .first
+                batches[host.index].append(TransferEntry(key: entry.key, object: version, generation: generation))
                 entry.object.merge(version)
             }
             if entry.object != Object() { merged.append(entry) }

@@ -15,6 +15,7 @@ import WireFormat
 /// ```
 ///
 /// With anti-entropy, the owners must agree before the keys are read, and again after copies were made to differ.
+/// Last, all tombstones must be reaped.
 ///
 /// A run is deterministic: the same options give the same result and trace hash, in every build and process.
 public final class Simulation {
@@ -27,6 +28,9 @@ public final class Simulation {
     var sampler: SeededGenerator
     var hints = HintChecker()
     var deaths = DeathChecker()
+    var reaping = ReapChecker()
+    /// The members that have left or were removed, according to any node at any time.
+    var formerMembers: Set<NodeID> = []
     /// A fingerprint of each key's owners and holders at the last check.
     var fingerprints: [UInt64] = []
     /// When the first loss happened (``FaultInjector/hasLoss``), in nanoseconds. Some rules are not checked after it.
@@ -87,6 +91,7 @@ public final class Simulation {
             try comeToRest()
             try checkFinalState()
             try divergeAndRepair()
+            try reapAll()
         } catch {
             violation = error
             if let key = workload.history.keys.first(where: { $0.name == error.key }) {
@@ -127,12 +132,14 @@ public final class Simulation {
         workload.start(in: world)
         world.after(FaultInjector.second, .check)
         injector.begin(in: world)
+        if options.isReaping, injector.options[.replay] > 0 { world.lateCopies = LateCopies(seed: ~options.seed) }
         let began = world.now
         // A long partition or pause extends the run.
         while world.now < began + injector.length {
             try run(for: began + injector.length - world.now)
         }
         injector.end(in: world)
+        world.lateCopies = nil
         faultsEnded = world.now
         try run(for: Self.recoveryTime)
         workload.isStopped = true
@@ -148,6 +155,7 @@ public final class Simulation {
             throw Violation(
                 .membershipConverges, "the gossip of a node considers a running member dead after the faults")
         }
+        try pauseReaping()
         guard try run(for: Self.restLimit, until: isAtRest) else {
             throw Violation(.comesToRest, "the cluster does not come to rest after the faults")
         }

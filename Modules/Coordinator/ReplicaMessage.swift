@@ -4,10 +4,10 @@ public import StateMachines
 
 /// A request from one node to another about one key.
 public enum ReplicaRequest: Equatable, Sendable {
-    /// Return your copy of this key.
-    case read(key: ByteBuffer, view: PlacementView)
-    /// Merge this object into your copy, and reply once it is stored.
-    case store(key: ByteBuffer, object: Object, purpose: StorePurpose)
+    /// Return your copy of this key, if your generation overlaps that under which this read began.
+    case read(key: ByteBuffer, view: PlacementView, generation: ReapGeneration = .first)
+    /// Merge this object into your copy, and reply once it is stored. It was read under this generation or later.
+    case store(key: ByteBuffer, object: Object, purpose: StorePurpose, generation: ReapGeneration = .first)
     /// Coordinate this write, because you are the first in my order of coordinators that replies. The timeout is the
     /// remainder of the client's. Without a lease, the sender does not know your time, because you are of an earlier
     /// release.
@@ -40,7 +40,7 @@ public enum StorePurpose: Hashable, Sendable {
     case write(PlacementView)
     /// A client's write for an owner that cannot be reached. The fallback keeps it until the owners have it.
     case fallback
-    /// Read repair, hints or strays. Always accepted, because merging is always safe.
+    /// Read repair, hints or strays. Accepted under any view of the partition.
     case repair
 }
 
@@ -56,9 +56,9 @@ public enum ReplicaResponse: Equatable, Sendable {
     case tooLate(NodeTime)
     /// The node's time.
     case time(NodeTime)
-    /// The two nodes disagree about the owners or holders of this partition; the sender should exchange
-    /// memberships and try again. Nothing was done. The epoch is that of the replying node's ring; like
-    /// ``PlacementView/epoch``, it is ignored.
+    /// The two nodes disagree about the owners or holders of this partition, or their generations do not overlap; the
+    /// sender should exchange memberships and try again. Nothing was done. The epoch is that of the replying node's
+    /// ring; like ``PlacementView/epoch``, it is ignored.
     case differentView(RingEpoch)
     /// The node is overloaded; nothing was done.
     case busy

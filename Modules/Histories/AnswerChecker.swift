@@ -175,6 +175,7 @@ package struct AnswerChecker: Sendable {
     }
 
     private func checkRegular(_ context: CausalContext, _ operation: Operation, _ history: History) -> Violation? {
+        let context = history.keys[operation.key].knowledge(context)
         guard isRegular, let settled = operation.settled, !context.descends(from: settled) else { return nil }
         let key = history.keys[operation.key]
         let (what, writes) = Self.difference(between: context, and: settled, key)
@@ -185,6 +186,7 @@ package struct AnswerChecker: Sendable {
 
     /// Checks the session guarantees.
     private func checkSession(_ context: CausalContext, _ operation: Operation, _ history: History) -> Violation? {
+        let context = history.keys[operation.key].knowledge(context)
         guard keepsSessions, let (guarantee, wanted) = operation.session?.lacking(in: context).first else { return nil }
         let key = history.keys[operation.key]
         let (what, writes) = Self.difference(between: context, and: wanted, key)

@@ -12,13 +12,16 @@ package struct FinalChecker: Sendable {
 
     /// Checks the object that was read; `nil` if no owner has one.
     package func check(_ object: Object?, of key: KeyHistory) -> Violation? {
-        let context = object?.context ?? CausalContext()
+        let context = key.knowledge(object?.context ?? CausalContext())
         var shown = WriteSet()
         var elements = WriteSet()
         for sibling in object?.siblings ?? [] {
             var found = key.writeOfDot[sibling.dot]
             if case .value(let bytes, _) = sibling.content, !sibling.isShrunken {
                 found = key.write(of: bytes)
+            } else if key.forgotten.contains(sibling.dot) {
+                // A restored disk may bring back a tombstone, which no client notices.
+                continue
             }
             if let found {
                 shown.insert(found)
@@ -33,13 +36,13 @@ package struct FinalChecker: Sendable {
                     invariant, "write \(number) (\(dot)) was acknowledged, and no owner knows of it", key: key.name,
                     writes: [number])
             }
-            if !shown.contains(number), !isReplaced(number, key, context) {
+            if !shown.contains(number), !key.forgottenSiblings.contains(dot), !isReplaced(number, key, context) {
                 return Violation(
                     invariant,
                     "write \(number) (\(dot)) was acknowledged, no owner has it, and no write that had seen it is known",
                     key: key.name, writes: [number])
             }
-            if key.model == .set, !elements.contains(number) {
+            if key.model == .set, !elements.contains(number), !key.forgotten.contains(dot) {
                 return Violation(
                     invariant, "element \(number) was added and acknowledged, and is in no sibling", key: key.name,
                     writes: [number])

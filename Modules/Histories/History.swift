@@ -114,6 +114,11 @@ package struct KeyHistory: Sendable {
     package internal(set) var writeOfDot: [Dot: Int] = [:]
     /// The dots of strict writes that at least one replica had acknowledged, then those of at least two, and so on.
     private var settled: [CausalContext] = []
+    /// The writes that the cluster was allowed to forget, such as those that a reaped tombstone knew. Every copy counts
+    /// as knowing them.
+    package private(set) var forgotten = CausalContext()
+    /// Those of them that nothing had replaced.
+    private(set) var forgottenSiblings = CausalContext()
     /// The numbers of its operations.
     package internal(set) var operations: [Int] = []
 
@@ -122,6 +127,19 @@ package struct KeyHistory: Sendable {
         key = ByteBuffer(string: name)
         token = Token(key: key, hash: hash)
         self.model = model
+    }
+
+    /// Notes that the cluster may forget an object.
+    package mutating func forget(_ object: Object) {
+        forgotten.merge(object.context)
+        for sibling in object.siblings { forgottenSiblings.insert(sibling.dot) }
+    }
+
+    /// Returns the writes that a copy with this context counts as knowing.
+    package func knowledge(_ context: CausalContext) -> CausalContext {
+        var context = context
+        if !forgotten.isEmpty { context.merge(forgotten) }
+        return context
     }
 
     /// Returns how the value of a write begins.

@@ -159,6 +159,12 @@ package struct Workload {
         case .set:
             clients[client].followUp = clients[client].generator.chance(2, in: 3) ? .write : .nothing
             read(client, key, node, strict: false, cluster)
+        case .unread where options.hasLastingDeletes && clients[client].generator.chance(1, in: 2):
+            if let last = history.keys[key].writes.last, last.value == nil {
+                read(client, key, node, strict: false, cluster)
+            } else {
+                write(client, key, node, .everythingHere, past: WriteSet(), isDelete: true, cluster)
+            }
         case .unread:
             let isBlind = clients[client].generator.chance(1, in: 2)
             write(

@@ -52,6 +52,9 @@ package struct WorkloadOptions: Sendable {
     package var expiryRarity: UInt64 = 0
     /// Whether half of the other values of registers expire within ten seconds.
     package var hasShortLives = false
+    /// Whether half of the requests for unread keys delete a key or read a deleted one, so that tombstones stay for
+    /// long enough to be reaped.
+    package var hasLastingDeletes = false
     /// How uneven the use of keys is: the lowest of this many draws is taken. 1 if all keys are used alike.
     package var hotness = 1
 

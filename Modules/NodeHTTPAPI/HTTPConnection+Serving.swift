@@ -41,6 +41,10 @@ extension HTTPConnection {
             api.service.repair(request) { status in
                 respondFromAnyThread { _ in Reply(request.action == nil ? .ok : .accepted, json: status) }
             }
+        case .quarantine(let request):
+            api.service.quarantine(request) { page in
+                respondFromAnyThread { _ in Reply(page.failure == nil ? .ok : .serviceUnavailable, json: page) }
+            }
         case .batch:
             task = Task { [api] in
                 let reply = await api.batch(body)

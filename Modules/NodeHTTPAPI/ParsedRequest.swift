@@ -21,6 +21,8 @@ enum ParsedRequest {
     case cancel
     /// Shows or directs anti-entropy.
     case repair(RepairRequest)
+    /// Lists, restores or discards quarantined keys.
+    case quarantine(QuarantineRequest)
     /// Anything that does not concern values.
     case status(Route)
 
@@ -33,7 +35,7 @@ enum ParsedRequest {
         switch self {
         case .get, .batch: true
         case .put(let put, _, _): put.returnsObject
-        case .plan, .commit, .cancel, .repair, .status: false
+        case .plan, .commit, .cancel, .repair, .quarantine, .status: false
         }
     }
 
@@ -42,7 +44,7 @@ enum ParsedRequest {
         switch self {
         case .put(_, _, let hasBody): hasBody
         case .batch, .plan, .commit, .cancel: true
-        case .get, .repair, .status: false
+        case .get, .repair, .quarantine, .status: false
         }
     }
 
@@ -66,14 +68,15 @@ enum ParsedRequest {
                 case .cancel: self = .cancel
                 default: self = .batch
                 }
-            case (.repair, .POST):
-                guard head.transferEncoding == nil, head.contentLength ?? "0" == "0" else {
-                    throw .invalid("body", "must be empty: give the action in the query, as in ?action=pause")
-                }
-                let request = try QueryParameters(query: target.query, known: [.action, .local], limits: limits).repair
-                self = .repair(RepairRequest(action: request.action ?? .compare, local: request.local))
             case (.repair, _):
-                self = .repair(try QueryParameters(query: target.query, known: [.local], limits: limits).repair)
+                let parameters = try Self.parameters(ofAction: head, target, known: [.local], limits)
+                let action = head.method == .POST ? try parameters.action(or: RepairRequest.Action.compare) : nil
+                self = .repair(RepairRequest(action: action, local: parameters.isLocal))
+            case (.quarantine(let key), _):
+                let parameters = try Self.parameters(ofAction: head, target, known: key == nil ? [.from] : [], limits)
+                var request = QuarantineRequest(key: key.map { Array($0.readableBytesView) }, from: parameters.from)
+                if head.method == .POST { request.action = try parameters.action(or: nil) as QuarantineRequest.Action }
+                self = .quarantine(request)
             default:
                 _ = try QueryParameters(query: target.query, known: [], limits: limits)
                 self = .status(route)
@@ -185,4 +188,19 @@ extension WriteContext {
 extension HTTPMethod {
     /// Whether requests with this method never write.
     var isSafe: Bool { self == .GET || self == .HEAD || self == .OPTIONS }
+}
+
+extension ParsedRequest {
+    /// Parses the query of a route whose POST has an action and no body.
+    private static func parameters(
+        ofAction head: RequestHead, _ target: Target, known: [QueryParameters.Name], _ limits: HTTPAPIConfiguration
+    ) throws(Problem) -> QueryParameters {
+        guard head.method == .POST else {
+            return try QueryParameters(query: target.query, known: known, limits: limits)
+        }
+        guard head.transferEncoding == nil, head.contentLength ?? "0" == "0" else {
+            throw .invalid("body", "must be empty: give the action in the query, after ?action=")
+        }
+        return try QueryParameters(query: target.query, known: [.action] + known, limits: limits)
+    }
 }

@@ -1,6 +1,5 @@
 import Causality
 import Coordinator
-import NodeCore
 
 /// The parameters of a request, from its query or from the keys of a batch operation.
 ///
@@ -11,7 +10,7 @@ struct QueryParameters {
     enum Name: String, CaseIterable {
         case r, w, pr, pw, dw, timeout, sloppy, ttl
         case returned = "return"
-        case action, local
+        case action, local, from
 
         /// The parameters of every request for a key. Reads accept and ignore those of writes, and vice versa, so that
         /// a client can use one set of options.
@@ -25,7 +24,11 @@ struct QueryParameters {
     var timeToLive: Int?
     /// Whether a write returns the whole object.
     var returnsObject = false
-    var repair = RepairRequest()
+    /// Whether only the node that is asked is concerned.
+    var isLocal = false
+    /// The token at which a listing begins.
+    var from: UInt64 = 0
+    private var actionName: String?
     private var seen: Set<Name> = []
 
     init() {}
@@ -60,12 +63,11 @@ struct QueryParameters {
         case .timeout:
             options.timeout = Int64(try number(name, value, limit: limits.timeoutLimit, of: "milliseconds")) * 1_000_000
         case .sloppy: options.sloppy = try flag(name, value)
-        case .local: repair.local = try flag(name, value)
-        case .action:
-            repair.action = RepairRequest.Action(rawValue: value)
-            guard repair.action != nil else {
-                throw .invalid(name.rawValue, "must be compare, pause or resume, not \(value)")
-            }
+        case .local: isLocal = try flag(name, value)
+        case .action: actionName = value
+        case .from:
+            guard let token = UInt64(value) else { throw .invalid(name.rawValue, "must be a token, not \(value)") }
+            from = token
         case .ttl:
             timeToLive = try number(name, value, limit: limits.ttlLimit, of: "seconds")
         case .returned:
@@ -76,6 +78,12 @@ struct QueryParameters {
 
     /// When a written value expires.
     var expiry: Expiry { timeToLive.map { .after(milliseconds: UInt64($0) * 1000) } ?? .never }
+
+    /// Returns the action, or `standard` if none was given.
+    func action<Action: RawRepresentable<String> & CaseIterable>(or standard: Action?) throws(Problem) -> Action {
+        if let action = actionName.map(Action.init(rawValue:)) ?? standard { return action }
+        throw .invalid("action", "must be one of \(Action.allCases.map(\.rawValue).joined(separator: ", "))")
+    }
 
     private func flag(_ name: Name, _ value: String) throws(Problem) -> Bool {
         guard let flag = Bool(value) else { throw .invalid(name.rawValue, "must be true or false, not \(value)") }

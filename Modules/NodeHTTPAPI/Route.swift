@@ -12,6 +12,7 @@ enum Route: Equatable {
     case cancel
     case ring
     case repair
+    case quarantine(ByteBuffer?)
     case locate(ByteBuffer)
     case explain(ByteBuffer)
     case health
@@ -23,7 +24,7 @@ enum Route: Equatable {
         switch self {
         case .keyValue: [.GET, .HEAD, .PUT, .DELETE]
         case .batch, .plan, .commit, .cancel: [.POST]
-        case .repair: [.GET, .HEAD, .POST]
+        case .repair, .quarantine: [.GET, .HEAD, .POST]
         case .cluster, .ring, .locate, .explain, .health, .readiness, .openAPI: [.GET, .HEAD]
         }
     }
@@ -41,6 +42,7 @@ enum Route: Equatable {
         case "/v1/cluster/cancel": self = .cancel
         case "/v1/ring": self = .ring
         case "/v1/repair": self = .repair
+        case "/v1/quarantine": self = .quarantine(nil)
         case "/healthz": self = .health
         case "/readyz": self = .readiness
         case "/openapi.json": self = .openAPI
@@ -51,6 +53,8 @@ enum Route: Equatable {
                 self = .locate(key)
             } else if let key = try Self.key(in: path, behind: "/v1/explain/") {
                 self = .explain(key)
+            } else if let key = try Self.key(in: path, behind: "/v1/quarantine/") {
+                self = .quarantine(key)
             } else {
                 throw .noSuchRoute
             }

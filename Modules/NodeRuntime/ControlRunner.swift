@@ -174,6 +174,8 @@ final class ControlRunner: @unchecked Sendable {
     }
 
     func finishBatch() {
+        // Later, because a callback may pass further events.
+        if !servingCallbacks.isEmpty, isServing { eventLoop.execute { self.notifyIfServing() } }
         storage.time.update(from: machine.clock)
         peers?.flush()
         let now = Clock.now()
@@ -310,10 +312,6 @@ final class ControlRunner: @unchecked Sendable {
             storage.submit(task) { self.receive(.stored(ticket, $0)) }
         case .observe(let observation):
             observers.observe(.control(observation))
-            if case .up = observation {
-                // Only after the current step of the state machine.
-                eventLoop.execute { self.notifyIfServing() }
-            }
         }
     }
 

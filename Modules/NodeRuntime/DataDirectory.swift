@@ -29,7 +29,10 @@ struct DataDirectory {
     }
 
     private static func unusable(_ path: String, _ error: StorageFailure) -> StartFailure {
-        .dataDirectory(
+        if case .unsupported(let reason) = error {
+            return .dataDirectory("the data directory \(path) cannot be used: \(reason)")
+        }
+        return .dataDirectory(
             "the data directory \(path) cannot be used: \(error); make it writable, or choose another directory with --data-dir"
         )
     }

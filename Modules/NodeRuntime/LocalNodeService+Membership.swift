@@ -1,5 +1,6 @@
 import NIOCore
 import NodeCore
+import Storage
 import Synchronization
 import WireFormat
 
@@ -37,7 +38,8 @@ extension LocalNodeService {
     func stopFormerMember(completion: @escaping @Sendable (MembershipAnswer) -> Void) {
         onControlLoop {
             let unfinished = self.control.machine.unfinishedDeparture(
-                damagedRecords: self.control.ownStatistics().damagedRecords)
+                damagedRecords: self.control.ownStatistics().damagedRecords,
+                quarantinedKeys: self.control.storage.reader.quarantinedCount)
             if let unfinished {
                 completion(MembershipAnswer(.notReady, unfinished))
                 return

@@ -16,8 +16,8 @@ extension LocalNodeService {
             }
             let (view, wanted) = (self.control.machine.view, StatisticsRequest(wantsRepair: true))
             if request.local {
-                let own = view.ring.members.filter { $0.id == view.own }
-                completion(RepairStatus(of: own, statistics: [view.own: self.control.ownStatistics(for: wanted)]))
+                let own = [view.own: self.control.ownStatistics(for: wanted)]
+                completion(RepairStatus(of: view.ring.members, only: view.own, statistics: own))
             } else {
                 self.gatherStatistics(wanted) { completion(RepairStatus(of: view.ring.members, statistics: $0)) }
             }

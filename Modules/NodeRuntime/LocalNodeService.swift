@@ -159,6 +159,7 @@ final class LocalNodeService: NodeService {
         case .plan(let json): decode(json) { plan($0) { encode($0) } }
         case .commit(let json): decode(json) { commit($0) { encode($0) } }
         case .repair(let json): decode(json) { repair($0) { encode($0) } }
+        case .quarantine(let json): decode(json) { quarantine($0) { encode($0) } }
         case .explain(let key): explain(key) { encode($0) }
         case .explainToken(let token): explain(key: nil, token: token) { encode($0) }
         case .stop: stopFormerMember { encode($0) }

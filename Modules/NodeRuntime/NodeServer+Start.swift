@@ -8,6 +8,7 @@ import NIOPosix
 import NodeCore
 import PosixDisk
 import RPC
+import Reaping
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -141,10 +142,11 @@ extension NodeServer {
         controlConfiguration.evictAfter = configuration.evictAfter
         controlConfiguration.repair.period = max(configuration.compareEvery, .seconds(1))
         controlConfiguration.repair.scrubPeriod = max(configuration.scrubEvery, .seconds(1))
+        controlConfiguration.reaping = ReapConfiguration(period: max(configuration.reapEvery, .seconds(1)))
         controlConfiguration.limitTransfers(to: configuration.transferRate.map { UInt64(clamping: $0) })
         let machine = ControlPlane(
             own: home.node, membership: home.membership, restoredIncarnation: incarnation,
-            configuration: controlConfiguration, seed: generator.next())
+            store: storage.reader, configuration: controlConfiguration, seed: generator.next())
         let view = machine.view
         let control = ControlRunner(
             machine: machine, eventLoop: loops[0], storage: storage, observers: observers)

@@ -4,7 +4,7 @@ import Ring
 import StateMachines
 
 extension ObservationLogger {
-    /// Logs an observation of anti-entropy or of the scrub. `name` is that of the member that it is about.
+    /// Logs an observation of anti-entropy, the scrub or reaping. `name` is that of the member that it is about.
     func log(_ observation: RepairObservation, name: String?) {
         switch observation {
         case .compared(let peer, let repaired, let remaining):
@@ -31,6 +31,29 @@ extension ObservationLogger {
             logger.error(
                 "a partition's digest does not match its entries: restart this node, check its memory, and report this",
                 metadata: ["partition": .stringConvertible(partition.index)])
+        case .reaping(let observation):
+            log(observation)
+        }
+    }
+
+    private func log(_ observation: ReapingObservation) {
+        switch observation {
+        case .reaped(let keys):
+            logger.debug(
+                "reaped the tombstones of deleted or expired keys", metadata: ["keys": .stringConvertible(keys)])
+        case .revalidating(let hasMissedGenerations):
+            let cause =
+                hasMissedGenerations ? "has missed deletes, as after a restore from a backup" : "has lost records"
+            logger.warning(
+                "this node's store \(cause): it serves nothing until other members have vouched for its copies")
+        case .revalidated(let replaced, let unchecked):
+            logger.notice(
+                "the store was checked, and serves again; `toystore quarantine` lists values that only it had",
+                metadata: ["outdatedKeys": .stringConvertible(replaced)])
+            guard unchecked > 0 else { return }
+            logger.warning(
+                "no other member has a sound copy of some partitions, so they were kept unchecked: deleted keys may be back",
+                metadata: ["partitions": .stringConvertible(unchecked)])
         }
     }
 }

@@ -4,6 +4,7 @@ public import Coordinator
 public import Hashing
 import NodeCore
 import RPC
+import Reaping
 import Ring
 public import StateMachines
 public import Storage
@@ -97,6 +98,8 @@ public struct ServerConfiguration: Sendable {
     public var compareEvery = RepairConfiguration.standardPeriod
     /// The time within which the node reads all of its objects to find damage. Less than a second counts as one.
     public var scrubEvery = RepairConfiguration.standardScrubPeriod
+    /// The time between two rounds in which the node reaps tombstones. Less than a second counts as one.
+    public var reapEvery = ReapConfiguration.standardPeriod
     /// The number of event loops, each of which has a request shard, or `nil` for one for each core.
     public var eventLoops: Int?
     /// Subscribers to the node's observations, in addition to its log (``NodeObservers``).

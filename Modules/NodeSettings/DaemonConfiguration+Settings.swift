@@ -116,6 +116,9 @@ extension DaemonConfiguration: Configurable {
             Setting(
                 "scrub-every", \.server.scrubEvery, .duration(in: .seconds(1) ... .seconds(365 * 86_400)),
                 "The time within which the node reads all of its data to find damage."),
+            Setting(
+                "reap-every", \.server.reapEvery, .duration(in: .seconds(1) ... .seconds(365 * 86_400)),
+                "The time between two rounds in which the node frees the space of deleted and expired keys."),
         ]
     }
 

@@ -180,6 +180,37 @@
     /// A key that differs from two peers counts as two divergent keys.
     case gaugeCountsKeysTwice
 
+    // MARK: Reaping
+
+    /// A tombstone is reaped although an owner has missed the delete (riak_kv#311).
+    case ownersNeedNotHaveTheTombstone
+    /// A tombstone is reaped while a fallback or a former holder has the old value (scylladb#23712).
+    case straysDoNotDelayReaping
+    /// A round goes on without the members that cannot be reached.
+    case absentMemberIsNotPolled
+    /// A member takes part in a round although it knows other members than the leader.
+    case roundIgnoresMembership
+    /// A round advances by only one generation, so that copies that were under way are still accepted.
+    case roundOutlastsNoMessage
+    /// A store merges a copy whatever generation it was read under.
+    case oldCopyIsMerged
+    /// A key is reaped although it was written again during the round (weaviate#12028).
+    case rewrittenKeyIsReaped
+    /// A value is reaped because it has a time to live, before that is over.
+    case unexpiredValueIsReaped
+    /// After a round has left a tombstone, no further one begins.
+    case blockedRoundIsTheLast
+    /// A restored store adopts the cluster's generation without a revalidation (scylla-manager#3964).
+    case outdatedStoreIsTrusted
+    /// A store forgets its generation when its node restarts.
+    case generationIsNotLoaded
+    /// A store serves reads during its revalidation (weaviate#6068).
+    case suspendedStoreIsRead
+    /// A revalidation keeps the copies whose other holders cannot be reached.
+    case absentWitnessVouches
+    /// A clone follows the generations in single steps, while the rounds poll the original.
+    case cloneFollowsGenerations
+
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between
     /// runs.

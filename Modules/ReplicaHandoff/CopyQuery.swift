@@ -4,7 +4,7 @@ public import StateMachines
 
 /// A question about what a node stores. Anti-entropy asks its own store and a peer's, and compares the reports.
 ///
-/// Only the last two queries read the disk. The node that answers keeps no state between queries.
+/// Only `load` and `describe` read the disk. The node that answers keeps no state between queries.
 public enum CopyQuery: Equatable, Sendable {
     /// Get one digest for each run of `groupSize` partitions of the set.
     case digests(PartitionSet, groupSize: Int)
@@ -19,6 +19,8 @@ public enum CopyQuery: Equatable, Sendable {
     case load([OfferRequest.Entry], byteLimit: Int)
     /// Read everything that is stored under a token, for an operator.
     case describe(token: UInt64)
+    /// Get the state of the store, and the partitions that it has used after a sequence number.
+    case survey(since: UInt64)
 
     /// The maximum number of partitions in a query for cells, which takes time for each of their entries.
     public static let partitionLimit = 128
@@ -29,7 +31,7 @@ public enum CopyQuery: Equatable, Sendable {
     public var partitions: PartitionSet? {
         switch self {
         case .digests(let partitions, _), .cells(let partitions, _, _), .list(let partitions, _, _): partitions
-        case .missing, .load, .describe: nil
+        case .missing, .load, .describe, .survey: nil
         }
     }
 }
@@ -46,8 +48,11 @@ public enum CopyReport: Equatable, Sendable {
     case missing([Int])
     /// The objects of the first `count` entries, without those that are gone or cannot be read.
     case loaded([TransferEntry], count: Int)
-    /// The objects with a token, whether one may be damaged or lost, and the recipients of at most 64 hints for them.
-    case described([TransferEntry], isDamaged: Bool, hintRecipients: [NodeID])
+    /// The objects with a token, whether one may be damaged or lost, the recipients of at most 64 hints for them, and
+    /// whether the quarantine has an object with the token.
+    case described([TransferEntry], isDamaged: Bool, hintRecipients: [NodeID], isQuarantined: Bool = false)
+    /// The state of the store.
+    case surveyed(StoreSurvey)
 }
 
 extension OfferRequest.Entry: ReconcilableItem {

@@ -8,11 +8,14 @@ public struct TransferEntry: Equatable, Sendable {
     public var key: ByteBuffer
     /// The object, with its context and tombstones.
     public var object: Object
+    /// The generation under which it was read from a store.
+    public var generation: ReapGeneration
 
     /// Creates an entry.
-    public init(key: ByteBuffer, object: Object) {
+    public init(key: ByteBuffer, object: Object, generation: ReapGeneration = .first) {
         self.key = key
         self.object = object
+        self.generation = generation
     }
 }
 
@@ -28,6 +31,8 @@ public enum HandoffRequest: Equatable, Sendable {
     case inspect(CopyQuery, epoch: RingEpoch)
     /// A node passes on an operator's command. The response is ``HandoffResponse/delivered``.
     case direct(RepairCommand, epoch: RingEpoch)
+    /// The leader of a round of reaping asks a member.
+    case reap(ReapRequest, epoch: RingEpoch)
 }
 
 /// A request for the next batch of some partitions.
@@ -120,6 +125,18 @@ public enum HandoffResponse: Equatable, Sendable {
     case busy
     /// The store failed.
     case failed
+
+    /// Creates the answer to a request from the result of its storage task.
+    public init(_ answer: StorageAnswer) {
+        self =
+            switch answer {
+            case .pulled(let batch): .pulled(batch)
+            case .missing(let indices): .wanted(indices)
+            case .done: .delivered
+            case .inspected(let report): .inspected(report)
+            case .scanned, .loaded, .hints, .scrubbed, .quarantined, .failed: .failed
+            }
+    }
 }
 
 /// One batch of a pull.

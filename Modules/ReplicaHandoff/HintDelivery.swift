@@ -76,7 +76,7 @@ public struct HintDelivery: TransferMachine, Sendable {
             handleResult(event, at: now, into: &effects)
         case .paused(let isPaused):
             self.isPaused = isPaused
-        case .viewAdopted, .storedWithoutOwning, .damaged, .directed:
+        case .viewAdopted, .storedWithoutOwning, .damaged, .directed, .generationSeen:
             return
         }
         proceed(at: now, into: &effects)

@@ -146,7 +146,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
         case .inventory(let inventory):
             guard inventory.mayLackRecords else { return }
             recordDamage(.all(of: damaged.capacity), at: now)
-        case .viewAdopted, .storedWithoutOwning, .hintAdded, .partitionDirtied, .paused, .directed:
+        case .viewAdopted, .storedWithoutOwning, .hintAdded, .partitionDirtied, .paused, .directed, .generationSeen:
             return
         }
         proceed(at: now, into: &effects)

@@ -110,7 +110,7 @@ public struct OutboundTransfer: TransferMachine, Sendable {
             handleResult(event, at: now, into: &effects)
         case .paused(let isPaused):
             self.isPaused = isPaused
-        case .hintAdded, .partitionDirtied, .damaged, .directed:
+        case .hintAdded, .partitionDirtied, .damaged, .directed, .generationSeen:
             return
         }
         proceed(at: now, into: &effects)

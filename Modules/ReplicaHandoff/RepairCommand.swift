@@ -1,7 +1,7 @@
 public import Ring
 public import StateMachines
 
-/// What an operator wants of anti-entropy.
+/// What an operator wants of anti-entropy or of reaping.
 public enum RepairCommand: UInt8, CaseIterable, Sendable {
     /// Compare with all peers now, instead of at the usual time.
     case compare = 1
@@ -10,9 +10,15 @@ public enum RepairCommand: UInt8, CaseIterable, Sendable {
     case pause
     /// Repair again, beginning now.
     case resume
+    /// Begin a round of reaping now, even if reaping is paused.
+    case reap
+    /// Begin no further rounds. This ends when the node restarts.
+    case pauseReaping
+    /// Begin rounds again.
+    case resumeReaping
 }
 
-/// What anti-entropy and the scrub report, for logs and statistics.
+/// What anti-entropy, the scrub and reaping report, for logs and statistics.
 public enum RepairObservation: Hashable, Sendable {
     /// A comparison with a peer has found keys that differ, and has repaired some of them.
     case compared(with: NodeID, repaired: Int, remaining: Int)
@@ -24,12 +30,14 @@ public enum RepairObservation: Hashable, Sendable {
     case scrubbed(records: Int)
     /// The digest that the index keeps for a partition is not that of its entries: a bug, or faulty memory.
     case wrongDigest(PartitionID)
+    /// An observation of reaping.
+    case reaping(ReapingObservation)
 
     /// The peer that the observation is about, if any.
     public var peer: NodeID? {
         switch self {
         case .compared(let node, _, _), .notCompared(let node): node
-        case .paused, .scrubbed, .wrongDigest: nil
+        case .paused, .scrubbed, .wrongDigest, .reaping: nil
         }
     }
 }

@@ -32,6 +32,8 @@ public enum StorageTask: Equatable, Sendable {
     /// Read a few objects from a token on, at most to the end of its partition, so that the store notices damage. At
     /// that end, check the partition's digest.
     case scrub(from: UInt64)
+    /// Carry out a step of reaping.
+    case reaping(ReapingTask)
 }
 
 /// The result of a ``StorageTask``.
@@ -54,6 +56,8 @@ public enum StorageAnswer: Equatable, Sendable {
     case inspected(CopyReport)
     /// The scrub has read all objects up to and including a token.
     case scrubbed(through: UInt64, records: Int, byteCount: Int, isDigestWrong: Bool)
+    /// Objects of the quarantine, each with its entry, and the token at which the next ones begin, if any do.
+    case quarantined([OfferRequest.Entry], [LoadedEntry], next: UInt64?)
     /// The store failed. Writes may or may not have happened.
     case failed
 }

@@ -1,3 +1,4 @@
+public import Causality
 public import Ring
 public import StateMachines
 
@@ -35,6 +36,8 @@ public enum TransferEvent: Sendable {
     case paused(Bool)
     /// An operator has given a command, at this node or at another.
     case directed(RepairCommand)
+    /// A member that knows of this node's present start has reported this generation, or has asked to advance to it.
+    case generationSeen(ReapGeneration)
 }
 
 extension TransferEvent {
@@ -43,7 +46,7 @@ extension TransferEvent {
         switch self {
         case .answered(let ticket, _, _), .failed(let ticket), .stored(let ticket, _): ticket
         case .viewChanged, .viewAdopted, .returned, .inventory, .storedWithoutOwning, .hintAdded, .partitionDirtied,
-            .damaged, .paused, .directed:
+            .damaged, .paused, .directed, .generationSeen:
             nil
         }
     }

@@ -24,7 +24,7 @@ public struct TransferView: Sendable {
     let releasable: PartitionSet
     /// The members in the ring, sorted.
     public let members: [NodeID]
-    /// The members whose release does not answer a ``CopyQuery``.
+    /// The members whose release does not answer a ``CopyQuery`` or a ``ReapRequest``.
     public var membersWithoutRepair: [NodeID] = []
 
     private let isMemberReachable: [Bool]

@@ -145,6 +145,12 @@ struct Catalog: ~Copyable {
         count(slot, sign: 1)
     }
 
+    /// Returns whether a record has a time to live, and all values of its segment that have one have expired.
+    func hasSegmentEnded(of slot: Slot) -> Bool {
+        guard slot.ends, let index = index(of: slot.segment) else { return false }
+        return segments[index].ends.steps.last?.end ?? 0 <= endedBy
+    }
+
     /// Notes when a value expires that was written to a segment.
     mutating func noteEnd(_ state: ValueState, valueByteCount: Int, in segment: UInt32) {
         guard case .ending(let end) = state, let index = index(of: segment) else { return }

@@ -41,8 +41,8 @@ struct EndingBytes: Equatable, Sendable {
 
     /// Adds a value of this size.
     mutating func add(_ valueByteCount: Int, endingAt end: UInt32) {
-        let byteCount = valueByteCount - Self.remainder
-        guard byteCount > 0 else { return }
+        // Even a small value gets a step, so that the last step tells when all values have expired.
+        let byteCount = max(valueByteCount - Self.remainder, 1)
         var low = 0
         var high = steps.count
         while low < high {

@@ -54,7 +54,9 @@ extension LogEngine {
             var entries: [IndexEntry] = []
             guard !catalog.isClosed else { return entries }
             catalog[space].walk(from: tokens.lowerBound, after: cursor, through: tokens.upperBound) { token, slot in
-                if !slot.isDrop { entries.append(slot.entry(token: token)) }
+                if !slot.isDrop {
+                    entries.append(slot.entry(token: token, mayHaveEnded: catalog.hasSegmentEnded(of: slot)))
+                }
                 return entries.count < limit
             }
             return entries

@@ -117,7 +117,7 @@ public final class MemoryEngine: StorageEngine {
             var entries: [IndexEntry] = []
             state.indexes[space].walk(from: tokens.lowerBound, after: cursor, through: tokens.upperBound) {
                 token, slot in
-                entries.append(slot.entry(token: token))
+                entries.append(slot.entry(token: token, mayHaveEnded: slot.ends))
                 return entries.count < limit
             }
             return entries

@@ -9,6 +9,10 @@ public struct PartitionSummary: Hashable, Sendable {
     public var records = 0
     /// Their size in bytes, with keys and framing.
     public var bytes = 0
+    /// The number of records that are deleted or have a time to live.
+    public var transientRecords = 0
+    /// The highest sequence number that a record has had since the summary was first made, even if it is gone now.
+    public var newestSequence: UInt64 = 0
 
     /// Creates the summary of an empty partition.
     public init() {}
@@ -31,6 +35,8 @@ struct PartitionSummaries: Sendable {
         all[index].digest &+= UInt64(truncatingIfNeeded: sign) &* slot.hash
         all[index].records += sign
         all[index].bytes += sign * slot.byteCount
+        if slot.isDeleted || slot.ends { all[index].transientRecords += sign }
+        all[index].newestSequence = max(all[index].newestSequence, slot.sequence)
     }
 }
 

@@ -46,13 +46,22 @@ public struct IndexEntry: Hashable, Sendable {
     public let sequence: UInt64
     /// The size of the record in the log.
     public let byteCount: Int
+    /// Whether the record is ``ValueState/deleted``.
+    public let isDeleted: Bool
+    /// Whether the record has a time to live that is likely to be over. Only the record itself has the time.
+    public let mayHaveEnded: Bool
 
     /// Creates an entry from its parts.
-    public init(token: UInt64, hash: UInt64, sequence: UInt64, byteCount: Int) {
+    public init(
+        token: UInt64, hash: UInt64, sequence: UInt64, byteCount: Int, isDeleted: Bool = false,
+        mayHaveEnded: Bool = false
+    ) {
         self.token = token
         self.hash = hash
         self.sequence = sequence
         self.byteCount = byteCount
+        self.isDeleted = isDeleted
+        self.mayHaveEnded = mayHaveEnded
     }
 
     /// The cursor with which a scan continues after this entry.

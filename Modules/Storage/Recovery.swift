@@ -89,6 +89,7 @@ struct Recovery: ~Copyable {
         writer.unsyncedTails = unsyncedTails
         writer.lossSequence = hasLoss ? writer.nextSequence : manifest.lossSequence
         lossSequence = isBlind ? writer.nextSequence : writer.lossSequence
+        report.isPartial = isBlind
         finalizeIndex(&writer)
         if report.wasClean, let checkpoint = manifest.checkpoint {
             resume(checkpoint, &writer)
@@ -411,6 +412,9 @@ extension Recovery {
                     if let index = catalog.index(of: candidate.slot.segment) {
                         catalog.segments[index].isUnreadable = true
                     }
+                    // Reads skip drops, so they would find the object that this one has removed.
+                    let newer = candidate.slot.sequence < head.sequence ? slot : candidate.slot
+                    if newer.isDrop, head.space == .objects { isBlind = true }
                     continue
                 }
                 guard finding != .other else { continue }

@@ -96,8 +96,10 @@ struct Slot: Equatable, Sendable {
         return slot
     }
 
-    func entry(token: UInt64) -> IndexEntry {
-        IndexEntry(token: token, hash: hash, sequence: sequence, byteCount: byteCount)
+    func entry(token: UInt64, mayHaveEnded: Bool) -> IndexEntry {
+        IndexEntry(
+            token: token, hash: hash, sequence: sequence, byteCount: byteCount, isDeleted: isDeleted,
+            mayHaveEnded: mayHaveEnded)
     }
 }
 

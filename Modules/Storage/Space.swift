@@ -6,4 +6,6 @@ public enum Space: UInt8, CaseIterable, Sendable {
     case hints = 1
     /// The node's records about itself.
     case meta = 2
+    /// Objects that may have been deleted elsewhere, and are kept only for an operator.
+    case quarantine = 3
 }

@@ -3,6 +3,7 @@ struct SpaceIndexes: ~Copyable {
     private var objects = TokenIndex()
     private var hints = TokenIndex()
     private var meta = TokenIndex()
+    private var quarantine = TokenIndex()
 
     subscript(space: Space) -> TokenIndex {
         _read {
@@ -10,6 +11,7 @@ struct SpaceIndexes: ~Copyable {
             case .objects: yield objects
             case .hints: yield hints
             case .meta: yield meta
+            case .quarantine: yield quarantine
             }
         }
         _modify {
@@ -17,6 +19,7 @@ struct SpaceIndexes: ~Copyable {
             case .objects: yield &objects
             case .hints: yield &hints
             case .meta: yield &meta
+            case .quarantine: yield &quarantine
             }
         }
     }
@@ -28,6 +31,7 @@ struct SpaceIndexes: ~Copyable {
         case .objects: objects.forEachSlot(of: token, body)
         case .hints: hints.forEachSlot(of: token, body)
         case .meta: meta.forEachSlot(of: token, body)
+        case .quarantine: quarantine.forEachSlot(of: token, body)
         }
     }
 
@@ -37,6 +41,7 @@ struct SpaceIndexes: ~Copyable {
         case .objects: objects.slot(of: token, sequence: sequence)
         case .hints: hints.slot(of: token, sequence: sequence)
         case .meta: meta.slot(of: token, sequence: sequence)
+        case .quarantine: quarantine.slot(of: token, sequence: sequence)
         }
     }
 }

@@ -226,6 +226,8 @@ public struct RecoveryReport: Hashable, Sendable {
     public var manifestLost = false
     /// Whether damage that was found earlier, by a process that ran before, is still there.
     public var hasKnownDamage = false
+    /// Whether the disk failed to read parts of the log. The next start may find records that this one has not.
+    public var isPartial = false
     /// Lost records whose heads could be read, at most ``lostLimit``.
     public var lost: [LostRecord] = []
     /// Records read from the log after the end of the checkpoint.

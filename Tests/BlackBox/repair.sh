@@ -2,7 +2,7 @@
 # A node loses writes and a delete, and nobody has a hint for them. Anti-entropy counts and repairs them without a read.
 # Then a byte of a value that nobody reads is flipped, and the scrub finds it.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-export TOYSTORE_COMPARE_EVERY=365d
+export TOYSTORE_COMPARE_EVERY=365d TOYSTORE_REAP_EVERY=365d
 start_cluster 3 20
 url=http://127.0.0.1:$((ports[1] + 1))/v1
 
@@ -15,14 +15,6 @@ restart() {
     pids[3]=$pid
     says n3 '^ready ' 60
     eventually "$toystore" status --check
-}
-
-eventually() {
-    local deadline=$((SECONDS + 60))
-    until "$@" >"$folder/out" 2>&1; do
-        ((SECONDS <= deadline)) || fail "this does not succeed: $*" "$folder/out"
-        sleep 0.2
-    done
 }
 
 back_up() { cp -a "$folder/n3/store" "$folder/old"; }

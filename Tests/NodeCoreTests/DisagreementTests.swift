@@ -54,7 +54,7 @@ import Testing
     @Test func `a repair or a fallback's copy is merged regardless of the view`() {
         for purpose: StorePurpose in [.repair, .fallback] {
             let effects = effects(of: .store(key: Self.key, object: Object(), purpose: purpose))
-            guard effects.count == 1, case .store(_, .merge(_, _, _)) = effects[0] else {
+            guard effects.count == 1, case .store(_, .merge) = effects[0] else {
                 Issue.record("\(purpose) gave \(effects)")
                 continue
             }

@@ -107,9 +107,9 @@ extension KeyTrace {
     private func text(of request: ReplicaRequest) -> String? {
         switch request {
         case .read: return "read \(Self.key)"
-        case .store(_, let object, .write): return "store \(text(of: object))"
-        case .store(_, let object, .fallback): return "store \(text(of: object)) in place of an owner"
-        case .store(_, let object, .repair): return "store \(text(of: object)) as a repair"
+        case .store(_, let object, .write, _): return "store \(text(of: object))"
+        case .store(_, let object, .fallback, _): return "store \(text(of: object)) in place of an owner"
+        case .store(_, let object, .repair, _): return "store \(text(of: object)) as a repair"
         case .coordinate(let put, _, let lease):
             let lease = lease.map { ", lease \($0.duration / 1_000_000) ms" } ?? ""
             return "coordinate \(text(of: put))\(lease)"
@@ -126,6 +126,9 @@ extension KeyTrace {
             "digests of \(partitions.count) partitions, in groups of \(size)?"
         case .inspect(.cells(_, let range, _), _): "cells \(range)?"
         case .inspect(.load, _): "send me your copy of \(Self.key)"
+        case .reap(.poll(let generation, _), _): "be in generation \(generation.number); what have you stored?"
+        case .reap(.confirm, _): "do you have this tombstone of \(Self.key)?"
+        case .reap(.drop, _): "drop the tombstone of \(Self.key)"
         case .inspect, .direct: nil
         case .deliver(let entries, _):
             entries.isEmpty ? nil : "store " + entries.map { text(of: $0.object) }.joined(separator: ", ")
@@ -167,6 +170,8 @@ extension KeyTrace {
         case .wanted(let places): places.isEmpty ? "the same, on disk" : "different: send me yours"
         case .inspected(.loaded(let entries, _)): entries.map { text(of: $0.object) }.joined(separator: ", ")
         case .inspected(.cells): "my cells"
+        case .inspected(.surveyed(let survey)):
+            "generation \(survey.generation.number); \(survey.used.contains(partition) ? "something" : "nothing") of that partition"
         case .inspected: "my digests"
         case .delivered: "stored on disk"
         case .differentView: "rejected: my ring differs"

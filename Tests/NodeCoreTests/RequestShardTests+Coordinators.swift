@@ -117,7 +117,7 @@ extension RequestShardTests {
             case .store(let own, .write)?:
                 let sent = run.receive(
                     .prepared(own, .written(object: Self.object, dot: Self.object.siblings[0].dot)))
-                for case .send(.store(_, _, .write(let placement)), _, _) in sent {
+                for case .send(.store(_, _, .write(let placement), _), _, _) in sent {
                     #expect(placement != old)
                     found += 1
                 }

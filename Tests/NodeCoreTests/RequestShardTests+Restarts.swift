@@ -38,7 +38,7 @@ extension RequestShardTests {
         _ = run.receive(.replicaResponse(other, .differentView(.zero)))
         let view = try Run.view(members: 2)
         let epochs = run.receive(.viewChanged(view)).compactMap { effect in
-            if case .send(.read(_, let placement), _, _) = effect { placement.epoch } else { nil }
+            if case .send(.read(_, let placement, _), _, _) = effect { placement.epoch } else { nil }
         }
         #expect(epochs == [view.ring.epoch])
     }

@@ -37,7 +37,7 @@ extension RequestShardTests {
         let sent = run.receive(.replicaResponse(other, .copy(nil)))
         #expect(Self.replies(sent).isEmpty)
         let stores: [CallID] = sent.compactMap { effect in
-            guard case .send(.store(_, Self.object, purpose: .write), _, let call) = effect else { return nil }
+            guard case .send(.store(_, Self.object, .write, _), _, let call) = effect else { return nil }
             return call
         }
         #expect(stores == [other])
@@ -51,7 +51,7 @@ extension RequestShardTests {
         let (own, other) = try Self.beginRead(&run)
         _ = run.receive(.loaded(own, .success(nil)))
         let stored = run.receive(.replicaResponse(other, .copy(Self.object)))
-        #expect(stored.contains { if case .store(own, .merge(_, _, Self.object)) = $0 { true } else { false } })
+        #expect(stored.contains { if case .store(own, .merge(_, _, Self.object, _)) = $0 { true } else { false } })
         var effects = run.receive(.prepared(own, .refused(.busy)))
         let next: [CallID] = effects.compactMap { effect in
             if case .send(.store, _, let call) = effect { call } else { nil }
@@ -153,6 +153,6 @@ extension RequestShardTests {
         _ = run.receive(.loaded(own, .success(Self.object)))
         let effects = run.receive(.replicaResponse(other, .copy(nil)))
         #expect(Self.replies(effects) == [.found(Self.object)])
-        #expect(effects.contains { if case .send(.store(_, _, .repair), _, .ignored) = $0 { true } else { false } })
+        #expect(effects.contains { if case .send(.store(_, _, .repair, _), _, .ignored) = $0 { true } else { false } })
     }
 }

@@ -1,3 +1,4 @@
+import Causality
 import Coordinator
 import ReplicaHandoff
 import StateMachines
@@ -131,6 +132,21 @@ import VirtualDisk
             The owner b has missed a write, and the hint for it was lost. Digests show b which partition differs, and
             cells which entry. Each time, b looks again a moment later, because the write could still be in flight. Then
             it fetches the object.
+            """)
+    }
+
+    @Test func `the reaping of a tombstone`() throws {
+        let trace = try KeyTrace(nodes: 2)
+        _ = try trace.cluster.ask(.put(PutRequest(key: ByteBuffer(string: KeyTrace.key), content: .tombstone)), of: 0)
+        trace.run(.seconds(5))
+        trace.skip()
+        trace.cluster.schedule(.event(.repair(.reap)), on: 0, after: 0)
+        trace.run(.seconds(15))
+        try trace.expect(
+            matches: "reaping",
+            """
+            The key was deleted. Its first owner makes sure that all owners have the tombstone. Then all members advance by
+            four generations, so that they reject any older copy that is still under way. Only then is it dropped.
             """)
     }
 

@@ -4,6 +4,7 @@ import Coordinator
 import Gossip
 import Hashing
 import NodeCore
+import Reaping
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -134,8 +135,9 @@ final class VirtualCluster {
         log.reservedByteCount = 0
         let engine = try LogEngine(fileSystem, directory: VirtualHost.directory + "/store", configuration: log)
         var configuration = NodeConfiguration(control: ControlConfiguration(cluster: Self.cluster, ring: ring))
-        // Anti-entropy would hide what hints and transfers fail to do, so it runs only on command.
+        // Anti-entropy would hide what hints and transfers fail to do, so it runs only on command, like reaping.
         (configuration.control.repair.period, configuration.control.repair.scrubPeriod) = (nil, nil)
+        configuration.control.reaping.period = nil
         configuration.control.evictAfter = options.evictAfter
         configuration.shards = options.shards
         configuration.hasSeeds = !seeds.isEmpty

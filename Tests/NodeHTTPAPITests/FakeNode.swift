@@ -148,6 +148,10 @@ final class FakeNode: NodeService {
         completion(RepairStatus(of: [], statistics: [:]))
     }
 
+    func quarantine(_ request: QuarantineRequest, completion: @escaping @Sendable (QuarantinePage) -> Void) {
+        completion(QuarantinePage())
+    }
+
     func explain(_ key: ByteBuffer, completion: @escaping @Sendable (KeyExplanation) -> Void) {
         completion(
             KeyExplanation(

@@ -65,6 +65,20 @@ struct ParameterTests {
         }
     }
 
+    @Test func `the quarantine changes only by a POST that names the action`() async throws {
+        let cases = [
+            ("GET", "?from=7", 200), ("GET", "/key", 200), ("POST", "/key?action=restore", 200),
+            ("POST", "?action=discard", 200), ("POST", "", 400), ("GET", "?action=discard", 400),
+            ("POST", "?action=pause", 400), ("GET", "?from=-1", 400), ("GET", "/key?from=1", 400),
+        ]
+        try await TestServer.run { server in
+            for (method, rest, status) in cases {
+                let response = try await server.ask(method, "/v1/quarantine\(rest)", body: "")
+                #expect(response.status == status, "\(method) \(rest)")
+            }
+        }
+    }
+
     @Test("Paths without parameters reject any")
     func elsewhere() async throws {
         try await TestServer.run { server in

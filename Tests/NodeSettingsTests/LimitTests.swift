@@ -59,6 +59,7 @@ import Testing
         Limit("transfer-rate", accepted: ["64KiB", "1024GiB"], rejected: ["0", "65535", "1025GiB"]),
         Limit("compare-every", accepted: ["1s", "365d"], rejected: ["999ms", "366d", "5"]),
         Limit("scrub-every", accepted: ["1s", "365d"], rejected: ["999ms", "366d", "5"]),
+        Limit("reap-every", accepted: ["1s", "365d"], rejected: ["999ms", "366d", "5"]),
         Limit(
             "read", accepted: ["1", "16", "quorum", "all", "one"], rejected: ["0", "17", "01", "+1", "two", "", "ONE"]),
         Limit("write", accepted: ["1", "16", "quorum", "all", "one"], rejected: ["0", "17", "-1", "majority", ""]),

@@ -32,6 +32,7 @@ import Testing
                 # transfer-rate: unlimited
                 compare-every: "1m"
                 scrub-every: "7d"
+                reap-every: "20s"
                 read: quorum
                 write: quorum
                 hedging: "on"
@@ -76,6 +77,7 @@ import Testing
                 transfer-rate: "20MiB"
                 compare-every: "10s"
                 scrub-every: "1h"
+                reap-every: "5m"
                 read: one
                 write: 2
                 hedging: "off"

@@ -94,6 +94,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("transfer-rate", "20MiB", "1GiB") { $0.server.transferRate == 20 << 20 },
         Sample("compare-every", "10s", "1h") { $0.server.compareEvery == .seconds(10) },
         Sample("scrub-every", "1h", "30d") { $0.server.scrubEvery == .seconds(3600) },
+        Sample("reap-every", "5m", "1s") { $0.server.reapEvery == .seconds(300) },
         Sample("read", "one", "2") { $0.server.read == .one },
         Sample("write", "2", "all") { $0.server.write == .count(2) },
         Sample("hedging", "off", "on") { !$0.server.isHedging },

@@ -154,7 +154,7 @@ extension World {
         case .clearDirty(let partition):
             _ = nodes[id]?.ledger.clearDirty(partition)
             return .done
-        case .pull, .compare, .preload, .inspect, .scrub:
+        case .pull, .compare, .preload, .inspect, .scrub, .reaping:
             return .failed
         }
     }
@@ -186,7 +186,7 @@ extension World {
             let next = unknown.count > 2 ? unknown[2].key : all.first { $0.key > pull.known.through }?.key
             return .pulled(
                 PulledBatch(entries: page, next: next, refused: refused, bytesLeft: UInt64(all.count - page.count)))
-        case .inspect, .direct:
+        case .inspect, .direct, .reap:
             return .failed
         case .offer(let offer):
             guard view.canConfirm(offer.partition, at: offer.epoch) else { return .differentView(view.epoch) }

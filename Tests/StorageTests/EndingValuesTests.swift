@@ -137,7 +137,7 @@ struct EndingBytesTests {
                 let end = UInt32(1 + generator.below(run % 2 == 0 ? 40 : 4_000_000_000))
                 let bytes = Int(generator.below(100_000))
                 ends.add(bytes, endingAt: end)
-                if bytes > EndingBytes.remainder { all.append((end, bytes - EndingBytes.remainder)) }
+                all.append((end, max(bytes - EndingBytes.remainder, 1)))
             }
             #expect(ends.steps.count <= EndingBytes.stepLimit && EndingBytes(ends.steps) == ends)
             for _ in 0..<20 {

@@ -83,6 +83,8 @@ let goldenHelp = """
       --scrub-every <duration>
                               The time within which the node reads all of its data to find damage.
                               (default: 7d)
+      --reap-every <duration> The time between two rounds in which the node frees the space of deleted
+                              and expired keys. (default: 20s)
 
     REQUESTS:
       --read <number|quorum|all|one>

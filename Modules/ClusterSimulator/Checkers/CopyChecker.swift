@@ -40,7 +40,9 @@ struct CopyChecker {
         let token = key.token.value
         let mayShrink = key.writes.contains { $0.timeToLive > 0 }
         let found = world.hosts.map { Self.copy(of: key.key, token, mayShrink: mayShrink, at: $0) }
-        copies = found.map(\.copy)
+        copies = found.map {
+            if case .knows(let context) = $0.copy { .knows(key.knowledge(context)) } else { .unknown }
+        }
         shrunken = found.map(\.shrunken)
     }
 

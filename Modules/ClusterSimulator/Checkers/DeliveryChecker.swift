@@ -31,7 +31,8 @@ struct DeliveryChecker {
             guard let host = world.hosts.first(where: { $0.id == owner }), let node = host.node, host.failure == nil
             else { continue }
             do throws(StorageFailure) {
-                let context = try node.reader.read(token: token.value, key: key.key)?.context ?? CausalContext()
+                let context = key.knowledge(
+                    try node.reader.read(token: token.value, key: key.key)?.context ?? CausalContext())
                 for number in expected where !(key.writes[number].dot.map { context.contains($0) } ?? true) {
                     return Violation(
                         .ownersAreTold,

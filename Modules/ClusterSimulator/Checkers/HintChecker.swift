@@ -37,7 +37,7 @@ struct HintChecker {
     private static let limit = 4096
 
     /// Checks all expected hints, and for each one that was dropped whether its owner has the write.
-    mutating func check(_ world: World, ring: HashRing?) -> Violation? {
+    mutating func check(_ world: World, ring: HashRing?, keys: [KeyHistory] = []) -> Violation? {
         for event in world.hintEvents {
             apply(event)
         }
@@ -71,7 +71,11 @@ struct HintChecker {
                     case .confirmed:
                         world.marks.count(.hintGone)
                         continue
-                    case .violated(let violation): return violation
+                    case .violated(let violation):
+                        if keys.contains(where: { $0.key == expected.key && $0.forgotten.contains(expected.dot) }) {
+                            continue
+                        }
+                        return violation
                     case .unknown: break
                     }
                 }

@@ -7,7 +7,8 @@ extension Invariant {
         .membershipConverges, .deadAreUnreachable, .membershipGrows, .operatorsDecide, .incarnationsGrow,
         .hintsAreConfirmed, .samePlacement, .zonesDistinct, .comesToRest, .goodput, .roomIsReclaimed, .starts,
         .answeredWritesAreOver, .plansAreKept, .departuresAreSafe, .formerMembersStayGone, .seatsAreInherited,
-        .evictionsAreSafe, .digestsAreRight, .repairConverges, .gaugeIsExact,
+        .evictionsAreSafe, .digestsAreRight, .repairConverges, .gaugeIsExact, .reapedStaysGone,
+        .onlyTombstonesAreReaped, .tombstonesAreReaped, .quarantineHasACause,
     ]
 
     /// All rules that the simulator checks.
@@ -58,6 +59,14 @@ extension Invariant {
         "in a cluster at rest, anti-entropy gives all owners the merge of their copies, without any read")
     package static let gaugeIsExact = Invariant(
         "gaugeIsExact", "in a cluster at rest, each owner counts exactly the keys that differ")
+    package static let reapedStaysGone = Invariant(
+        "reapedStaysGone", "no member in service stores or shows a value that a reaped tombstone has covered")
+    package static let onlyTombstonesAreReaped = Invariant(
+        "onlyTombstonesAreReaped", "a key is reaped only if all of its values were deleted or have expired")
+    package static let tombstonesAreReaped = Invariant(
+        "tombstonesAreReaped", "in a cluster at rest, all tombstones are reaped")
+    package static let quarantineHasACause = Invariant(
+        "quarantineHasACause", "a store gives up copies only if its disk has failed, or its node was not a member")
     package static let incarnationsGrow = Invariant(
         "incarnationsGrow",
         "no node has seen a higher incarnation of a member than the member itself, and a member's incarnation never "

@@ -7,7 +7,8 @@ public enum FaultKind: String, CaseIterable, Sendable {
     case packetLoss = "loss"
     /// Datagrams arrive twice.
     case duplication
-    /// Datagrams arrive again 1 s to 60 s later, at the host that has the address then.
+    /// Datagrams arrive again 1 s to 60 s later, at the host that has the address then. Messages with copies arrive
+    /// again too (``LateCopies``).
     case replay
     /// Datagrams are up to 100 ms late, so that later ones overtake them.
     case reordering

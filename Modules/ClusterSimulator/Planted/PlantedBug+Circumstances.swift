@@ -58,6 +58,16 @@ extension PlantedBug {
         case .minorityEvicts, .absencesAddUp, .evictionLeavesOneCopy:
             Circumstances(faults: [.evict, .partition, .kill], seconds: 120)
         case .forgottenMemberReturns, .forgettingVacatesSeats: Circumstances(faults: [.turnover, .replace, .leave])
+        case .ownersNeedNotHaveTheTombstone, .absentMemberIsNotPolled:
+            Circumstances(faults: [.partition, .disconnection, .clogging, .overload])
+        case .roundIgnoresMembership, .cloneFollowsGenerations: Circumstances(faults: [.clone, .weight, .overload])
+        case .oldCopyIsMerged, .roundOutlastsNoMessage, .straysDoNotDelayReaping:
+            Circumstances(faults: [.replay, .partition])
+        case .suspendedStoreIsRead:
+            Circumstances(faults: [.restoredBackup, .stalledControl, .lateControl, .overload], seconds: 120)
+        case .outdatedStoreIsTrusted:
+            Circumstances(faults: [.restoredBackup, .clone, .lateControl, .overload])
+        case .absentWitnessVouches: Circumstances(faults: [.restoredBackup, .massRestart, .partition], seconds: 120)
         default: nil
         }
     }

@@ -85,6 +85,9 @@ extension RunOptions {
                 guard let kinds = FaultOptions.kinds(named: value) else { return nil }
                 faults = kinds
                 areFaultsFixed = true
+            case "--reaping":
+                guard let isReaping = Bool(value) else { return nil }
+                self.isReaping = isReaping
             case "--omit":
                 guard let omissions = Omissions(value) else { return nil }
                 self.omissions = omissions

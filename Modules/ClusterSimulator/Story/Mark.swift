@@ -36,6 +36,7 @@ public enum Mark: Int, CaseIterable, Sendable {
     case hedged, fallbackUsed, repaired, disagreed, up, acquired, relinquished, rolledBack
     case hinted, hintGone, suspected, unreachable, refuted, metNewerSelf, wokeLate, unreadableRecord, notWritten
     case compacted, checkpointed, diskRecovered, shrunkenValue, differenceFound, scrubbed
+    case reaped, expiredValueReaped, revalidated, copyReplaced, soundCopyReplaced
 
     /// The subject of a mark. The marks of a group are declared together, in the order of the groups.
     public enum Group: String, CaseIterable, Sendable {
@@ -154,6 +155,8 @@ public struct Marks: Equatable, Sendable {
         case .control(.gossip(.wokeLate, _)): count(.wokeLate)
         case .control(.repair(.compared, _)): count(.differenceFound)
         case .control(.repair(.scrubbed, _)): count(.scrubbed)
+        case .control(.repair(.reaping(.reaped), _)): count(.reaped)
+        case .control(.repair(.reaping(.revalidated), _)): count(.revalidated)
         case .control: break
         case .store(.checkpointed): count(.checkpointed)
         case .store(.acceptsWrites): count(.diskRecovered)

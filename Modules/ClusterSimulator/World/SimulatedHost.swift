@@ -53,6 +53,8 @@ final class SimulatedHost {
     var commitFactor: Int64 = 1
     /// Whether records on this disk may be damaged. A stray that cannot be read is never dropped.
     var isDamaged = false
+    /// Whether a start has missed records, if only because the disk failed to read them.
+    var hasLackedRecords = false
     /// The failure of the last commit or start, if any.
     var failure: StorageFailure?
 

@@ -3,6 +3,7 @@ import Causality
 import Gossip
 import Histories
 import NodeCore
+import Reaping
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -115,6 +116,7 @@ extension World {
         var configuration = NodeConfiguration(control: ControlConfiguration(cluster: Self.cluster, ring: ring))
         configuration.control.evictAfter = options.evictAfter
         configuration.control.repair = options.repair
+        configuration.control.reaping = options.reaping
         if host.isEarlierRelease { configuration.control.repair.period = nil }
         configuration.control.inbound.batchBytes = options.transfer.batchBytes
         configuration.control.hints.batchBytes = options.transfer.batchBytes
@@ -148,6 +150,8 @@ extension World {
         if host.isEarlierRelease { configuration.shard.leaseDuration = 0 }
         host.node = try SingleThreadedNode(
             home: home, engine: engine, configuration: configuration, seed: generator.next(), at: instant)
+        host.node?.store.willRemove = { [unowned self, unowned host] in removals.append((host, $0, $1, $2)) }
+        host.hasLackedRecords = host.hasLackedRecords || host.node?.reader.mayLackRecords == true
         host.failure = nil
         host.started = now
         let isDamaged = host.node?.reader.mayLackRecords ?? false

@@ -36,6 +36,7 @@ extension World {
         case .request(let request, _): note(11, host, request.key)
         case .commit(let order, _): note(14 &+ order.token.changes[0].member.low << 8, host)
         }
+        lateCopies?.note(event, at: host)
         tracer?("\(instant) host \(host.index) < \(event)")
     }
 

@@ -42,6 +42,8 @@ final class World {
     var hasMoved = false
     var generator: SeededGenerator
     var conditions = NetworkConditions()
+    /// Exists while the fault `replay` is on, in runs with reaping.
+    var lateCopies: LateCopies?
     var marks = Marks()
     var lateWrites = LateWriteChecker()
     var changes = ChangeChecker()
@@ -79,6 +81,8 @@ final class World {
     var clockReadings: [Int: ExpiryChecker.ClockReading] = [:]
     /// The events that affect hints since the last check.
     var hintEvents: [HintEvent] = []
+    /// The copies that stores have given up during the current event.
+    var removals: [(host: SimulatedHost, key: ByteBuffer, object: Object, reason: ObjectStore.Removal)] = []
     /// Whether a node has adopted another ring since the last check.
     var hasRingChanged = false
 

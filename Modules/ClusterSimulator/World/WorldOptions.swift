@@ -1,6 +1,7 @@
 public import AntiEntropy
 import Causality
 import NodeCore
+import Reaping
 import ReplicaHandoff
 public import Ring
 public import Storage
@@ -48,6 +49,8 @@ public struct WorldOptions: Sendable {
     public var evictAfter: Duration?
     /// The pace of anti-entropy and of the scrub.
     public var repair = RepairConfiguration()
+    /// The pace at which tombstones are reaped.
+    var reaping = ReapConfiguration()
 
     /// The maximum bytes in a batch and keys in a listing, for data that moves between nodes. With small values, a
     /// transfer needs several of each.

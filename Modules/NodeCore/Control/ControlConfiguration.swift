@@ -1,5 +1,6 @@
 public import AntiEntropy
 public import Gossip
+public import Reaping
 public import ReplicaHandoff
 public import Ring
 
@@ -19,6 +20,8 @@ public struct ControlConfiguration: Sendable {
     public var outbound = TransferConfiguration()
     /// The pace of anti-entropy and of the scrub.
     public var repair = RepairConfiguration()
+    /// The pace at which tombstones are reaped.
+    public var reaping = ReapConfiguration()
     /// The number of members to which a change is sent at once. They forward it to the others.
     public var exchangeFanout = 3
     /// How long a node waits after its start until a majority of its peers has answered, to find out whether its disk

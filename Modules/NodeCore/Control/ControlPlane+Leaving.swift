@@ -12,10 +12,12 @@ extension ControlPlane {
 
     /// What keeps this node from being stopped for good, in a sentence; `nil` if nothing does, because it has left or
     /// was removed.
-    public func unfinishedDeparture(damagedRecords: UInt64) -> String? {
+    public func unfinishedDeparture(damagedRecords: UInt64, quarantinedKeys: Int = 0) -> String? {
         if ownRecord?.isHeldBack == true { return "its departure is held back; toystore status says why" }
         switch ownRecord?.effectiveState {
         case .removed: return nil
+        case .left where quarantinedKeys > 0:
+            return "only it has \(quarantinedKeys) quarantined keys: restore or discard them with toystore quarantine"
         case .left where hasHandedOver: return isDepartureKnown ? nil : "too few members know yet that it has left"
         case .left: return "it hands over the last copies and hints"
         case .leaving: break

@@ -1,6 +1,7 @@
 import Causality
 import Gossip
 import PlantedBugs
+import Reaping
 import Ring
 import StateMachines
 import WireFormat
@@ -36,6 +37,7 @@ extension ControlPlane {
     mutating func stopWaitingWithoutMajority(at now: Instant, into effects: inout Effects<ControlEffect>) {
         if configuration.peerWaitLimit > .zero, durableMembership.pending.hasOthers(than: own) {
             effects.emit(.adoptActor(NodeID(high: generator.next(), low: generator.next())))
+            if isNew { startup.requireRecognition() }
         }
         stopWaiting(at: now, into: &effects)
     }
@@ -59,11 +61,12 @@ extension ControlPlane {
 // MARK: - Exchanges with peers
 
 extension ControlPlane {
-    /// The answer to a peer's exchange, with this node's clocks.
+    /// The answer to a peer's exchange, with this node's clocks and generation.
     func answer(at now: Instant) -> MembershipExchange {
         MembershipExchange(
             configuration: configuration.ring, clock: clock.ownTime(at: now),
-            commonTime: hasComparedClocks ? clock.time(at: now) : 0, membership: membership)
+            commonTime: hasComparedClocks ? clock.time(at: now) : 0, generation: transfers.generations.stored,
+            membership: membership)
     }
 
     /// Exchanges memberships with a node, unless that is under way.
@@ -113,6 +116,9 @@ extension ControlPlane {
         }
         noteWitness(node, with: exchange.membership, into: &effects)
         merge(exchange, from: node, at: now, into: &effects)
+        guard exchange.membership[own] != nil else { return }
+        startup.recognized()
+        acceptWritesIfAdopted(into: &effects)
     }
 
     /// Merges a peer's membership. `node` is the peer if this is the answer to an exchange that this node started.
@@ -129,6 +135,7 @@ extension ControlPlane {
             durableMembership.remove(own)
         }
         durableMembership.write(into: &effects)
+        if let node { noteGeneration(in: exchange, of: node, at: now, into: &effects) }
         if let node, startup.received(from: node, durableMembership.pending, own: own) {
             stopWaiting(at: now, into: &effects)
         }

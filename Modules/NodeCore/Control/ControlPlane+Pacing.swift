@@ -61,7 +61,7 @@ extension ControlPlane {
         case .inspect(.load(let entries, let byteLimit)):
             return .inspect(.load(entries, byteLimit: min(byteLimit, allowed)))
         case .compare, .merge, .scanHints, .loadHinted, .dropHints, .dropEntries, .clearDirty, .preload, .inspect,
-            .scrub:
+            .scrub, .reaping:
             return task
         }
     }
@@ -77,7 +77,7 @@ extension ControlPlane {
             case (.loaded(_, let byteCount), .transfer(.outbound, _)): byteCount
             case (.loaded(_, let byteCount), .transfer(.hints, let ticket)) where transfers.hints.isPushing(ticket):
                 byteCount
-            case (.scanned(let entries, _), .transfer(let kind, _)) where kind != .inbound:
+            case (.scanned(let entries, _), .transfer(let kind, _)) where kind == .outbound || kind == .hints:
                 entries.count * Self.offeredEntryCost
             case (.inspected(.cells(_, _, let entryCount)), _): entryCount * Self.knownEntryCost
             case (.inspected(.listed(let entries, _)), _): entries.count * Self.knownEntryCost

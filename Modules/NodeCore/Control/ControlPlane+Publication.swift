@@ -1,5 +1,6 @@
 import Causality
 import Gossip
+import Reaping
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -20,6 +21,7 @@ extension ControlPlane {
             answerWrittenCommits(into: &effects)
         }
         durableMembership.write(into: &effects)
+        followReportedGeneration(at: now, into: &effects)
         acceptWritesIfAdopted(into: &effects)
     }
 
@@ -65,7 +67,8 @@ extension ControlPlane {
             effects.emit(.reconnect(member.id))
         }
         let next = ClusterView(
-            ring: ring, own: own, unreachable: unreachable, gossipAddresses: relocatedMembers(in: ring))
+            ring: ring, own: own, unreachable: unreachable, gossipAddresses: relocatedMembers(in: ring),
+            generation: transfers.generations.generation)
         clocks.clock.expect(others: ring.members.count - (next.ownIndex == nil ? 0 : 1))
         publisher.publish(next, into: &effects)
         eviction.viewChanged(next)

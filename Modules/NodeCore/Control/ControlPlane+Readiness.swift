@@ -1,3 +1,4 @@
+import Reaping
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -9,11 +10,11 @@ extension ControlPlane {
     /// - Parameter acceptsWrites: Whether this node has asked the others for its record since it started, so that the
     ///   store accepts writes.
     public func isServing(acceptsWrites: Bool) -> Bool {
-        acceptsWrites && isInRing && !isNew
+        acceptsWrites && isInRing && !isNew && !transfers.generations.isRevalidating
     }
 
     /// Whether this node has never had all partitions that it owns.
-    private var isNew: Bool { ownRecord.map { $0.state <= .joining } ?? false }
+    var isNew: Bool { ownRecord.map { $0.state <= .joining } ?? false }
 
     /// Returns whether this node is ready for requests, and otherwise what it waits for.
     ///
@@ -39,6 +40,9 @@ extension ControlPlane {
                 "this node waits until an operator admits it: toystore plan --admit \(name) --commit; until then, it owns nothing, and only forwards requests"
             )
         default: break
+        }
+        if let revalidationProgress, !isNew || !transfers.generations.awaited.isEmpty {
+            return .notReady(revalidationProgress)
         }
         guard isNew else {
             return .notReady("this node has just started, and is still asking the other members for its record")

@@ -1,4 +1,5 @@
 import AntiEntropy
+import Reaping
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -38,6 +39,8 @@ extension ControlPlane {
         }
         if request.wantsRepair {
             statistics.repair = RepairSummary(self.transfers.repair, self.transfers.scrub, at: now)
+            statistics.reaping = ReapSummary(
+                self.transfers.reaper, self.transfers.generations, quarantinedKeys: reader.quarantinedCount)
         }
         return statistics
     }

@@ -1,4 +1,6 @@
+import Causality
 import Hashing
+import Reaping
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -24,19 +26,23 @@ extension ControlPlane {
         leaveIfHandedOver(into: &effects)
     }
 
-    private mutating func notify(
+    mutating func notify(
         _ event: TransferEvent, _ kind: TransferKind, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         for effect in transfers.receive(event, by: kind, at: now) {
             carryOut(effect, of: kind, at: now, into: &effects)
         }
-        forgetLossIfRestored(into: &effects)
+        followTransfers(at: now, into: &effects)
     }
 
     mutating func carryOut(
         _ effect: TransferEffect, of kind: TransferKind, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         switch effect {
+        case .send(.reap(let request, let epoch), own, let ticket):
+            if !serve(request, under: epoch, .transfer(kind, ticket), at: now, into: &effects) {
+                notify(.failed(ticket), kind, at: now, into: &effects)
+            }
         case .send(let request, let node, let ticket):
             effects.emit(.handoff(request.readable(by: membership[node]), to: node, .transfer(kind, ticket)))
         case .store(.merge(let entries), let ticket):
@@ -62,6 +68,10 @@ extension ControlPlane {
         case .observe(let observation):
             let name = observation.peer.flatMap { membership[$0]?.name }
             effects.emit(.observe(.repair(observation, name: name)))
+            // If only the store was restored, the node's record does not show that.
+            if observation == .reaping(.revalidating(hasMissedGenerations: true)), !hasLoss, isInRing {
+                handleRollback(at: now, into: &effects)
+            }
         }
     }
 
@@ -86,9 +96,12 @@ extension ControlPlane {
         effects.emit(.storage(.preload(tokens: first...last), .transfer(.outbound, .ignored)))
     }
 
-    /// Tells the store when its last damaged partition was restored, or is no longer on this node.
-    mutating func forgetLossIfRestored(into effects: inout Effects<ControlEffect>) {
-        guard hasLoss, transfers.inbound.damaged.isEmpty else { return }
+    /// Tells the shards of a new generation, and the store when its last damaged partition was restored, or has left
+    /// this node.
+    mutating func followTransfers(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        if view.generation != transfers.generations.generation { publish(at: now, into: &effects) }
+        // The loss is what makes a revalidation begin again after a restart.
+        guard hasLoss, transfers.inbound.damaged.isEmpty, !transfers.generations.isRevalidating else { return }
         hasLoss = false
         effects.emit(.forgetLoss)
     }
@@ -119,6 +132,9 @@ extension ControlPlane {
             notifyPacer(.worked(byteCount: pull.known.entries.count * Self.knownEntryCost), at: now, into: &effects)
         case .offer(let offer) where view.canConfirm(offer.partition, at: offer.epoch):
             effects.emit(.storage(.compare(offer), .request(caller)))
+        case .deliver(let entries, _) where !isInStep(entries):
+            exchange(with: node, at: now, into: &effects)
+            effects.emit(.answerHandoff(.differentView(view.epoch), caller))
         case .deliver(let entries, let epoch)
         where entries.allSatisfy({ view.canConfirm($0.partition(in: view), at: epoch) }):
             merge(entries, .request(caller), at: now, into: &effects)
@@ -127,6 +143,8 @@ extension ControlPlane {
         case .direct(let command, _):
             notifyTransfers(.directed(command), at: now, into: &effects)
             effects.emit(.answerHandoff(.delivered, caller))
+        case .reap(let request, let epoch):
+            if !serve(request, under: epoch, .request(caller), at: now, into: &effects) { fallthrough }
         case .pull, .offer, .deliver, .inspect:
             effects.emit(.answerHandoff(.differentView(view.epoch), caller))
         }
@@ -160,7 +178,7 @@ extension HandoffRequest {
     fileprivate var isPaced: Bool {
         switch self {
         case .pull, .inspect(.cells, _), .inspect(.list, _), .inspect(.load, _): true
-        case .offer, .deliver, .inspect, .direct: false
+        case .offer, .deliver, .inspect, .direct, .reap: false
         }
     }
 
@@ -171,19 +189,5 @@ extension HandoffRequest {
         }
         request.known = KnownEntries()
         return .pull(request)
-    }
-}
-
-extension HandoffResponse {
-    /// The answer to another node's request, from the result of its storage task.
-    init(_ answer: StorageAnswer) {
-        self =
-            switch answer {
-            case .pulled(let batch): .pulled(batch)
-            case .missing(let indices): .wanted(indices)
-            case .done: .delivered
-            case .inspected(let report): .inspected(report)
-            case .scanned, .loaded, .hints, .scrubbed, .failed: .failed
-            }
     }
 }

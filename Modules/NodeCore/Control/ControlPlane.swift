@@ -1,7 +1,10 @@
+import Causality
 import Gossip
+import Reaping
 import ReplicaHandoff
 public import Ring
 public import StateMachines
+public import Storage
 import WireFormat
 
 /// The part of a node that knows the members, finds out which of them can be reached, and moves partitions.
@@ -13,7 +16,7 @@ import WireFormat
 ///     │                                    ├──► ViewPublisher ──► shards
 ///     └─────► DurableMembership ──► ring ──┘          │
 ///               ▲   ▲      ▲                          ▼
-///               │   │      └── claim, relinquish ── TransferHost: inbound, hints, outbound, repair, scrub
+///               │   │      └── claim, relinquish ── TransferHost: inbound, hints, outbound, repair, reaper, …
 ///               │   └── StartupGuard, RollbackDetector: was the disk rolled back?
 ///               └── UnwrittenCommits, EvictionWatch: changes by operators, and without them
 /// ```
@@ -26,6 +29,8 @@ import WireFormat
 public struct ControlPlane: StateMachine, ~Copyable {
     let configuration: ControlConfiguration
     let own: NodeID
+    /// The number from which this start counts `StoreSurvey.incidents`.
+    let firstIncident: UInt64
     var generator: SeededGenerator
     var gossip: SWIM
     var gossipEffects = Effects<GossipEffect>()
@@ -62,15 +67,20 @@ public struct ControlPlane: StateMachine, ~Copyable {
     var partitionsAtDeparture = 0
     /// The members that have on disk that this node has left.
     var departureWitnesses: Set<NodeID> = []
+    /// The highest generation that a member has answered with.
+    var reportedGeneration = ReapGeneration.first
     var hasStarted = false
 
-    /// Creates the control plane of the node `own`, whose record is in `membership`.
+    /// Creates the control plane of the node `own`, whose record is in `membership`. It begins with the generation of
+    /// `store`, which it does not keep; `nil` stands for a new store.
     public init(
-        own: NodeID, membership: Membership, restoredIncarnation: UInt64, configuration: ControlConfiguration,
-        seed: UInt64
+        own: NodeID, membership: Membership, restoredIncarnation: UInt64, store: ObjectReader? = nil,
+        configuration: ControlConfiguration, seed: UInt64
     ) {
         self.own = own
         self.configuration = configuration
+        var incidents = SeededGenerator(seed: seed &+ 1)
+        firstIncident = incidents.next()
         var generator = SeededGenerator(seed: seed)
         let record = membership[own]
         guard let address = record.flatMap({ GossipAddress(host: $0.host, port: $0.port) }) else {
@@ -81,11 +91,14 @@ public struct ControlPlane: StateMachine, ~Copyable {
             cluster: ClusterTag(name: configuration.cluster, clusterID: configuration.ring.clusterID),
             restoredIncarnation: restoredIncarnation, configuration: configuration.gossip, seed: generator.next())
         transfers = TransferHost(
-            partitionCount: configuration.ring.partitions, configuration: configuration, generator: &generator)
+            partitionCount: configuration.ring.partitions, store: store, configuration: configuration,
+            generator: &generator)
         durableMembership = DurableMembership(membership, retryDelay: configuration.persistRetry)
         rollback = RollbackDetector(correctionInterval: configuration.correctionInterval)
         reachability = Reachability(reconnectTime: configuration.reconnectTime)
-        publisher = ViewPublisher(HashRing(membership, configuration: configuration.ring), own: own)
+        publisher = ViewPublisher(
+            HashRing(membership, configuration: configuration.ring), own: own,
+            generation: transfers.generations.generation)
         eviction = EvictionWatch(limit: configuration.evictAfter)
         clocks = MemberClocks(own: own)
         self.generator = generator
@@ -170,6 +183,9 @@ public struct ControlPlane: StateMachine, ~Copyable {
             deliverResult(of: ticket, at: now, into: &effects) { .answered($0, response, byteCount: byteCount) }
         case .handoffFailed(let ticket):
             deliverResult(of: ticket, at: now, into: &effects) { .failed($0) }
+        case .stored(.request(let caller), .inspected(.surveyed(var survey))):
+            survey.incidents &+= firstIncident
+            effects.emit(.answerHandoff(.inspected(.surveyed(survey)), caller))
         case .stored(.request(let caller), let answer):
             chargePacer(for: answer, .request(caller), at: now, into: &effects)
             effects.emit(.answerHandoff(HandoffResponse(answer), caller))
@@ -201,9 +217,10 @@ public struct ControlPlane: StateMachine, ~Copyable {
             for effect in transfers.expire(kind, at: now) {
                 carryOut(effect, of: kind, at: now, into: &effects)
             }
-            forgetLossIfRestored(into: &effects)
+            followTransfers(at: now, into: &effects)
         }
         leaveIfHandedOver(into: &effects)
         announceDeparture(at: now, into: &effects)
+        if startup.awaitsRecognition { startExchanges(at: now, into: &effects) }
     }
 }

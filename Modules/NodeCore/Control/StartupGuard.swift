@@ -23,6 +23,23 @@ struct StartupGuard {
     private var phase = Phase.notStarted
     /// The peers that have answered.
     private var answered: Set<NodeID> = []
+    /// Whether a peer has answered with a record of this node, and whether writes wait for that.
+    private var isKnown = false
+    private var mustBeKnown = false
+
+    /// Whether writes wait until a peer shows that it knows this node.
+    var awaitsRecognition: Bool { mustBeKnown && !isKnown }
+
+    /// Makes writes wait until a peer knows this node. Members that do not know a new node reap without it, so the
+    /// writes that it accepted alone would end up in its quarantine.
+    mutating func requireRecognition() {
+        mustBeKnown = true
+    }
+
+    /// Notes that a peer has answered with a record of this node.
+    mutating func recognized() {
+        isKnown = true
+    }
 
     /// Whether the node is waiting for its peers.
     var isWaiting: Bool {
@@ -61,7 +78,7 @@ struct StartupGuard {
     /// Returns `true` once, when the node may coordinate writes. `isEverythingAdopted` tells whether all received
     /// changes are on disk and used by all shards.
     mutating func finish(isEverythingAdopted: Bool) -> Bool {
-        guard case .adopting = phase, isEverythingAdopted else { return false }
+        guard case .adopting = phase, isEverythingAdopted, !awaitsRecognition else { return false }
         phase = .done
         return true
     }

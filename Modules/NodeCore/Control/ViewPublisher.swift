@@ -1,3 +1,4 @@
+import Causality
 import Gossip
 import ReplicaHandoff
 import Ring
@@ -20,8 +21,8 @@ struct ViewPublisher {
     /// The views that were published after the adopted one, oldest first.
     private var unconfirmed: [TransferView] = []
 
-    init(_ ring: HashRing, own: NodeID) {
-        latest = ClusterView(ring: ring, own: own, unreachable: [])
+    init(_ ring: HashRing, own: NodeID, generation: ReapGeneration = .first) {
+        latest = ClusterView(ring: ring, own: own, unreachable: [], generation: generation)
         latestForTransfers = TransferView(ring: ring, own: own) { _ in true }
         adopted = latestForTransfers
     }

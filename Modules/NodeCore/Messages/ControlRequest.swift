@@ -24,7 +24,7 @@ public enum ControlRequest: Sendable {
     /// Writes the payload of the frame.
     public func encode(into buffer: inout ByteBuffer) {
         switch self {
-        // The only extension fields are clocks, which requests do not have.
+        // Only replies have extension fields.
         case .exchange(let exchange): exchange.encode(into: &buffer, isExtended: false)
         case .handoff(let request): request.encode(into: &buffer)
         case .statistics(let request): request.encode(into: &buffer)

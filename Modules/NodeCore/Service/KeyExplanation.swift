@@ -72,6 +72,11 @@ public struct KeyExplanation: Hashable, Sendable, Codable {
     public var versions: [Version]
     /// The owners in the order of the preference list, the other holders, and further members that have something.
     public var replicas: [Replica]
+    /// The names of the members that have values of the key in quarantine.
+    public var quarantinedAt: [String] = []
+    /// If the key is deleted or expired, the names of the members that keep its tombstone from being reaped: those
+    /// that have not answered, owners that lack it, and others that have a copy.
+    public var reapBlockedBy: [String] = []
 
     /// Combines the members' answers to `CopyQuery.describe`.
     ///
@@ -82,7 +87,10 @@ public struct KeyExplanation: Hashable, Sendable, Codable {
         var (key, merged) = (key, Object())
         var answers: [NodeID: (copy: Object, isDamaged: Bool, hints: [NodeID])] = [:]
         for member in ring.members {
-            guard case .described(let entries, let isDamaged, let hints) = reports[member.id] else { continue }
+            guard case .described(let entries, let isDamaged, let hints, let isQuarantined) = reports[member.id] else {
+                continue
+            }
+            if isQuarantined { quarantinedAt.append(member.name) }
             key = key ?? entries.first?.key
             let copy = entries.last { $0.key == key }?.object ?? Object()
             merged.merge(copy)
@@ -112,11 +120,16 @@ public struct KeyExplanation: Hashable, Sendable, Codable {
             return Replica(
                 name: member.name, role: role, state: state, versions: copy.versions(at: time), hintsFor: names)
         }
+        guard !merged.isEmpty, merged.isDeleted(at: time) else { return }
+        let lagging = replicas.filter {
+            [.owner, .receiving].contains($0.role) ? $0.state != .current : !$0.versions.isEmpty
+        }
+        reapBlockedBy = Set(lagging.map(\.name) + ring.members.filter { answers[$0.id] == nil }.map(\.name)).sorted()
     }
 }
 
 extension Object {
-    fileprivate func versions(at time: UInt64) -> [KeyExplanation.Version] {
+    func versions(at time: UInt64) -> [KeyExplanation.Version] {
         siblings.map {
             KeyExplanation.Version(
                 dot: "\($0.dot)", kind: $0.content == .tombstone ? .tombstone : $0.isLive(at: time) ? .value : .expired,

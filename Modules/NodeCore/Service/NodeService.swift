@@ -29,6 +29,9 @@ public protocol NodeService: AnyObject, Sendable {
     /// Gets how much the copies differ, after the request's action.
     func repair(_ request: RepairRequest, completion: @escaping @Sendable (RepairStatus) -> Void)
 
+    /// Gets a page of this node's quarantine, and carries out the request's action on its keys.
+    func quarantine(_ request: QuarantineRequest, completion: @escaping @Sendable (QuarantinePage) -> Void)
+
     /// Gets whether the node is ready.
     func readiness(completion: @escaping @Sendable (Readiness) -> Void)
 

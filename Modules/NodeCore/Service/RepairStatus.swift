@@ -1,4 +1,6 @@
 import AntiEntropy
+import Causality
+import Reaping
 public import ReplicaHandoff
 public import Ring
 public import StateMachines
@@ -36,6 +38,28 @@ public struct RepairStatus: Hashable, Sendable, Codable {
         public var scrubPercent: Int
         /// The number of passes that its scrub has completed since it started.
         public var scrubPasses: Int
+        /// Its tombstones and its quarantine.
+        public var reaping: ReapReport
+    }
+
+    /// What one member reports about reaping.
+    public struct ReapReport: Hashable, Sendable, Codable {
+        /// The generation of its store, in decimal. Members differ by at most one.
+        public var generation: String
+        /// Whether an operator has paused its rounds.
+        public var paused: Bool
+        /// Whether a round is yet to end that was asked for, or that began before a pause.
+        public var pending: Bool
+        /// Whether its store is out of service until other members have vouched for its copies.
+        public var revalidating: Bool
+        /// The number of its deleted keys.
+        public var tombstones: Int
+        /// The number of keys that its rounds have removed from all owners since it started.
+        public var reapedKeys: Int
+        /// The number of keys in its quarantine.
+        public var quarantined: Int
+        /// The names of the members because of which its last round has left tombstones.
+        public var blockedBy: [String]
     }
 
     /// The number of keys whose copies still differed after the last comparisons.
@@ -48,6 +72,10 @@ public struct RepairStatus: Hashable, Sendable, Codable {
     public var divergentTokens: [String]
     /// The number of deleted keys, with each copy counted.
     public var tombstones: Int
+    /// The number of quarantined keys, with each copy counted.
+    public var quarantined: Int
+    /// The names of the members that tombstones wait for, sorted.
+    public var reapBlockedBy: [String]
     /// The reports of the members, sorted by name.
     public var members: [Report]
     /// The names of the members that have not reported, because they are down or run a release before 0.3.
@@ -55,16 +83,23 @@ public struct RepairStatus: Hashable, Sendable, Codable {
 
     /// Combines the statistics of some members. A key that differs anywhere differs between each of its owners and
     /// another one, so every owner counts all divergent keys of a partition.
-    public init(of records: [Member], statistics: [NodeID: NodeStatistics]) {
-        (members, unreported, tombstones) = ([], [], 0)
+    ///
+    /// - Parameter only: The one member to report on, or `nil` for all.
+    public init(of records: [Member], only: NodeID? = nil, statistics: [NodeID: NodeStatistics]) {
+        (members, unreported) = ([], [])
         var counts: [PartitionID: Int] = [:]
-        for record in records.sorted(by: { ($0.name, $0.id) < ($1.name, $1.id) }) {
+        for record in records.sorted(by: { ($0.name, $0.id) < ($1.name, $1.id) }) where only ?? record.id == record.id {
             guard let numbers = statistics[record.id], let summary = numbers.repair else {
                 unreported.append(record.name)
                 continue
             }
             counts.merge(summary.divergentKeys, uniquingKeysWith: max)
-            tombstones &+= Int(clamping: numbers.tombstones ?? 0)
+            let reaping = numbers.reaping ?? ReapSummary()
+            let reapReport = ReapReport(
+                generation: "\(reaping.generation.number)", paused: reaping.isPaused, pending: reaping.isPending,
+                revalidating: reaping.isRevalidating, tombstones: Int(clamping: numbers.tombstones ?? 0),
+                reapedKeys: reaping.reapedKeys, quarantined: reaping.quarantinedKeys,
+                blockedBy: records.filter { reaping.blockers.contains($0.id) }.map(\.name).sorted())
             members.append(
                 Report(
                     id: record.id.description, name: record.name, paused: summary.isPaused,
@@ -72,8 +107,12 @@ public struct RepairStatus: Hashable, Sendable, Codable {
                     asOfSeconds: summary.ageMilliseconds.map { Double($0) / 1000 },
                     pendingComparisons: summary.pendingComparisons, repairedKeys: summary.repairedKeys,
                     damagedRecords: Int(clamping: numbers.damagedRecords), scrubPercent: summary.scrubPercent,
-                    scrubPasses: summary.scrubPasses))
+                    scrubPasses: summary.scrubPasses, reaping: reapReport))
         }
+        tombstones = members.reduce(0) { $0 &+ $1.reaping.tombstones }
+        quarantined = members.reduce(0) { $0 &+ $1.reaping.quarantined }
+        // The first owner of a tombstone may be the member that is down.
+        reapBlockedBy = tombstones == 0 ? [] : Set(members.flatMap(\.reaping.blockedBy) + unreported).sorted()
         partitions = counts.sorted { $0.key < $1.key }.map {
             Partition(partition: Int($0.key.index), divergentKeys: $0.value)
         }
@@ -87,13 +126,19 @@ public struct RepairStatus: Hashable, Sendable, Codable {
 /// A request for the ``RepairStatus``, after an optional action. RPC carries its encoding as JSON.
 public struct RepairRequest: Hashable, Sendable, Codable {
     /// What an operator can do (`RepairCommand`).
-    public enum Action: String, Hashable, Sendable, Codable {
+    public enum Action: String, CaseIterable, Sendable, Codable {
         /// Compare all copies now.
         case compare
         /// Only count the keys that differ.
         case pause
         /// Repair them again.
         case resume
+        /// Begin a round of reaping now.
+        case reap
+        /// Begin no further rounds.
+        case pauseReaping = "pause-reaping"
+        /// Begin rounds again.
+        case resumeReaping = "resume-reaping"
 
         /// The command for the state machines.
         public var command: RepairCommand {
@@ -101,6 +146,9 @@ public struct RepairRequest: Hashable, Sendable, Codable {
             case .compare: .compare
             case .pause: .pause
             case .resume: .resume
+            case .reap: .reap
+            case .pauseReaping: .pauseReaping
+            case .resumeReaping: .resumeReaping
             }
         }
     }

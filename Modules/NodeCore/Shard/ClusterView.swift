@@ -1,3 +1,4 @@
+public import Causality
 public import Gossip
 public import Ring
 public import StateMachines
@@ -11,6 +12,8 @@ public final class ClusterView: Sendable {
     public let own: NodeID
     /// The index of this node in the ring, or `nil` if it is not a member.
     public let ownIndex: MemberIndex?
+    /// The generation under which requests begin. Every copy that they read from now on is at least as recent.
+    public let generation: ReapGeneration
 
     private let reachable: [Bool]
     private let usesLeases: [Bool]
@@ -21,10 +24,12 @@ public final class ClusterView: Sendable {
     ///
     /// - Parameters:
     ///   - unreachable: The members that cannot be reached.
-    ///   - elsewhere: The addresses that gossip uses for members, if they differ from those in the members' records.
+    ///   - gossipAddresses: The addresses that gossip uses for members, if they differ from those in their records.
     public init(
-        ring: HashRing, own: NodeID, unreachable: Set<NodeID>, gossipAddresses: [NodeID: GossipAddress] = [:]
+        ring: HashRing, own: NodeID, unreachable: Set<NodeID>, gossipAddresses: [NodeID: GossipAddress] = [:],
+        generation: ReapGeneration = .first
     ) {
+        self.generation = generation
         self.gossipAddresses = gossipAddresses
         self.ring = ring
         self.own = own

@@ -1,3 +1,4 @@
+import Causality
 import Coordinator
 import Hashing
 import StateMachines
@@ -32,6 +33,8 @@ struct GetWork {
     let token: Token
     let began: Instant
     let deadline: Instant
+    /// The generation when the read began, which everything that it has read carries.
+    let generation: ReapGeneration
     var plan: ReplicaPlan
     var coordination: GetCoordination
     /// The time of the ``GetAlarm/fallback`` that follows a hedge.

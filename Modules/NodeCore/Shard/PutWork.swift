@@ -22,6 +22,8 @@ struct ReceivedPut {
 /// A write that this node coordinates.
 struct PutWork {
     let put: ReceivedPut
+    /// The generation before the object was made. A restart keeps it, because the object stays the same.
+    let generation: ReapGeneration
     var plan: ReplicaPlan
     /// The position of this node in the plan.
     var own: Int

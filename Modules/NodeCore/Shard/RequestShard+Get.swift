@@ -28,7 +28,8 @@ extension RequestShard {
         let canHedge = coordination.canHedge
         let alarmTime = canHedge ? min(fallbackTime, now.advanced(byNanoseconds: hedge.delay)) : fallbackTime
         let work = GetWork(
-            request: request, recipient: recipient, token: token, began: began, deadline: deadline, plan: plan,
+            request: request, recipient: recipient, token: token, began: began, deadline: deadline,
+            generation: view.generation, plan: plan,
             coordination: coordination, fallbackTime: fallbackTime, alarm: canHedge ? .hedge : .fallback)
         guard let slot = gets.insert(work, alarm: alarmTime) else {
             fail(

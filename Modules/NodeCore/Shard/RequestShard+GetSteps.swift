@@ -20,7 +20,9 @@ extension RequestShard {
             if node == view.own {
                 effects.emit(.load(call, token: work.token.value, key: work.request.key))
             } else {
-                effects.emit(.send(.read(key: work.request.key, view: work.plan.placement), to: node, call: call))
+                let read = ReplicaRequest.read(
+                    key: work.request.key, view: work.plan.placement, generation: work.generation)
+                effects.emit(.send(read, to: node, call: call))
             }
         }
         if let result = work.coordination.result, !step.writeBack.isEmpty {
@@ -33,7 +35,7 @@ extension RequestShard {
         if let merged = work.coordination.merged, !step.repair.isEmpty {
             effects.emit(.observe(.repaired(replicas: step.repair.count)))
             for position in step.repair {
-                repair(work.request.key, work.token, merged, at: work.plan.node(at: position), into: &effects)
+                repair(work, with: merged, at: work.plan.node(at: position), into: &effects)
             }
         }
         if step.isFinished {
@@ -98,11 +100,14 @@ extension RequestShard {
                     disagreed(slot, work, at: now, into: &effects)
                     continue
                 }
-                effects.emit(.store(call, .merge(token: work.token.value, key: key, object: result)))
+                effects.emit(
+                    .store(call, .merge(token: work.token.value, key: key, object: result, generation: work.generation))
+                )
                 reportIfNotOwner(work.token, into: &effects)
             } else {
-                let purpose = StorePurpose.write(work.plan.placement)
-                effects.emit(.send(.store(key: key, object: result, purpose: purpose), to: node, call: call))
+                let store = ReplicaRequest.store(
+                    key: key, object: result, purpose: .write(work.plan.placement), generation: work.generation)
+                effects.emit(.send(store, to: node, call: call))
             }
         }
         if wasRejectedBefore, let own = work.plan.ownPosition {
@@ -113,15 +118,16 @@ extension RequestShard {
     /// Sends the merged object to a replica that was stale. Nobody waits for the outcome: if this fails, the next read
     /// that asks the replica repairs it.
     private func repair(
-        _ key: ByteBuffer, _ token: Token, _ object: Object, at node: NodeID,
-        into effects: inout Effects<ShardEffect>
+        _ work: GetWork, with object: Object, at node: NodeID, into effects: inout Effects<ShardEffect>
     ) {
         if PlantedBug.readRepairMendsItsCoordinatorOnly.isPlanted, node != view.own { return }
+        let (key, token, generation) = (work.request.key, work.token, work.generation)
         if node == view.own {
-            effects.emit(.store(.ignored, .merge(token: token.value, key: key, object: object)))
+            effects.emit(.store(.ignored, .merge(token: token.value, key: key, object: object, generation: generation)))
             reportIfNotOwner(token, into: &effects)
         } else {
-            effects.emit(.send(.store(key: key, object: object, purpose: .repair), to: node, call: .ignored))
+            let store = ReplicaRequest.store(key: key, object: object, purpose: .repair, generation: generation)
+            effects.emit(.send(store, to: node, call: .ignored))
         }
     }
 

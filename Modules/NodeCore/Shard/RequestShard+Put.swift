@@ -42,14 +42,17 @@ extension RequestShard {
     ///
     /// - Parameters:
     ///   - rejectedBy: The nodes that were asked to coordinate the write before, and rejected it.
-    ///   - recovered: What the other replicas have of the key, if the local copy is damaged.
+    ///   - recovered: What the other replicas have of the key, if the local copy is damaged, and a generation
+    ///     from before they were asked.
     mutating func coordinate(
-        _ put: ReceivedPut, _ plan: ReplicaPlan, as own: Int, rejectedBy: PositionSet = [], recovered: Object? = nil,
+        _ put: ReceivedPut, _ plan: ReplicaPlan, as own: Int, rejectedBy: PositionSet = [],
+        recovered: (object: Object, generation: ReapGeneration)? = nil,
         at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         let request = put.request
         let work = PutWork(
-            put: put, plan: plan, own: own, coordination: coordination(of: request, plan, own: own),
+            put: put, generation: recovered?.generation ?? view.generation, plan: plan, own: own,
+            coordination: coordination(of: request, plan, own: own),
             rejectedBy: rejectedBy)
         let alarm = min(put.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
         guard let slot = puts.insert(work, alarm: alarm) else {
@@ -65,8 +68,8 @@ extension RequestShard {
                 .write(
                     ClientWrite(
                         token: put.token.value, key: request.key, content: request.content, seeing: request.seeing,
-                        precondition: request.precondition, expiry: request.expiry, recovered: recovered,
-                        latest: put.latest))))
+                        precondition: request.precondition, expiry: request.expiry, recovered: recovered?.object,
+                        generation: work.generation, latest: put.latest))))
         reportIfNotOwner(put.token, into: &effects)
     }
 
@@ -104,8 +107,8 @@ extension RequestShard {
         case .refused(let refusal):
             puts.remove(call.slot)
             let failure = Self.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)
-            if case .storage = refusal, !work.put.isFromPeer {
-                // The disk of this node failed, but other nodes may be able to take the write.
+            if refusal.isLocal, !work.put.isFromPeer {
+                // The store of this node is out of service, but other nodes may be able to take the write.
                 coordinateElsewhere(work, after: failure, at: now, into: &effects)
             } else {
                 fail(failure, work.put, at: now, into: &effects)
@@ -142,7 +145,8 @@ extension RequestShard {
         }
         // This uses a new call ID, because the store may still report the commit of the first attempt's batch.
         coordinate(
-            put, work.plan, as: work.own, rejectedBy: work.rejectedBy, recovered: recovered ?? Object(), at: now,
+            put, work.plan, as: work.own, rejectedBy: work.rejectedBy,
+            recovered: (recovered ?? Object(), work.generation), at: now,
             into: &effects)
     }
 
@@ -182,8 +186,15 @@ extension RequestShard {
             .tooLarge(limit: limit)
         case .overLimit(.contextTooLarge(let limit)):
             .invalid("with this context, that of the key would exceed \(limit) entries")
-        case .busy, .tooLate: .busy(retryAfterMilliseconds: retryAfter)
+        case .busy, .tooLate, .otherGeneration, .suspended: .busy(retryAfterMilliseconds: retryAfter)
         case .storage(let failure): .storage(failure.description, outcome: .notApplied)
         }
+    }
+}
+
+extension StoreRefusal {
+    /// Whether the reason is the state of this node's store, and may last.
+    fileprivate var isLocal: Bool {
+        if case .storage = self { true } else { self == .suspended }
     }
 }

@@ -116,7 +116,7 @@ extension RequestShard {
                     CallID(.puts, slot, position: own),
                     .merge(
                         token: work.put.token.value, key: work.put.request.key,
-                        object: work.prepared?.object ?? Object())))
+                        object: work.prepared?.object ?? Object(), generation: work.generation)))
             reportIfNotOwner(work.put.token, into: &effects)
         }
     }

@@ -15,13 +15,15 @@ extension RequestShard {
         if let object = work.prepared?.object {
             let key = work.put.request.key
             for position in step.send {
-                let request = ReplicaRequest.store(key: key, object: object, purpose: .write(work.plan.placement))
+                let request = ReplicaRequest.store(
+                    key: key, object: object, purpose: .write(work.plan.placement), generation: work.generation)
                 effects.emit(
                     .send(request, to: work.plan.node(at: position), call: CallID(.puts, slot, position: position)))
             }
             for position in step.sendToFallbacks {
                 effects.emit(.observe(.fallbackUsed))
-                let request = ReplicaRequest.store(key: key, object: object, purpose: .fallback)
+                let request = ReplicaRequest.store(
+                    key: key, object: object, purpose: .fallback, generation: work.generation)
                 effects.emit(
                     .send(request, to: work.plan.node(at: position), call: CallID(.puts, slot, position: position)))
             }

@@ -19,15 +19,16 @@ extension RequestShard {
         _ request: ReplicaRequest, for caller: Caller, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         switch request {
-        case .read(let key, let placement):
+        case .read(let key, let placement, let generation):
             let token = view.ring.tokenSpace.token(of: key)
-            guard agrees(placement, about: token) else {
+            // If either node has gone back in time, its copy must not be merged with the other's.
+            guard generation.overlaps(view.generation), agrees(placement, about: token) else {
                 effects.emit(.answerPeer(.differentView(view.ring.epoch), to: caller))
                 return
             }
             guard let slot = accept(caller, at: now, into: &effects) else { return }
             effects.emit(.load(CallID(.served, slot), token: token.value, key: key))
-        case .store(let key, let object, let purpose):
+        case .store(let key, let object, let purpose, let generation):
             let token = view.ring.tokenSpace.token(of: key)
             // A node that has left may be stopped at any time, and takes its copies with it.
             guard view.ownIndex != nil else {
@@ -39,7 +40,8 @@ extension RequestShard {
                 return
             }
             guard let slot = accept(caller, at: now, into: &effects) else { return }
-            effects.emit(.store(CallID(.served, slot), .merge(token: token.value, key: key, object: object)))
+            let merge = StoreOperation.merge(token: token.value, key: key, object: object, generation: generation)
+            effects.emit(.store(CallID(.served, slot), merge))
             reportIfNotOwner(token, into: &effects)
             if PlantedBug.replicaAnswersBeforeCommit.isPlanted {
                 committedForPeer(slot, nil, at: now, into: &effects)
@@ -84,7 +86,13 @@ extension RequestShard {
         _ slot: SlotID, _ operation: PreparedOperation, into effects: inout Effects<ShardEffect>
     ) {
         guard case .refused(let refusal) = operation, let work = served.remove(slot) else { return }
-        effects.emit(.answerPeer(refusal == .busy ? .busy : .failed, to: work.caller))
+        let response: ReplicaResponse =
+            switch refusal {
+            case .busy, .suspended: .busy
+            case .otherGeneration: .differentView(view.ring.epoch)
+            default: .failed
+            }
+        effects.emit(.answerPeer(response, to: work.caller))
     }
 
     mutating func committedForPeer(

@@ -53,13 +53,13 @@ extension StoreOperation {
         switch self {
         case .write(let write):
             return overhead + write.key.readableBytes + write.content.byteCount
-        case .merge(_, let key, let object):
+        case .merge(_, let key, let object, _):
             return object.siblings.reduce(overhead + key.readableBytes + object.context.entryCount * 32) {
                 $0 + overhead + $1.content.byteCount
             }
         case .hint(_, _, let key), .dropHint(_, _, let key, _):
             return overhead + key.readableBytes
-        case .dropIfUnchanged, .clearDirty:
+        case .dropIfUnchanged, .clearDirty, .reaping:
             return overhead
         }
     }

@@ -13,7 +13,9 @@ public struct StoreMaintenance {
     private var policy: MaintenancePolicy
     /// The time up to which values have certainly expired, in seconds since 1970, or 0 if it is not known. Compaction
     /// drops the bytes of these values.
-    public var endedBy: UInt32 = 0
+    public var endedBy: UInt32 = 0 {
+        didSet { store.noteExpiry(upTo: endedBy) }
+    }
     private var checksAt: Instant
     private var syncsAt: Instant
     /// The reason why the store rejects writes, or `nil` if it accepts them.
@@ -114,7 +116,9 @@ public struct StoreMaintenance {
 
     private mutating func reportDamage(into observations: inout Effects<StoreObservation>) {
         let damage = engine.takeDamage()
-        if !damage.isEmpty { observations.emit(.damaged(damage)) }
+        guard !damage.isEmpty else { return }
+        store.restoreGeneration(damagedIn: damage)
+        observations.emit(.damaged(damage))
     }
 
     /// Reports when the store begins or stops to reject writes. A failure that every attempt repeats is reported once.

@@ -50,7 +50,10 @@ extension ObjectReader {
             return .described(
                 found.map { TransferEntry(key: $0.key, object: $0.object) },
                 isDamaged: !unreadable.isEmpty || found.isEmpty && mayLackRecords,
-                hintRecipients: try hintRecipients(of: token))
+                hintRecipients: try hintRecipients(of: token),
+                isQuarantined: !page(of: .quarantine, tokens: token...token, limit: 1).entries.isEmpty)
+        case .survey(let sequence):
+            return .surveyed(survey(since: sequence, in: space))
         }
     }
 
@@ -59,16 +62,9 @@ extension ObjectReader {
         let partition = space.partition(of: first)
         let end = space.tokens(of: partition).upperBound
         let page = page(tokens: first...end, limit: Self.pageLimit)
-        var (entries, byteCount) = ([IndexEntry](), 0)
-        var last = page.next.map { $0 - 1 } ?? end
-        for entry in page.entries {
-            if byteCount >= HandoffLimits.batchBytes, entry.token != entries.last?.token {
-                last = entry.token - 1
-                break
-            }
-            entries.append(entry)
-            byteCount += entry.byteCount
-        }
+        let (entries, rest) = page.entries.firstBatch
+        let last = (rest ?? page.next).map { $0 - 1 } ?? end
+        let byteCount = entries.reduce(0) { $0 + $1.byteCount }
         _ = try objects(of: entries)
         // A key that is stored and dropped again during one check can mislead it, but hardly two in a row.
         let isWrong = last == end && (0..<2).allSatisfy { _ in isDigestWrong(of: partition, in: space) }
@@ -91,5 +87,19 @@ extension ObjectReader {
             page.entries.forEach(body)
             next = page.next
         }
+    }
+}
+
+extension [IndexEntry] {
+    /// The first entries that fill a batch, with all of their last token, and the token of the next one, if any.
+    var firstBatch: (entries: [IndexEntry], next: UInt64?) {
+        var byteCount = 0
+        for (index, entry) in enumerated() {
+            if byteCount >= HandoffLimits.batchBytes, entry.token != self[index - 1].token {
+                return (Array(self[..<index]), entry.token)
+            }
+            byteCount += entry.byteCount
+        }
+        return (self, nil)
     }
 }

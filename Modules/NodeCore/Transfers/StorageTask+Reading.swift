@@ -11,13 +11,17 @@ extension StorageTask {
     public func operations(in space: TokenSpace) -> [StoreOperation]? {
         switch self {
         case .merge(let entries):
-            entries.map { .merge(token: space.token(of: $0.key).value, key: $0.key, object: $0.object) }
+            entries.map {
+                .merge(token: space.token(of: $0.key).value, key: $0.key, object: $0.object, generation: $0.generation)
+            }
         case .dropHints(let recipient, let entries):
             entries.map { .dropHint(recipient: recipient, token: $0.token, key: $0.key, sequence: $0.sequence) }
         case .dropEntries(_, let entries):
             entries.map { .dropIfUnchanged(token: $0.token, hash: $0.hash) }
         case .clearDirty(let mark):
             [.clearDirty(mark)]
+        case .reaping(let task):
+            task.operations(in: space)?.map { .reaping($0) }
         case .pull, .compare, .scan, .loadEntries, .scanHints, .loadHinted, .preload, .inspect, .scrub:
             nil
         }
@@ -25,6 +29,7 @@ extension StorageTask {
 
     /// Carries out a task that only reads. May wait for the disk.
     public func read(from reader: ObjectReader, ring configuration: RingConfiguration) -> StorageAnswer {
+        guard !reader.isSuspended || worksWhileSuspended else { return .failed }
         do throws(StorageFailure) {
             switch self {
             case .pull(let request, let refused, let heldCount):
@@ -48,11 +53,21 @@ extension StorageTask {
                 return .inspected(try reader.report(query, in: configuration.tokenSpace))
             case .scrub(let from):
                 return try reader.scrub(from: from, in: configuration.tokenSpace)
+            case .reaping(let task):
+                return try task.read(from: reader, in: configuration.tokenSpace)
             case .merge, .dropHints, .dropEntries, .clearDirty:
                 return .failed
             }
         } catch {
             return .failed
+        }
+    }
+
+    /// Whether the task shows no copy to another node.
+    private var worksWhileSuspended: Bool {
+        switch self {
+        case .inspect(.survey), .reaping(.scanDoubtful), .reaping(.loadQuarantined), .scan, .scanHints: true
+        default: false
         }
     }
 }
@@ -61,14 +76,21 @@ extension ObjectReader {
     func list(
         _ partitions: PartitionSet, from: UInt64, limit: Int, _ space: TokenSpace
     ) -> (entries: [OfferRequest.Entry], next: UInt64?) {
-        var entries: [OfferRequest.Entry] = []
+        let (entries, next) = page(of: partitions, from: from, limit: limit, space)
+        return (entries.map(OfferRequest.Entry.init), next)
+    }
+
+    func page(
+        of partitions: PartitionSet, from: UInt64, limit: Int, _ space: TokenSpace
+    ) -> (entries: [IndexEntry], next: UInt64?) {
+        var entries: [IndexEntry] = []
         for partition in partitions {
             let tokens = space.tokens(of: partition)
             guard from <= tokens.upperBound else { continue }
             let first = max(from, tokens.lowerBound)
             guard entries.count < limit else { return (entries, first) }
             let page = page(tokens: first...tokens.upperBound, limit: limit - entries.count)
-            entries += page.entries.map { .init(token: $0.token, hash: $0.hash) }
+            entries += page.entries
             if let next = page.next { return (entries, next) }
         }
         return (entries, nil)
@@ -81,6 +103,7 @@ extension ObjectReader {
     ) throws(StorageFailure) -> PulledBatch {
         // Check this before reading: once the missing records are restored, the store forgets the loss.
         var damaged = mayLackRecords ? request.partitions : .none(of: configuration.partitions)
+        let generation = generation
         let byteLimit = min(max(request.byteLimit, 1), HandoffLimits.batchBytes)
         let known = Set(request.known.entries)
         var found: [IndexEntry] = []
@@ -130,7 +153,8 @@ extension ObjectReader {
         }
         let averageSize = UInt64(usage(of: 0...UInt64.max).bytes) / UInt64(max(heldCount, 1))
         return PulledBatch(
-            entries: entries.map { TransferEntry(key: $0.key, object: $0.object) }, next: next, refused: refused,
+            entries: entries.map { TransferEntry(key: $0.key, object: $0.object, generation: generation) }, next: next,
+            refused: refused,
             damaged: damaged, bytesLeft: averageSize * UInt64(partitionsLeft))
     }
 
@@ -180,6 +204,7 @@ extension ObjectReader {
     func loadEntries(
         _ wanted: [OfferRequest.Entry], byteLimit: Int
     ) throws(StorageFailure) -> (entries: [LoadedEntry], byteCount: Int) {
+        let generation = generation
         var loaded: [LoadedEntry] = []
         var byteCount = 0
         for entry in wanted where loaded.isEmpty || byteCount < byteLimit {
@@ -195,7 +220,7 @@ extension ObjectReader {
             byteCount += found[0].byteCount
             let object = try objects(of: [found[0]])[0]
             if let object {
-                loaded.append(.found(TransferEntry(key: object.key, object: object.object)))
+                loaded.append(.found(TransferEntry(key: object.key, object: object.object, generation: generation)))
             } else {
                 let isThere = entries(of: entry.token).contains { $0.hash == found[0].hash }
                 loaded.append(isThere ? .unreadable : .gone)
@@ -216,6 +241,7 @@ extension ObjectReader {
     }
 
     fileprivate func loadHintedCopies(_ wanted: [HintEntry], byteLimit: Int) throws(StorageFailure) -> StorageAnswer {
+        let generation = generation
         var loaded: [LoadedEntry] = []
         var byteCount = 0
         for hint in wanted where loaded.isEmpty || byteCount < byteLimit {
@@ -228,7 +254,7 @@ extension ObjectReader {
             }
             if let object {
                 byteCount += entries(of: hint.token).first?.byteCount ?? 0
-                loaded.append(.found(TransferEntry(key: hint.key, object: object)))
+                loaded.append(.found(TransferEntry(key: hint.key, object: object, generation: generation)))
             } else {
                 // If the copy exists but is damaged, the hint stays until the copy is repaired.
                 loaded.append(entries(of: hint.token).isEmpty ? .gone : .unreadable)

@@ -1,7 +1,10 @@
 import AntiEntropy
+import Causality
+import Reaping
 import ReplicaHandoff
 import Ring
 import StateMachines
+import Storage
 
 /// The transfer machines of a node: why data moves.
 public enum TransferKind: Hashable, Sendable, CaseIterable {
@@ -15,6 +18,10 @@ public enum TransferKind: Hashable, Sendable, CaseIterable {
     case repair
     /// Reads all objects to find damage (`Scrub`).
     case scrub
+    /// Removes tombstones that are no longer needed (`Reaper`).
+    case reaper
+    /// Keeps the store in step with the cluster's generation (`GenerationKeeper`).
+    case generations
 }
 
 /// Runs the transfer machines of a node, and routes events to them.
@@ -31,9 +38,13 @@ struct TransferHost: ~Copyable {
     private(set) var outbound: OutboundTransfer
     private(set) var repair: ReplicaRepair
     private(set) var scrub: Scrub
+    private(set) var reaper: Reaper
+    private(set) var generations: GenerationKeeper
     private var effects = Effects<TransferEffect>()
 
-    init(partitionCount: Int, configuration: ControlConfiguration, generator: inout SeededGenerator) {
+    init(
+        partitionCount: Int, store: ObjectReader?, configuration: ControlConfiguration, generator: inout SeededGenerator
+    ) {
         inbound = InboundTransfer(
             partitionCount: partitionCount, configuration: configuration.inbound, seed: generator.next())
         hints = HintDelivery(configuration: configuration.hints, seed: generator.next())
@@ -41,12 +52,16 @@ struct TransferHost: ~Copyable {
         outbound = OutboundTransfer(partitionCount: partitionCount, configuration: configuration.outbound, seed: seed)
         repair = ReplicaRepair(configuration: configuration.repair, seed: seed &+ 1)
         scrub = Scrub(period: configuration.repair.scrubPeriod, space: configuration.ring.tokenSpace, seed: seed &+ 2)
+        reaper = Reaper(configuration: configuration.reaping)
+        generations = GenerationKeeper(
+            store?.generation ?? .first, isSuspended: store?.isSuspended ?? false, configuration: configuration.reaping)
     }
 
     /// The earliest deadline of the machines.
     var nextDeadline: Instant? {
         inbound.nextDeadline.orEarlier(hints.nextDeadline).orEarlier(outbound.nextDeadline)
-            .orEarlier(repair.nextDeadline).orEarlier(scrub.nextDeadline)
+            .orEarlier(repair.nextDeadline).orEarlier(scrub.nextDeadline).orEarlier(reaper.nextDeadline).orEarlier(
+                generations.nextDeadline)
     }
 
     /// Passes an event to one machine, and returns the machine's effects.
@@ -57,6 +72,8 @@ struct TransferHost: ~Copyable {
         case .outbound: outbound.receive(event, at: now, into: &effects)
         case .repair: repair.receive(event, at: now, into: &effects)
         case .scrub: scrub.receive(event, at: now, into: &effects)
+        case .reaper: reaper.receive(event, at: now, into: &effects)
+        case .generations: generations.receive(event, at: now, into: &effects)
         }
         return effects.takeAll()
     }
@@ -69,6 +86,8 @@ struct TransferHost: ~Copyable {
         case .outbound: outbound.expire(at: now, into: &effects)
         case .repair: repair.expire(at: now, into: &effects)
         case .scrub: scrub.expire(at: now, into: &effects)
+        case .reaper: reaper.expire(at: now, into: &effects)
+        case .generations: generations.expire(at: now, into: &effects)
         }
         return effects.takeAll()
     }

@@ -42,7 +42,7 @@ public final class SingleThreadedNode: StateMachine {
     let identity: IdentityFile
     let membershipFile: MembershipFile
     let engine: any StorageEngine
-    let store: ObjectStore
+    package let store: ObjectStore
     var maintenance: StoreMaintenance
     var storeObservations = Effects<StoreObservation>(capacity: 1)
     /// When the store's next maintenance is due.
@@ -93,7 +93,7 @@ public final class SingleThreadedNode: StateMachine {
         maintenance = StoreMaintenance(of: store, on: engine, policy: configuration.maintenance, at: now)
         control = ControlPlane(
             own: identity.node, membership: home.membership, restoredIncarnation: identity.incarnation,
-            configuration: configuration.control, seed: seed)
+            store: store.reader, configuration: configuration.control, seed: seed)
         queue = StoreQueue(ring: ring)
         queue.admission = configuration.admission
         ports = (0..<max(configuration.shards, 1)).map { [mailbox] in StoreMailbox.Port(mailbox, shard: $0) }
@@ -291,7 +291,9 @@ public final class SingleThreadedNode: StateMachine {
     @discardableResult
     public func compact(budget: Int, at now: Instant) throws(StorageFailure) -> CompactionProgress {
         let progress = try engine.compactStep(budget: budget, endedBy: endedBy(at: now))
-        let damaged = PartitionSet(damagedIn: engine.takeDamage(), of: configuration.control.ring)
+        let damage = engine.takeDamage()
+        store.restoreGeneration(damagedIn: damage)
+        let damaged = PartitionSet(damagedIn: damage, of: configuration.control.ring)
         if !damaged.isEmpty {
             inbox.emit(.control(.transfer(.damaged(damaged))))
         }

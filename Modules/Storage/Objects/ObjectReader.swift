@@ -1,10 +1,12 @@
 public import Causality
+import PlantedBugs
 public import Ring
 public import StateMachines
 
 /// Reads objects and hints. Any number of threads can use it, at the same time as the one that writes.
 public struct ObjectReader: Sendable {
     let engine: any StorageEngine
+    let shared = SharedStoreState()
 
     /// Creates a reader of the objects in `engine`.
     public init(engine: any StorageEngine) {
@@ -34,8 +36,10 @@ public struct ObjectReader: Sendable {
     }
 
     /// Returns the local copy of a key, or `nil` if there never was one. Throws ``StorageFailure/damaged`` if that is
-    /// unknown, because the copy is damaged or may be among the lost records.
+    /// unknown, because the copy is damaged or may be among the lost records, and ``StorageFailure/busy`` if the
+    /// store ``isSuspended``.
     public func read(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> Object? {
+        guard !isSuspended || PlantedBug.suspendedStoreIsRead.isPlanted else { throw .busy }
         // Get this before the record, because the loss may be cleared between the two, once the missing records have
         // been recovered.
         let loss = engine.lossSequence
@@ -72,6 +76,7 @@ public struct ObjectReader: Sendable {
 
     /// Reads as ``read(token:key:)`` does, but does not touch the disk.
     public func readIfCached(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> CachedObject {
+        guard !isSuspended else { throw .busy }
         let loss = engine.lossSequence
         return switch try engine.getIfCached(.objects, token: token, key: key) {
         case .found(let record): try copy(in: record, loss: loss).map { .found($0) } ?? .absent
@@ -87,8 +92,8 @@ public struct ObjectReader: Sendable {
 
     /// Returns the objects of these entries in the same order. One is `nil` if it was replaced or dropped in the
     /// meantime, or cannot be read.
-    public func objects(of entries: [IndexEntry]) throws(StorageFailure) -> [Entry?] {
-        try engine.readEach(entries, in: .objects).map { record in
+    public func objects(of entries: [IndexEntry], in space: Space = .objects) throws(StorageFailure) -> [Entry?] {
+        try engine.readEach(entries, in: space).map { record in
             guard let record, let object = Self.object(in: record) else { return nil }
             return Entry(token: record.token, key: record.key, object: object, hash: record.hash)
         }
@@ -168,14 +173,10 @@ public struct ObjectReader: Sendable {
     /// The number of hints, for all recipients.
     public var hintCount: Int { engine.usage(of: .hints, tokens: 0...UInt64.max).records }
 
-    /// Returns index entries of objects from the start of a token range, about `limit` of them, and the token to
+    /// Returns index entries from the start of a token range, about `limit` of them, and the token to
     /// continue from, or `nil` at the end of the range. Returns all entries of a token or none.
-    public func page(tokens: ClosedRange<UInt64>, limit: Int) -> (entries: [IndexEntry], next: UInt64?) {
-        page(of: .objects, tokens: tokens, limit: limit)
-    }
-
-    private func page(
-        of space: Space, tokens: ClosedRange<UInt64>, limit: Int
+    public func page(
+        of space: Space = .objects, tokens: ClosedRange<UInt64>, limit: Int
     ) -> (entries: [IndexEntry], next: UInt64?) {
         var entries = engine.scan(space, tokens: tokens, after: nil, limit: limit)
         guard entries.count >= limit, let last = entries.last else { return (entries, nil) }
@@ -189,7 +190,7 @@ public struct ObjectReader: Sendable {
         return (entries, last.token < tokens.upperBound ? last.token + 1 : nil)
     }
 
-    private static func object(in record: Record) -> Object? {
+    static func object(in record: Record) -> Object? {
         var value = record.value
         return (try? ObjectRecord(decoding: &value))?.object
     }

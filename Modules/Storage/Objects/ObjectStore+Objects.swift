@@ -33,6 +33,9 @@ extension ObjectStore {
             isProbeDue = true
             return .refused(.storage(failing))
         }
+        if let refusal = refusal(ofCopyFrom: write.recovered == nil ? reader.generation : write.generation) {
+            return .refused(refusal)
+        }
         let copy = try localCopy(token: write.token, key: write.key)
         var object = copy.object ?? Object()
         if let recovered = write.recovered { object.merge(recovered) }
@@ -131,16 +134,22 @@ extension ObjectStore {
     }
 
     /// Drops the copy with this hash, unless it was changed by an operation of the batch.
-    func dropIfUnchanged(token: UInt64, hash: UInt64) throws(StorageFailure) -> PreparedOperation {
+    func dropIfUnchanged(token: UInt64, hash: UInt64, as removal: Removal? = nil) throws(StorageFailure)
+        -> PreparedOperation
+    {
         let all = engine.scan(.objects, tokens: token...token, after: nil, limit: 64)
         let entries = all.filter {
             if PlantedBug.changedStrayIsDropped.isPlanted { return true }
+            if PlantedBug.rewrittenKeyIsReaped.isPlanted, removal == .reaped { return true }
             return $0.hash == hash
         }
         for case let record? in try engine.read(entries, in: .objects) where pending[record.key] == nil {
             if all.count > 1, try engine.intact(.objects, token: token, key: record.key)?.sequence != record.sequence {
                 // Recovery could not read the key of this older record. Dropping the key would hide the newest one.
                 continue
+            }
+            if let willRemove, let removal, let object = ObjectReader.object(in: record) {
+                willRemove(record.key, object, removal)
             }
             batch.drop(.objects, token: token, key: record.key, replacing: record.sequence)
             pending[record.key] = LocalCopy(object: nil, epoch: 0, sequence: nil)

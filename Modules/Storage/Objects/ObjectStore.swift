@@ -1,7 +1,8 @@
 public import Causality
 import PlantedBugs
 public import Ring
-import StateMachines
+package import StateMachines
+import Synchronization
 
 /// The objects and hints of one node, in a storage engine. It merges copies from other replicas, gives each client's
 /// write its dot, and commits operations in groups.
@@ -11,7 +12,8 @@ import StateMachines
 /// replicas before the commit, but it must not be acknowledged.
 ///
 /// Invariants:
-/// - A stored object is the merge of everything that was stored under its key, so its context only grows.
+/// - A stored object is the merge of everything that was stored under its key, so its context only grows, until
+///   it is dropped or reaped.
 /// - A dot is issued only once (``KeyEpoch``), even if writes are lost: epochs are reserved durably before they are
 ///   used.
 /// - A drop is a compare-and-drop: it never removes a state that the caller has not seen.
@@ -84,7 +86,14 @@ public final class ObjectStore {
     public internal(set) var isOutOfRoom = false
     /// How many damaged or lost copies were rebuilt from another replica's copy. A rebuilt copy may lack writes that
     /// only a third replica has, until it is repaired.
-    public internal(set) var rebuiltCopies = 0
+    public internal(set) var rebuiltCopies = 0 {
+        didSet { reader.shared.incidents.add(1, ordering: .releasing) }
+    }
+    /// The generation that the batch will store, and whether that ends a suspension.
+    var generationInBatch: ReapGeneration?
+    var endsSuspension = false
+    /// Tells the simulator's checkers of each copy that the store is about to give up.
+    package var willRemove: ((_ key: ByteBuffer, Object, Removal) -> Void)?
     /// The size of the largest failed batch in the log. A full disk may still have space for a smaller one.
     var failedByteCount = 0
     /// The size of the last value that a client wrote. If it was rejected, ``checkFreeSpace()`` looks for space for as
@@ -139,6 +148,7 @@ public final class ObjectStore {
         marks = try Self.readMarks(from: engine)
         // The first call reads the whole index, which would stall requests later.
         _ = engine.summaries(in: configuration.tokenSpace)
+        loadGeneration()
         reserveEpochs()
     }
 
@@ -154,7 +164,8 @@ public final class ObjectStore {
             switch consume operation {
             case .write(let write):
                 return try self.write(write, wall: wall)
-            case .merge(let token, let key, let object):
+            case .merge(let token, let key, let object, let generation):
+                if let refusal = refusal(ofCopyFrom: generation) { return .refused(refusal) }
                 return try merge(object, token: token, key: key, wall: wall)
             case .hint(let recipient, let token, let key):
                 return addHint(recipient: recipient, token: token, key: key)
@@ -165,6 +176,8 @@ public final class ObjectStore {
             case .clearDirty(let dirtyPartition):
                 clearDirty(dirtyPartition)
                 return .accepted
+            case .reaping(let operation):
+                return try prepare(operation)
             }
         } catch {
             return .refused(.storage(error))
@@ -181,6 +194,7 @@ public final class ObjectStore {
     public func commit() throws(StorageFailure) {
         defer {
             batchByteCount = 0
+            (generationInBatch, endsSuspension) = (nil, false)
             // Most are empty, and even emptying an empty one takes time.
             if !batch.isEmpty { batch.removeAll() }
             if !pending.isEmpty { pending.removeAll(keepingCapacity: true) }
@@ -200,6 +214,7 @@ public final class ObjectStore {
         if !batch.isEmpty {
             try append()
         }
+        if let generationInBatch { publish(generationInBatch) }
         if mustProbe, failing != nil {
             // No operation depends on the result.
             try? probe()
@@ -210,9 +225,10 @@ public final class ObjectStore {
         do {
             // ``prepare(_:wall:)`` has checked the space for each operation's own use.
             batch.use = .maintenance
-            try engine.append(batch, durability: configuration.durability)
+            try engine.append(batch, durability: generationInBatch == nil ? configuration.durability : .sync)
             unwrittenMarks.removeAll()
         } catch {
+            reader.shared.incidents.add(1, ordering: .releasing)
             failing = error
             failedByteCount = max(failedByteCount, (try? batch.byteCount()) ?? 0)
             abandonEpochs()

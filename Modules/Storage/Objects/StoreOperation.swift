@@ -6,8 +6,8 @@ public import StateMachines
 public enum StoreOperation: Sendable {
     /// A client's write, at the node that coordinates it. The store adds it to the local copy, with a new dot.
     case write(ClientWrite)
-    /// A copy from another replica, to be merged into the local one.
-    case merge(token: UInt64, key: ByteBuffer, object: Object)
+    /// A copy from another replica, to be merged into the local one, and the generation under which it was read.
+    case merge(token: UInt64, key: ByteBuffer, object: Object, generation: ReapGeneration = .first)
     /// A hint: this recipient lacks the local copy of the key.
     case hint(recipient: NodeID, token: UInt64, key: ByteBuffer)
     /// Removes a hint that was delivered, unless it was renewed after this sequence number.
@@ -16,6 +16,8 @@ public enum StoreOperation: Sendable {
     case dropIfUnchanged(token: UInt64, hash: UInt64)
     /// Removes a mark, since the partition was sent to its recipient.
     case clearDirty(DirtyPartition)
+    /// A step of the reaping of tombstones.
+    indirect case reaping(ReapingOperation)
 }
 
 /// A client's write, as its coordinator passes it to the store.
@@ -35,6 +37,8 @@ public struct ClientWrite: Sendable {
     /// What other replicas have of the key. If the local copy is damaged or lost, the write is rejected without this:
     /// the new copy would lack earlier writes, but look complete.
     public var recovered: Object?
+    /// The generation under which ``recovered`` was read.
+    public var generation: ReapGeneration
     /// The last instant at which the write may be prepared. After it, the client may have been told that the outcome is
     /// unknown, and other writes may have followed. The caller of ``ObjectStore/prepare(_:wall:)`` checks it.
     public var latest: Instant
@@ -43,7 +47,7 @@ public struct ClientWrite: Sendable {
     public init(
         token: UInt64, key: ByteBuffer, content: Sibling.Content, seeing: WriteContext,
         precondition: Precondition = .none, expiry: Expiry = .never, recovered: Object? = nil,
-        latest: Instant = .distantFuture
+        generation: ReapGeneration = .first, latest: Instant = .distantFuture
     ) {
         self.token = token
         self.key = key
@@ -52,6 +56,7 @@ public struct ClientWrite: Sendable {
         self.precondition = precondition
         self.expiry = expiry
         self.recovered = recovered
+        self.generation = generation
         self.latest = latest
     }
 }
@@ -80,6 +85,10 @@ public enum StoreRefusal: Error, Hashable, Sendable {
     case busy
     /// The write waited for longer than ``ClientWrite/latest``.
     case tooLate
+    /// The copy was read under a generation that does not overlap the store's.
+    case otherGeneration
+    /// The store is suspended (``ObjectReader/isSuspended``).
+    case suspended
     /// The local copy could not be read, or the disk cannot store the write.
     case storage(StorageFailure)
 }

@@ -2,9 +2,9 @@ public import StateMachines
 
 /// A request about the cluster rather than its data, answered by JSON.
 ///
-/// One byte: 1 cluster, 2 ring, 3 locate, 4 plan, 5 commit, 6 stop, 7 repair, 8 explain, 9 explain a token. After 3 and
-/// 8 follows the key, after 4, 5 and 7 the JSON of the request, each with a length prefix, and after 9 the token in 8
-/// bytes. Extension fields may follow.
+/// One byte: 1 cluster, 2 ring, 3 locate, 4 plan, 5 commit, 6 stop, 7 repair, 8 explain, 9 explain a token, 10
+/// quarantine. After 3 and 8 follows the key, after 4, 5, 7 and 10 the JSON of the request, each with a length prefix,
+/// and after 9 the token in 8 bytes. Extension fields may follow.
 public enum ClusterRequest: Hashable, Sendable {
     /// Get the members, the partitions that they hold, and the running transfers.
     case cluster
@@ -24,6 +24,8 @@ public enum ClusterRequest: Hashable, Sendable {
     case explain(key: ByteBuffer)
     /// Get what each member has of the key with a token.
     case explainToken(UInt64)
+    /// Get a page of the node's quarantine. The JSON has `from`, and may have `key` and `action`.
+    case quarantine(ByteBuffer)
 
     /// The maximum size of the answer in bytes, if the connection's frame limit allows it: 64 MiB.
     public static let answerByteLimit = 64 << 20
@@ -32,7 +34,7 @@ public enum ClusterRequest: Hashable, Sendable {
 
     private enum Tag: UInt8 {
         case cluster = 1
-        case ring, locate, plan, commit, stop, repair, explain, explainToken
+        case ring, locate, plan, commit, stop, repair, explain, explainToken, quarantine
     }
 
     /// Writes the request.
@@ -58,6 +60,9 @@ public enum ClusterRequest: Hashable, Sendable {
             buffer.writePrefixed(key)
         case .explainToken(let token):
             buffer.writeMultipleIntegers(Tag.explainToken.rawValue, token)
+        case .quarantine(let json):
+            buffer.writeInteger(Tag.quarantine.rawValue)
+            buffer.writePrefixed(json)
         case .repair(let json):
             buffer.writeInteger(Tag.repair.rawValue)
             buffer.writePrefixed(json)
@@ -78,6 +83,7 @@ public enum ClusterRequest: Hashable, Sendable {
         case .explain:
             self = .explain(key: try buffer.decodeFields { (reader) throws(DecodingFailure) in try reader.decodeKey() })
         case .explainToken: self = .explainToken(try buffer.decodeInteger("token"))
+        case .quarantine: self = .quarantine(try buffer.decodePrefixed(limit: Self.requestByteLimit, "quarantine"))
         case .repair: self = .repair(try buffer.decodePrefixed(limit: Self.requestByteLimit, "repair"))
         }
         try buffer.decodeExtensions("query")

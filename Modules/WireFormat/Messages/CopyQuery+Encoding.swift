@@ -14,11 +14,13 @@ import StateMachines
 //     3  list      partitions, first token, limit           list of entries, 0 or 1 and the next token
 //     4  missing   list of entries                          list of indices
 //     5  load      list of entries, byte limit              number of entries covered, the objects as one ZlibBatch
-//     6  describe  token                                    1 if damaged or 0, list of node IDs, the objects likewise
+//     6  describe  token                                    whether damaged and whether quarantined, a byte each;
+//                                                           list of node IDs, the objects likewise
+//     7  survey    sequence number                          as in ReapRequest+Encoding
 
 private enum Tag: UInt8 {
     case digests = 1
-    case cells, list, missing, load, describe
+    case cells, list, missing, load, describe, survey
 }
 
 extension CopyQuery {
@@ -48,6 +50,9 @@ extension CopyQuery {
             buffer.writeNumber(byteLimit)
         case .describe(let token):
             buffer.writeMultipleIntegers(Tag.describe.rawValue, token)
+        case .survey(let sequence):
+            buffer.writeInteger(Tag.survey.rawValue)
+            buffer.writeVarint(sequence)
         }
     }
 
@@ -75,6 +80,8 @@ extension CopyQuery {
                 try OfferRequest.decodeEntries(from: &buffer), byteLimit: try buffer.decodeNumber("byte limit"))
         case .describe:
             self = .describe(token: try buffer.decodeInteger("token"))
+        case .survey:
+            self = .survey(since: try buffer.decodeVarint("sequence number"))
         case nil:
             throw .invalid("query about copies")
         }
@@ -108,8 +115,11 @@ extension CopyReport {
             buffer.writeInteger(Tag.load.rawValue)
             buffer.writeNumber(count)
             TransferEntry.encode(entries, into: &buffer)
-        case .described(let entries, let isDamaged, let recipients):
-            buffer.writeMultipleIntegers(Tag.describe.rawValue, UInt8(isDamaged ? 1 : 0))
+        case .surveyed(let survey):
+            buffer.writeInteger(Tag.survey.rawValue)
+            survey.encode(into: &buffer)
+        case .described(let entries, let isDamaged, let recipients, let isQuarantined):
+            buffer.writeMultipleIntegers(Tag.describe.rawValue, UInt8(isDamaged ? 1 : 0), UInt8(isQuarantined ? 1 : 0))
             buffer.writeNumber(recipients.count)
             for node in recipients { buffer.writeNodeID(node) }
             TransferEntry.encode(entries, into: &buffer)
@@ -148,11 +158,16 @@ extension CopyReport {
             self = .loaded(try TransferEntry.decode(from: &buffer), count: count)
         case .describe:
             let isDamaged = try buffer.decodeFlag("damaged")
+            let isQuarantined = try buffer.decodeFlag("quarantined")
             var recipients: [NodeID] = []
             for _ in 0..<(try buffer.decodeCount(limit: 64, "hints")) {
                 recipients.append(try buffer.decodeNodeID("recipient"))
             }
-            self = .described(try TransferEntry.decode(from: &buffer), isDamaged: isDamaged, hintRecipients: recipients)
+            self = .described(
+                try TransferEntry.decode(from: &buffer), isDamaged: isDamaged, hintRecipients: recipients,
+                isQuarantined: isQuarantined)
+        case .survey:
+            self = .surveyed(try StoreSurvey(decoding: &buffer))
         case nil:
             throw .invalid("report about copies")
         }

@@ -25,4 +25,8 @@ extension ExtensionTag {
     static let knownEntries = ExtensionTag(rawValue: 11)
     /// In ``NodeStatistics``: the summary of anti-entropy. In a request for it, the field is empty.
     static let repair = ExtensionTag(rawValue: 12)
+    /// In a read, a store or a ``MembershipExchange``: the reap generation, a varint.
+    static let generation = ExtensionTag(rawValue: 13)
+    /// In ``NodeStatistics``: the summary of reaping.
+    static let reaping = ExtensionTag(rawValue: 14)
 }

@@ -8,7 +8,8 @@ public import StateMachines
 //     2   offer      partition varint, number of keys varint ≤ 4096, for each its token and hash: 16 bytes
 //     3   deliver    the entries as one ZlibBatch
 //     4   inspect    the query as in CopyQuery+Encoding
-//     5   direct     1 byte: 1 compare, 2 pause, 3 resume
+//     5   direct     1 byte: 1 compare, 2 pause, 3 resume, 4 reap, 5 pause reaping, 6 resume reaping
+//     6   reap       the request as in ReapRequest+Encoding
 //
 // Extension field of a pull: the known entries, as the last token that they cover in 8 bytes, their number, and for
 // each its token and hash. Only written if there is a limit or an entry.
@@ -16,7 +17,7 @@ public import StateMachines
 extension HandoffRequest {
     private enum Tag: UInt8 {
         case pull = 1
-        case offer, deliver, inspect, direct
+        case offer, deliver, inspect, direct, reap
     }
 
     /// Writes the request; delivered entries are compressed as one batch.
@@ -51,6 +52,10 @@ extension HandoffRequest {
             buffer.writeInteger(Tag.direct.rawValue)
             epoch.encode(into: &buffer)
             buffer.writeInteger(command.rawValue)
+        case .reap(let request, let epoch):
+            buffer.writeInteger(Tag.reap.rawValue)
+            epoch.encode(into: &buffer)
+            request.encode(into: &buffer)
         }
     }
 
@@ -86,6 +91,8 @@ extension HandoffRequest {
                 throw .invalid("repair command")
             }
             self = .direct(command, epoch: epoch)
+        case .reap:
+            self = .reap(try ReapRequest(decoding: &buffer), epoch: epoch)
         }
         try buffer.decodeExtensions("handoff request")
     }

@@ -1,10 +1,11 @@
+public import Causality
 public import Ring
 public import StateMachines
 
 /// A node's membership, sent to a peer. The request and the reply have the same form, and both sides merge, so that
 /// they converge.
 ///
-/// It has ten bytes of configuration, the encoded membership, and the clocks as an extension field of sixteen bytes.
+/// It has ten bytes of configuration, the encoded membership, and the clocks and the generation as extension fields.
 /// The configuration lets a node recognize a peer with another ring, or of another cluster with the same name, before
 /// it merges anything.
 public struct MembershipExchange: Hashable, Sendable {
@@ -16,24 +17,31 @@ public struct MembershipExchange: Hashable, Sendable {
     /// The members' common time when the sender replied, in milliseconds since 1970; 0 if the sender has not compared
     /// its clock with those of a majority.
     public var commonTime: UInt64
+    /// The generation of the store of the node that replies; the first one in a request.
+    public var generation: ReapGeneration
     /// All member records that the sender knows.
     public var membership: Membership
 
     /// Creates an exchange from its parts.
-    public init(configuration: RingConfiguration, clock: UInt64 = 0, commonTime: UInt64 = 0, membership: Membership) {
+    public init(
+        configuration: RingConfiguration, clock: UInt64 = 0, commonTime: UInt64 = 0,
+        generation: ReapGeneration = .first, membership: Membership
+    ) {
         self.configuration = configuration
         self.clock = clock
         self.commonTime = commonTime
+        self.generation = generation
         self.membership = membership
     }
 
-    /// Writes configuration, membership and, if the receiver reads extension fields, the clocks.
+    /// Writes configuration, membership and, if the receiver reads extension fields, the clocks and the generation.
     public func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
         configuration.encode(into: &buffer)
         membership.encode(into: &buffer)
         if isExtended, clock != 0 || commonTime != 0 {
             buffer.writeExtension(.clocks) { $0.writeMultipleIntegers(clock, commonTime) }
         }
+        if isExtended { generation.encodeField(into: &buffer) }
     }
 
     /// Decodes an exchange that fills the buffer.
@@ -46,8 +54,9 @@ public struct MembershipExchange: Hashable, Sendable {
     public init(decoding buffer: inout ByteBuffer, knowing known: Membership) throws(DecodingFailure) {
         configuration = try RingConfiguration(decoding: &buffer)
         membership = try Membership(decoding: &buffer, knowing: known)
-        (clock, commonTime) = (0, 0)
+        (clock, commonTime, generation) = (0, 0, .first)
         try buffer.decodeExtensions("membership") { (tag, field) throws(DecodingFailure) in
+            if tag == .generation { generation = try ReapGeneration(decoding: &field) }
             guard tag == .clocks else { return }
             clock = try field.decodeInteger("clock")
             commonTime = try field.decodeInteger("common time")

@@ -1,4 +1,5 @@
 public import AntiEntropy
+public import Reaping
 public import Ring
 public import StateMachines
 
@@ -40,6 +41,8 @@ public struct NodeStatistics: Hashable, Sendable {
     public var partitionSizes: [UInt64] = []
     /// What anti-entropy and the scrub have found; `nil` if it was not requested, or from a release before 0.3.
     public var repair: RepairSummary?
+    /// The state of reaping. It comes with ``repair``.
+    public var reaping: ReapSummary?
 
     /// The maximum number of transfers in a message.
     public static let transferLimit = 64
@@ -82,6 +85,9 @@ public struct NodeStatistics: Hashable, Sendable {
         if isExtended, let repair {
             buffer.writeExtension(.repair) { repair.encode(into: &$0) }
         }
+        if isExtended, let reaping {
+            buffer.writeExtension(.reaping) { reaping.encode(into: &$0) }
+        }
     }
 
     /// Decodes statistics that fill the buffer.
@@ -104,6 +110,7 @@ public struct NodeStatistics: Hashable, Sendable {
                     partitionSizes.append(try field.decodeVarint("the size of a partition"))
                 }
             case .repair: repair = try RepairSummary(decoding: &field)
+            case .reaping: reaping = try ReapSummary(decoding: &field)
             default: break
             }
         }

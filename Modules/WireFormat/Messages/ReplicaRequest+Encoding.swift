@@ -15,7 +15,7 @@ public import StateMachines
 //
 // Releases before 0.2 do not read 6 and 7.
 //
-// Extension fields may follow.
+// Extension field of a read or a store: the generation.
 
 extension ReplicaRequest {
     private enum Tag: UInt8 {
@@ -26,17 +26,18 @@ extension ReplicaRequest {
     /// Writes the request, without allocations other than the buffer's.
     public func encode(into buffer: inout ByteBuffer) {
         switch self {
-        case .read(let key, let view):
+        case .read(let key, let view, let generation):
             let limit = 1 + PlacementView.byteCount + ByteBuffer.prefixedByteLimit(key.readableBytes)
-            buffer.writeFields(byteLimit: limit) { writer in
+            buffer.writeFields(byteLimit: limit + ReapGeneration.fieldByteLimit) { writer in
                 writer.writeInteger(Tag.read.rawValue)
                 view.encode(into: &writer)
                 writer.writePrefixed(key)
             }
-        case .store(let key, let object, let purpose):
+            generation.encodeField(into: &buffer)
+        case .store(let key, let object, let purpose, let generation):
             let limit =
                 1 + PlacementView.byteCount + ByteBuffer.prefixedByteLimit(key.readableBytes) + object.encodedByteLimit
-            buffer.writeFields(byteLimit: limit) { writer in
+            buffer.writeFields(byteLimit: limit + ReapGeneration.fieldByteLimit) { writer in
                 switch purpose {
                 case .write(let view):
                     writer.writeInteger(Tag.write.rawValue)
@@ -49,6 +50,7 @@ extension ReplicaRequest {
                 writer.writePrefixed(key)
                 object.encode(into: &writer)
             }
+            generation.encodeField(into: &buffer)
         case .time:
             buffer.writeFields(byteLimit: 1) { $0.writeInteger(Tag.time.rawValue) }
         case .coordinate(let request, let view, let lease):
@@ -70,7 +72,18 @@ extension ReplicaRequest {
         self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
             try ReplicaRequest(decoding: &reader)
         }
-        try buffer.decodeExtensions("replica request")
+        try buffer.decodeExtensions("replica request") { (tag, field) throws(DecodingFailure) in
+            guard tag == .generation else { return }
+            switch self {
+            case .read(let key, let view, _):
+                self = .read(key: key, view: view, generation: try ReapGeneration(decoding: &field))
+            case .store(let key, let object, let purpose, _):
+                self = .store(
+                    key: key, object: object, purpose: purpose, generation: try ReapGeneration(decoding: &field))
+            case .coordinate, .time:
+                break
+            }
+        }
     }
 
     private init(decoding reader: inout FieldReader) throws(DecodingFailure) {

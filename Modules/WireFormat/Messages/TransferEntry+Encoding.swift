@@ -7,21 +7,26 @@ extension TransferEntry {
     /// batch, because a single entry can be as large as clients have made it, and has to fit.
     public static let batchByteLimit = 64 << 20
 
-    /// Writes key and object.
+    /// Writes key and object, and then the generation as a varint, unless it is the first.
     public func encode(into buffer: inout ByteBuffer) {
-        let limit = ByteBuffer.prefixedByteLimit(key.readableBytes) + object.encodedByteLimit
+        let limit =
+            ByteBuffer.prefixedByteLimit(key.readableBytes) + object.encodedByteLimit + ByteBuffer.varintByteLimit
         buffer.writeFields(byteLimit: limit) { writer in
             writer.writePrefixed(key)
             object.encode(into: &writer)
+            if generation != .first { writer.writeVarint(generation.number) }
         }
     }
 
-    /// Decodes what ``encode(into:)`` wrote; key and values are slices.
+    /// Decodes an entry that fills the buffer; key and values are slices.
     public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
             let key = try reader.decodeKey()
             return TransferEntry(key: key, object: try Object(decoding: &reader))
         }
+        guard buffer.readableBytes > 0 else { return }
+        generation = try ReapGeneration(decoding: &buffer)
+        guard generation != .first else { throw .invalid("entry of a batch") }
     }
 
     /// Writes entries as one ``ZlibBatch``. The receiver rejects more than `HandoffLimits.batchEntries` entries or more

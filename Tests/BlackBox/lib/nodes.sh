@@ -77,6 +77,15 @@ settle() {
     "$toystore" wait --at-most 60s 2>"$folder/waiting.log" || fail "the members do not get their data" "$folder/waiting.log"
 }
 
+# eventually COMMAND…: repeats a command until it succeeds; its output is in $folder/out.
+eventually() {
+    local deadline=$((SECONDS + 60))
+    until "$@" >"$folder/out" 2>&1; do
+        ((SECONDS <= deadline)) || fail "this does not succeed: $*" "$folder/out"
+        sleep 0.2
+    done
+}
+
 # says NAME PATTERN SECONDS: waits until the node's log matches.
 says() {
     local deadline=$((SECONDS + $3))

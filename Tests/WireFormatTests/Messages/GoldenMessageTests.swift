@@ -2,6 +2,7 @@ import AntiEntropy
 import Causality
 import Coordinator
 import Gossip
+import Reaping
 import Reconciliation
 import ReplicaHandoff
 import Ring
@@ -236,7 +237,7 @@ import WireFormat
             HandoffRequest.inspect(.describe(token: 9), epoch: Self.epoch), "04", Self.epochBytes, "06 0000000000000009"
         )
         let described = CopyReport.described(Self.entries, isDamaged: true, hintRecipients: [NodeID(high: 1, low: 2)])
-        try expectBatch(HandoffResponse.inspected(described), "08 06 01 01 0000000000000001 0000000000000002")
+        try expectBatch(HandoffResponse.inspected(described), "08 06 01 00 01 0000000000000001 0000000000000002")
 
         var summary = RepairSummary()
         (summary.isPaused, summary.pendingComparisons, summary.ageMilliseconds) = (true, 2, 2)
@@ -246,6 +247,32 @@ import WireFormat
         var statistics = NodeStatistics(keys: 0, bytes: 0, hintsPending: 0)
         statistics.repair = summary
         try expect(statistics, "00 00 00 00 0c 0012 01 02 03 04 05 06 01 07 08 01 0000000000000009")
+    }
+
+    @Test func `the messages of reaping`() throws {
+        let (entry, entryBytes) = (OfferRequest.Entry(token: 0xb1, hash: 0xc2), "00000000000000b1 00000000000000c2")
+        let generation = ReapGeneration(300)
+        let requests: [(ReapRequest, String)] = [
+            (.poll(generation, since: 9), "01 ac02 09"), (.confirm([entry]), "02 01 \(entryBytes)"),
+            (.drop([entry]), "03 01 \(entryBytes)"),
+        ]
+        for (request, bytes) in requests {
+            try expect(HandoffRequest.reap(request, epoch: Self.epoch), "06", Self.epochBytes, bytes)
+        }
+        try expect(HandoffRequest.inspect(.survey(since: 9), epoch: Self.epoch), "04", Self.epochBytes, "07 09")
+        let survey = StoreSurvey(
+            generation: generation, condition: .suspended, incidents: 3, sequence: 4, used: Self.holdings)
+        try expect(HandoffResponse.inspected(.surveyed(survey)), "08 07 ac02 02 03 04", Self.holdingsBytes)
+        let store = ReplicaRequest.store(key: Self.key, object: Self.object, purpose: .repair, generation: generation)
+        try expect(store, "04", Self.keyBytes, Self.objectBytes, "0d 0002 ac02")
+        try expect(ClusterRequest.quarantine(ByteBuffer(string: "{}")), "0a 02 7b7d")
+
+        var summary = ReapSummary()
+        (summary.generation, summary.isPaused, summary.reapedKeys, summary.quarantinedKeys) = (generation, true, 4, 5)
+        summary.blockers = [NodeID(high: 1, low: 2)]
+        var statistics = NodeStatistics(keys: 0, bytes: 0, hintsPending: 0)
+        statistics.reaping = summary
+        try expect(statistics, "00 00 00 00 0e 0018 ac02 01 00 00 04 05 01 0000000000000001 0000000000000002")
     }
 
     static let entries = [TransferEntry(key: key, object: object)]

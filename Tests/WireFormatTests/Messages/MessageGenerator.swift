@@ -89,7 +89,7 @@ struct MessageGenerator {
     }
 
     mutating func handoffRequest() -> HandoffRequest {
-        switch random.below(9) {
+        switch random.below(11) {
         case 0:
             .pull(
                 PullRequest(
@@ -101,6 +101,8 @@ struct MessageGenerator {
         case 4: .inspect(.list(partitions(), from: number(), limit: Int(random.below(4097))), epoch: epoch())
         case 5: .inspect(coin() ? .missing(offered()) : .load(offered(), byteLimit: count()), epoch: epoch())
         case 6: .direct(coin() ? .compare : .resume, epoch: epoch())
+        case 7: .reap(.poll(ReapGeneration(number() >> 2), since: number()), epoch: epoch())
+        case 8: .reap(coin() ? .confirm(offered()) : .drop(offered()), epoch: epoch())
         default: .deliver(entries: entries(), epoch: epoch())
         }
     }

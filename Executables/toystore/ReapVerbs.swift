@@ -1,0 +1,113 @@
+import ArgumentParser
+import ClusterClient
+import NodeCore
+import StateMachines
+
+/// Shows and directs the reaping of tombstones.
+struct Reap: Verb {
+    static let configuration = CommandConfiguration(
+        abstract: "Show how many tombstones of deleted keys are left, and which members they wait for.",
+        usage: "toystore reap [--now | --pause | --resume] [<options>]",
+        discussion: """
+            The members reap all the time (--reap-every), so you need not schedule this. A tombstone goes once every \
+            member has confirmed that the deleted value cannot come back, so a member that is down delays all reaping. \
+            REAPED counts each key at the member that has led the round, or at each if several have. Expired \
+            values are not among the TOMBSTONES before compaction has removed their bytes.
+            """)
+
+    @Flag(help: "Reap now, and wait for the result. Exits with 1 if tombstones wait for a member.") var now = false
+    @Flag(help: "Keep all tombstones, after the rounds that have begun. A member that restarts reaps again.")
+    var pause = false
+    @Flag(help: "Reap again.") var resume = false
+
+    @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
+
+    func run(on console: Console) async throws(CommandFailure) {
+        guard [now, pause, resume].count(where: { $0 }) <= 1 else {
+            throw CommandFailure(.usage, "give only one of --now, --pause and --resume.")
+        }
+        let action: RepairRequest.Action? = now ? .reap : pause ? .pauseReaping : resume ? .resumeReaping : nil
+        var (json, status) = try await cluster.ask(action, on: console)
+        var display = ProgressDisplay(on: console)
+        while now || pause, let line = ReapReport(status).progress {
+            display.show(line, line: line, at: .now)
+            guard (try? await Task.sleep(for: .milliseconds(250))) != nil else {
+                throw CommandFailure(.cannotServe, "the wait was cancelled. The rounds go on.")
+            }
+            (json, status) = try await cluster.ask(nil, on: console)
+        }
+        display.clear()
+        try cluster.json ? console.write(json: json) : console.write(ReapReport(status).text)
+        if now, !status.reapBlockedBy.isEmpty { throw CommandFailure(.no, "not all tombstones could be reaped.") }
+        let missed = status.members.filter { $0.reaping.paused != pause }.map(\.name) + status.unreported
+        if pause || resume, !missed.isEmpty {
+            let names = missed.joined(separator: ", ")
+            throw CommandFailure(.cannotServe, "\(names) could not be told. See toystore status, and try again.")
+        }
+    }
+}
+
+/// Lists, restores or discards the quarantined keys of one node.
+struct Quarantine: Verb {
+    static let configuration = CommandConfiguration(
+        abstract: "List, restore or discard the values that one node has set aside after a restore or damage.",
+        usage: "toystore quarantine [--restore | --discard] [<key> | --all] [<options>]",
+        discussion: """
+            A node that starts from a backup has values that the others do not know of. Most were deleted since, so it \
+            neither serves nor spreads them, but keeps them for you. Each node has its own quarantine: toystore reap \
+            counts them all, and --node chooses one. With --json, each page of keys is one line.
+            """)
+
+    @Argument(help: "Only this key. Exits with 1 if the quarantine does not have it.") var key: String?
+    @Option(help: "How the key is written.") var keyEncoding = KeyEncoding.text
+    @Flag(help: "Write the values again, as the newest siblings of what the key has now. Expired ones are discarded.")
+    var restore = false
+    @Flag(help: "Remove the values for good.") var discard = false
+    @Flag(help: "Restore or discard all keys.") var all = false
+
+    @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
+
+    func run(on console: Console) async throws(CommandFailure) {
+        guard !(restore && discard) else { throw CommandFailure(.usage, "give only one of --restore and --discard.") }
+        var request = QuarantineRequest(action: restore ? .restore : discard ? .discard : nil)
+        guard request.action == nil || all == (key == nil) else { throw CommandFailure(.usage, "give a key or --all.") }
+        if let key { request.key = Array(try keyEncoding.decode(key).bytes.readableBytesView) }
+        var (count, failure) = (0, String?.none)
+        while true {
+            let page = try await show(request, on: console)
+            count += page.keys.count
+            failure = failure ?? page.failure
+            guard let next = page.next.flatMap({ UInt64($0) }), next > request.from else { break }
+            request.from = next
+        }
+        if let failure {
+            throw CommandFailure(
+                .cannotServe, "\(count) keys are done, and the others stay in the quarantine: \(failure).")
+        }
+        if key != nil, count == 0 { throw CommandFailure(.no, "the quarantine of this node does not have the key.") }
+        guard !cluster.json else { return }
+        let result = restore ? "restored" : discard ? "discarded" : "in the quarantine of this node"
+        try console.write("\(Quantity.count(UInt64(count))) \(count == 1 ? "key" : "keys") \(result)\n")
+    }
+
+    /// Requests a page, and prints a line for each of its keys.
+    private func show(_ request: QuarantineRequest, on console: Console) async throws(CommandFailure) -> QuarantinePage
+    {
+        let json = try await cluster.withClient(on: console, to: "read the quarantine") {
+            (client) async throws(ClientFailure) in
+            try await client.quarantine(ByteBuffer(string: request.json))
+        }
+        let page = try Self.decode(QuarantinePage.self, from: json)
+        let lines = page.keys.map { entry in
+            guard let key = entry.key else { return "token \(entry.token): damaged\n" }
+            let versions = entry.versions.filter { $0.kind != .tombstone }.map {
+                let size = $0.kind == .expired ? "expired" : Quantity.bytes(UInt64(clamping: $0.bytes))
+                return "\(size), written \(ValueReport.time($0.writtenMilliseconds))"
+            }
+            let name = entry.keyBytes.map { "\(Key(bytes: ByteBuffer(bytes: $0)).quoted) (percent-encoded)" }
+            return "\(name ?? key.debugDescription): \(versions.joined(separator: "; "))\n"
+        }
+        try cluster.json ? console.write(json: json) : console.write(lines.joined())
+        return page
+    }
+}

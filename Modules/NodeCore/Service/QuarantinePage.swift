@@ -1,0 +1,87 @@
+import Causality
+public import Coordinator
+public import ReplicaHandoff
+import StateMachines
+
+/// Some keys in the quarantine of one node, without their values: the JSON of `/v1/quarantine`.
+///
+/// The quarantine has values that a restored or damaged store had, and that the other holders did not know of. Most
+/// were deleted. A few may be writes that no other node has received.
+public struct QuarantinePage: Hashable, Sendable, Codable {
+    /// A key in the quarantine.
+    public struct Entry: Hashable, Sendable, Codable {
+        /// The key as text, with invalid UTF-8 replaced; `nil` if its record is damaged.
+        public var key: String?
+        /// The bytes of the key, if they are not valid UTF-8.
+        public var keyBytes: [UInt8]?
+        /// The key's token in decimal.
+        public var token: String
+        /// Its versions.
+        public var versions: [KeyExplanation.Version]
+
+        /// Describes an object at a time in milliseconds since 1970.
+        public init(token: UInt64, _ loaded: LoadedEntry, at time: UInt64) {
+            (self.token, versions) = ("\(token)", [])
+            guard case .found(let entry) = loaded else { return }
+            key = String(decoding: entry.key.readableBytesView, as: UTF8.self)
+            if key?.utf8.elementsEqual(entry.key.readableBytesView) == false {
+                keyBytes = Array(entry.key.readableBytesView)
+            }
+            versions = entry.object.versions(at: time)
+        }
+    }
+
+    /// The approximate maximum number of keys in a page.
+    public static let keyLimit = 100
+
+    /// The keys in the order of their tokens. After an action, those on which it has succeeded.
+    public var keys: [Entry] = []
+    /// The token at which the next page begins, in decimal; `nil` after the last one.
+    public var next: String?
+    /// The number of keys that the node's quarantine has now.
+    public var quarantined = 0
+    /// Why the page could not be read, or why the action has failed on a key, which stays in the quarantine.
+    public var failure: String?
+
+    /// Creates an empty page.
+    public init(failure: String? = nil) {
+        self.failure = failure
+    }
+}
+
+/// A request for a ``QuarantinePage``. RPC carries its encoding as JSON.
+public struct QuarantineRequest: Hashable, Sendable, Codable {
+    /// What an operator can do with the keys of a page.
+    public enum Action: String, CaseIterable, Sendable, Codable {
+        /// Write their values again, as siblings of what the keys have now, and remove them from the quarantine.
+        case restore
+        /// Remove them for good.
+        case discard
+    }
+
+    /// What to do with the keys, if anything.
+    public var action: Action?
+    /// The only key that the page may have, or `nil` for any.
+    public var key: [UInt8]?
+    /// The token at which a page of any keys begins.
+    public var from: UInt64
+
+    /// Creates a request.
+    public init(action: Action? = nil, key: [UInt8]? = nil, from: UInt64 = 0) {
+        self.action = action
+        self.key = key
+        self.from = from
+    }
+}
+
+extension TransferEntry {
+    /// Returns the writes that restore the values of a quarantined object, except those that have expired by a time in
+    /// milliseconds since 1970. They get new dots, because a reaped tombstone may have covered the old ones.
+    public func restoringWrites(at time: UInt64) -> [PutRequest] {
+        object.liveSiblings(at: time).map {
+            PutRequest(
+                key: key, content: $0.content, seeing: .seen(CausalContext()),
+                expiry: $0.expiry == 0 ? .never : .at(milliseconds: $0.expiry))
+        }
+    }
+}

@@ -1,0 +1,108 @@
+import Causality
+import Hashing
+import PlantedBugs
+import ReplicaHandoff
+import Ring
+import StateMachines
+import Storage
+
+extension ReapingTask {
+    /// The operations that carry out the task, or `nil` if it only reads.
+    func operations(in space: TokenSpace) -> [ReapingOperation]? {
+        switch self {
+        case .drop(let entries): return entries.map { .reap(token: $0.token, hash: $0.hash) }
+        case .enter(let generation): return [.enter(generation)]
+        case .suspend: return [.suspend]
+        case .replace(let entries, let others):
+            let byToken = Dictionary(grouping: others.map { ($0.key, $0.object) }) { space.token(of: $0.0).value }
+            return entries.map { .replace(token: $0.token, hash: $0.hash, by: byToken[$0.token] ?? []) }
+        case .discard(let entries): return entries.map { .discard(token: $0.token, hash: $0.hash) }
+        case .scanTombstones, .confirm, .scanDoubtful, .loadQuarantined: return nil
+        }
+    }
+
+    /// Carries out a task that only reads.
+    func read(from reader: ObjectReader, in space: TokenSpace) throws(StorageFailure) -> StorageAnswer {
+        switch self {
+        case .scanTombstones(let partitions, let from, let limit):
+            try reader.scanTombstones(partitions, from: from, limit: limit, in: space)
+        case .confirm(let entries): .missing(try reader.unconfirmed(entries))
+        case .scanDoubtful(let generation, let from, let limit):
+            reader.scanDoubtful(under: generation, from: from, limit: limit, in: space)
+        case .loadQuarantined(let tokens, let limit): try reader.loadQuarantined(tokens: tokens, limit: limit)
+        case .drop, .enter, .suspend, .replace, .discard: .failed
+        }
+    }
+}
+
+extension ObjectReader {
+    /// Returns the state of the store. O(partitions).
+    func survey(since sequence: UInt64, in space: TokenSpace) -> StoreSurvey {
+        // In this order: the rest must include everything that was accepted under earlier generations.
+        let generation = generation
+        let summaries = summaries(in: space)
+        let used = PartitionSet.all(of: summaries.count).filtered {
+            summaries[Int($0.index)].records > 0 || summaries[Int($0.index)].newestSequence > sequence
+        }
+        return StoreSurvey(
+            generation: generation, condition: isSuspended ? .suspended : isComplete ? .sound : .incomplete,
+            incidents: incidents, sequence: summaries.lazy.map(\.newestSequence).max() ?? 0, used: used)
+    }
+
+    fileprivate func scanTombstones(
+        _ partitions: PartitionSet, from: UInt64, limit: Int, in space: TokenSpace
+    ) throws(StorageFailure) -> StorageAnswer {
+        let summaries = summaries(in: space)
+        let candidates = partitions.filtered { summaries[Int($0.index)].transientRecords > 0 }
+        let (entries, next) = page(of: candidates, from: from, limit: limit, space)
+        var found: [OfferRequest.Entry] = []
+        for entry in entries where entry.isDeleted || entry.mayHaveEnded || PlantedBug.unexpiredValueIsReaped.isPlanted
+        {
+            if try hasNoValue(entry) { found.append(OfferRequest.Entry(entry)) }
+        }
+        return .scanned(found, next: next)
+    }
+
+    fileprivate func unconfirmed(_ wanted: [OfferRequest.Entry]) throws(StorageFailure) -> [Int] {
+        var indices: [Int] = []
+        for (index, entry) in wanted.enumerated() {
+            let stored = entries(of: entry.token)
+            var isConfirmed = stored.contains { $0.hash == entry.hash }
+            // Recovery may have kept an older record of the key, which would be left after the drop.
+            for record in stored where isConfirmed { isConfirmed = try hasNoValue(record) }
+            if !isConfirmed { indices.append(index) }
+        }
+        return indices
+    }
+
+    fileprivate func scanDoubtful(
+        under current: ReapGeneration, from: UInt64, limit: Int, in space: TokenSpace
+    ) -> StorageAnswer {
+        guard let first = page(tokens: from...UInt64.max, limit: 1).entries.first else {
+            return .scanned([], next: nil)
+        }
+        let last = space.tokens(of: space.partition(of: first.token)).upperBound
+        let page = page(tokens: first.token...last, limit: limit)
+        // A value is reaped several generations after it was written, so those of a current generation are not.
+        // Tombstones cannot bring anything back, and may be deletes that the witnesses have missed.
+        let bound = generation.overlaps(current) ? generationSequence : .max
+        return .scanned(
+            page.entries.filter { !$0.isDeleted && $0.sequence < bound }.map(OfferRequest.Entry.init),
+            next: page.next ?? (last == .max ? nil : last + 1))
+    }
+
+    fileprivate func loadQuarantined(tokens: ClosedRange<UInt64>, limit: Int) throws(StorageFailure) -> StorageAnswer {
+        let page = page(of: .quarantine, tokens: tokens, limit: limit)
+        let (entries, rest) = page.entries.firstBatch
+        let loaded = try objects(of: entries, in: .quarantine).map { entry in
+            entry.map { LoadedEntry.found(TransferEntry(key: $0.key, object: $0.object)) } ?? .unreadable
+        }
+        return .quarantined(entries.map(OfferRequest.Entry.init), loaded, next: rest ?? page.next)
+    }
+}
+
+extension OfferRequest.Entry {
+    init(_ entry: IndexEntry) {
+        self.init(token: entry.token, hash: entry.hash)
+    }
+}

@@ -1,0 +1,77 @@
+import Coordinator
+import Hashing
+import NIOCore
+import NodeCore
+import ReplicaHandoff
+import Ring
+import Storage
+import Synchronization
+
+extension LocalNodeService {
+    private typealias Quarantined = (entry: OfferRequest.Entry, loaded: LoadedEntry)
+
+    func quarantine(_ request: QuarantineRequest, completion: @escaping @Sendable (QuarantinePage) -> Void) {
+        let storage = control.storage
+        load(request) { found, next in
+            guard let found else { return completion(QuarantinePage(failure: "this node cannot read its store")) }
+            @Sendable func finish(_ done: [Quarantined], failure: String?) {
+                var page = QuarantinePage(failure: failure)
+                let time = storage.time.milliseconds()
+                page.keys = done.map { QuarantinePage.Entry(token: $0.entry.token, $0.loaded, at: time) }
+                page.next = next.map { "\($0)" }
+                page.quarantined = storage.reader.quarantinedCount
+                completion(page)
+            }
+            @Sendable func discard(_ entries: [Quarantined], failure: String?) {
+                storage.submit(.reaping(.discard(entries.map(\.entry)))) { answer in
+                    guard answer == .done else { return finish([], failure: "this node cannot write to its store") }
+                    finish(entries, failure: failure)
+                }
+            }
+            switch request.action {
+            case nil: finish(found, failure: nil)
+            case .discard: discard(found, failure: nil)
+            case .restore: self.restore(found, completion: discard)
+            }
+        }
+    }
+
+    /// Passes the objects of a page to `completion`, or `nil` if the store fails, and the token of the next page.
+    private func load(_ request: QuarantineRequest, completion: @escaping @Sendable ([Quarantined]?, UInt64?) -> Void) {
+        readView { view in
+            let key = request.key.map { ByteBuffer(bytes: $0) }
+            let token = key.map { view.ring.tokenSpace.token(of: $0).value }
+            let tokens = (token ?? request.from)...(token ?? .max)
+            self.control.storage.submit(.reaping(.loadQuarantined(tokens: tokens, limit: QuarantinePage.keyLimit))) {
+                guard case .quarantined(let entries, let objects, let next) = $0 else { return completion(nil, nil) }
+                let wanted = zip(entries, objects).filter { _, loaded in
+                    if let key, case .found(let entry) = loaded { entry.key == key } else { true }
+                }
+                completion(wanted, next)
+            }
+        }
+    }
+
+    /// Writes the values again. Passes on the objects of which all were acknowledged, and a failure of any other.
+    private func restore(_ objects: [Quarantined], completion: @escaping @Sendable ([Quarantined], String?) -> Void) {
+        let failures = Mutex([String?](repeating: nil, count: objects.count))
+        var writes: [(index: Int, put: PutRequest)] = []
+        for (index, object) in objects.enumerated() {
+            guard case .found(let entry) = object.loaded else {
+                failures.withLock { $0[index] = "a record is damaged, and can only be discarded" }
+                continue
+            }
+            writes += entry.restoringWrites(at: control.storage.time.milliseconds()).map { (index, $0) }
+        }
+        let countdown = CountdownLatch(writes.count) {
+            let results = failures.withLock { $0 }
+            completion(zip(objects, results).filter { $1 == nil }.map(\.0), results.compactMap { $0 }.first)
+        }
+        for (index, put) in writes {
+            serve(.put(put)) { response in
+                if case .failed(let failure) = response { failures.withLock { $0[index] = "\(failure)" } }
+                countdown.countDown()
+            }
+        }
+    }
+}

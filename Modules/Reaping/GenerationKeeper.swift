@@ -1,0 +1,160 @@
+public import Causality
+public import ReplicaHandoff
+public import StateMachines
+
+/// Keeps this node's store in step with the cluster's generation.
+///
+/// ```
+///   in step ──sees the next generation──► stores it ───────────────────► in step
+///           └─sees a later one, or has lost records──► `Revalidation` ──┘
+/// ```
+/// No member gets two generations ahead of another, because each step waits for all of them. So a node that is that far
+/// behind is new, or its disk has gone back in time, or the others did not count it as a member.
+public struct GenerationKeeper: TransferMachine, Sendable {
+    private enum Activity {
+        case none
+        case storing(TransferTicket)
+        case asking(Inquiry)
+        case waiting(until: Instant)
+    }
+
+    private let configuration: ReapConfiguration
+    private var view: TransferView?
+    private var tickets = TicketSource()
+    private var activity = Activity.none
+    private var revalidation: Revalidation?
+    /// The highest generation that was seen.
+    private var seen: ReapGeneration
+    /// The generation of the store.
+    public private(set) var stored: ReapGeneration
+
+    /// Creates the keeper of a store with this generation. A store that is suspended is revalidated first.
+    public init(_ stored: ReapGeneration, isSuspended: Bool, configuration: ReapConfiguration) {
+        self.configuration = configuration
+        self.stored = stored
+        seen = stored
+        if isSuspended { revalidation = Revalidation(from: stored, to: stored, configuration: configuration) }
+    }
+
+    /// The generation under which requests begin. Once its store is suspended, a node serves them from other replicas.
+    public var generation: ReapGeneration {
+        guard let revalidation, revalidation.step != .store(.suspend) else { return stored }
+        return revalidation.goal
+    }
+
+    /// Whether the store is out of service until its copies are checked.
+    public var isRevalidating: Bool { revalidation != nil }
+
+    /// The members that the revalidation waits for.
+    public var awaited: [NodeID] { revalidation?.awaited ?? [] }
+
+    /// Whether the revalidation waits because the store cannot read or replace some copies.
+    public var isStoreFailing: Bool { revalidation?.isStoreFailing ?? false }
+
+    /// The time of a retry or a timeout.
+    public var nextDeadline: Instant? {
+        switch activity {
+        case .none, .storing: nil
+        case .asking(let inquiry): inquiry.deadline
+        case .waiting(let end): end
+        }
+    }
+
+    /// Handles an event in O(members + the keys of a batch).
+    public mutating func receive(
+        _ event: consuming TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
+    ) {
+        switch event {
+        case .viewChanged(let view): self.view = view
+        case .generationSeen(let generation): seen = max(seen, generation)
+        case .answered, .failed, .stored: handle(result: event, at: now, into: &effects)
+        default: return
+        }
+        expire(at: now, into: &effects)
+    }
+
+    /// Begins the step that is due.
+    public mutating func expire(at now: Instant, into effects: inout Effects<TransferEffect>) {
+        while true {
+            switch activity {
+            case .asking(let inquiry) where inquiry.isOver(at: now):
+                endStep(hasSucceeded: revalidation?.handle(inquiry.answers) ?? true, at: now)
+            case .waiting(let end) where end <= now:
+                activity = .none
+            case .none:
+                guard beginStep(at: now, into: &effects) else { return }
+            case .storing, .asking, .waiting:
+                return
+            }
+        }
+    }
+
+    private mutating func handle(result: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>) {
+        switch (activity, result) {
+        case (.asking(var inquiry), _):
+            inquiry.record(result)
+            activity = .asking(inquiry)
+        case (.storing(let expected), .stored(let ticket, let answer)) where ticket == expected:
+            guard var revalidation else {
+                if answer == .done { stored = stored.advanced(by: 1) }
+                return endStep(hasSucceeded: answer == .done, at: now)
+            }
+            let hadCopies = revalidation.hasCopies
+            endStep(hasSucceeded: revalidation.handle(answer, under: view), at: now)
+            self.revalidation = revalidation
+            if revalidation.hasCopies, !hadCopies {
+                effects.emit(.observe(.reaping(.revalidating(hasMissedGenerations: !stored.overlaps(seen)))))
+            }
+        default:
+            break
+        }
+    }
+
+    private mutating func endStep(hasSucceeded: Bool, at now: Instant) {
+        activity = hasSucceeded ? .none : .waiting(until: now.advanced(by: configuration.retryDelay))
+    }
+
+    /// Returns `false` if there is nothing to do.
+    private mutating func beginStep(at now: Instant, into effects: inout Effects<TransferEffect>) -> Bool {
+        if revalidation == nil, !stored.overlaps(seen) {
+            revalidation = Revalidation(from: stored, to: seen, configuration: configuration)
+        }
+        guard let revalidation else {
+            if seen > stored { store(.enter(seen), into: &effects) }
+            return false
+        }
+        switch revalidation.step {
+        case .store(let task):
+            store(task, into: &effects)
+        case .survey:
+            guard let view else { return false }
+            let others = view.members.filter { $0 != view.own && view.isReachable($0) }
+            ask(others, .survey(since: .max), under: view, at: now, into: &effects)
+        case .ask(let query, let node):
+            guard let view else { return false }
+            ask([node], query, under: view, at: now, into: &effects)
+        case .done:
+            (stored, seen, self.revalidation) = (revalidation.goal, max(seen, revalidation.goal), nil)
+            guard revalidation.hasCopies else { break }
+            let result = ReapingObservation.revalidated(
+                replaced: revalidation.replacedCount, uncheckedPartitions: revalidation.uncheckedPartitions)
+            effects.emit(.observe(.reaping(result)))
+        }
+        return true
+    }
+
+    private mutating func store(_ task: ReapingTask, into effects: inout Effects<TransferEffect>) {
+        let ticket = tickets.next()
+        activity = .storing(ticket)
+        effects.emit(.store(.reaping(task), ticket))
+    }
+
+    private mutating func ask(
+        _ nodes: [NodeID], _ query: CopyQuery, under view: TransferView, at now: Instant,
+        into effects: inout Effects<TransferEffect>
+    ) {
+        let requests = nodes.map { ($0, HandoffRequest.inspect(query, epoch: view.epoch)) }
+        activity = .asking(
+            Inquiry(requests, until: now.advanced(by: configuration.requestTimeout), &tickets, into: &effects))
+    }
+}

@@ -1,0 +1,28 @@
+import ReplicaHandoff
+
+/// The pace of reaping. Safety does not depend on any of these times.
+public struct ReapConfiguration: Sendable {
+    /// The default ``period``.
+    public static let standardPeriod = Duration.seconds(20)
+
+    /// The time from the end of a node's round until it looks for tombstones again; `nil` to reap only on command.
+    public var period: Duration?
+    /// The least time between two generations. A copy that is under way for longer may be rejected, and sent again.
+    public var generationTime: Duration
+    /// The time after which a step fails if a member or the store does not answer.
+    public var requestTimeout = Duration.seconds(10)
+    /// The delay until a failed step of a revalidation is tried again.
+    public var retryDelay = Duration.milliseconds(500)
+    /// The approximate maximum number of keys in a round. Each takes 16 bytes of the leader's memory.
+    public var roundLimit = 1 << 20
+    /// The number of keys to list or to ask about at a time: 1 to `HandoffLimits.offerEntries`.
+    public var scanLimit = HandoffLimits.offerEntries
+    /// The number of keys to remove or replace at a time, at least 1. The writes of clients wait meanwhile.
+    public var batchLimit = 256
+
+    /// Creates a configuration whose generations last three seconds, or a period if that is shorter.
+    public init(period: Duration = Self.standardPeriod) {
+        self.period = period
+        generationTime = min(period, .seconds(3))
+    }
+}

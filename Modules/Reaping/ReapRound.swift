@@ -1,0 +1,178 @@
+import Causality
+import PlantedBugs
+import ReplicaHandoff
+import Ring
+import StateMachines
+
+/// Proves under one membership that some tombstones are no longer needed, and removes them.
+///
+/// ```
+///   survey ─► confirm ─► measure ─► advance × 4 ─► drop ─► over
+///   members    owners    members      members      owners
+/// ```
+/// The round ends early if a member does not answer, or may have forgotten something. It leaves out the keys that an
+/// owner has in another state, and the partitions that any other member has used. The module's page has the proof.
+struct ReapRound: Sendable {
+    private enum Phase: Equatable {
+        /// Each member says where its log is, so that later polls can ask what it has stored since.
+        case survey
+        /// Each owner confirms that it has exactly these tombstones.
+        case confirm
+        /// Each member says its generation. Copies that the tombstones cover carry none that is higher.
+        case measure
+        /// All members advance to `next`, and so on until they have reached `goal`.
+        case advance(next: ReapGeneration, goal: ReapGeneration)
+        case drop
+        case over
+    }
+
+    /// By how many generations a round outlasts the copies that were under way when it began: two for those, and two
+    /// for what a restored or cloned disk can have made of them.
+    static var distance: UInt64 { PlantedBug.roundOutlastsNoMessage.isPlanted ? 1 : 4 }
+
+    let view: TransferView
+    private let configuration: ReapConfiguration
+    private var phase = Phase.survey
+    /// The entries that the phase still has to confirm or drop.
+    private var pending: ArraySlice<Entry>
+    private var confirmed: [Entry] = []
+    /// The partitions that are still in the round.
+    private var partitions: PartitionSet
+    /// The first survey of each member. Only looked up, never iterated.
+    private var baselines: [NodeID: StoreSurvey] = [:]
+    /// The highest generation that a member has reported.
+    private(set) var highest: ReapGeneration
+    /// The members because of which some tombstones stay.
+    private(set) var blockers: Set<NodeID> = []
+    private(set) var reapedCount = 0
+
+    init(_ entries: [Entry], view: TransferView, highest: ReapGeneration, configuration: ReapConfiguration) {
+        self.view = view
+        self.highest = highest
+        self.configuration = configuration
+        pending = entries[...]
+        partitions = .none(of: view.partitionCount)
+        for entry in entries { partitions.insert(view.tokenSpace.partition(of: entry.token)) }
+    }
+
+    var isOver: Bool { phase == .over }
+
+    /// How long to wait before the next ``requests``.
+    var delay: Duration {
+        if case .advance = phase { configuration.generationTime } else { .zero }
+    }
+
+    /// The requests of the next step.
+    var requests: [(NodeID, ReapRequest)] {
+        switch phase {
+        case .survey, .measure: polls(highest)
+        case .advance(let next, _): polls(next)
+        case .confirm: shares.map { ($0.owner, .confirm($0.entries)) }
+        case .drop: shares.map { ($0.owner, .drop($0.entries)) }
+        case .over: []
+        }
+    }
+
+    /// Handles the answers to the ``requests``, in the same order.
+    mutating func handle(_ answers: [Inquiry.Answer]) {
+        switch phase {
+        case .survey:
+            guard review(answers) != nil else { return }
+            pending = ArraySlice(pending.filter(isInRound))
+            phase = .confirm
+        case .confirm:
+            confirm(answers)
+        case .measure:
+            guard let lowest = review(answers) else { return }
+            phase = .advance(next: lowest.advanced(by: 1), goal: highest.advanced(by: Self.distance))
+        case .advance(let next, let goal):
+            guard let lowest = review(answers, atLeast: next) else { return }
+            guard lowest >= goal else { return phase = .advance(next: lowest.advanced(by: 1), goal: goal) }
+            (pending, confirmed) = (ArraySlice(confirmed.filter(isInRound)), [])
+            phase = pending.isEmpty ? .over : .drop
+        case .drop:
+            guard require(answers, { $0.response == .delivered }) else { return }
+            reapedCount += batch.count
+            pending = pending.dropFirst(batch.count)
+            if pending.isEmpty { phase = .over }
+        case .over:
+            break
+        }
+    }
+
+    private func polls(_ generation: ReapGeneration) -> [(NodeID, ReapRequest)] {
+        var members = view.members
+        if PlantedBug.absentMemberIsNotPolled.isPlanted { members = members.filter(view.isReachable) }
+        return members.map { ($0, .poll(generation, since: baselines[$0]?.sequence ?? .max)) }
+    }
+
+    private var batch: ArraySlice<Entry> {
+        pending.prefix(phase == .drop ? configuration.batchLimit : configuration.scanLimit)
+    }
+
+    /// The entries of the batch that each member owns, in the order of the members.
+    private var shares: [(owner: NodeID, entries: [Entry])] {
+        var shares: [NodeID: [Entry]] = [:]
+        var rest = batch
+        while let first = rest.first {
+            let partition = view.tokenSpace.partition(of: first.token)
+            let run = rest.prefix { view.tokenSpace.partition(of: $0.token) == partition }
+            for owner in view.owners(of: partition) { shares[owner, default: []] += run }
+            rest = rest.dropFirst(run.count)
+        }
+        return view.members.compactMap { node in shares[node].map { (node, $0) } }
+    }
+
+    private func isInRound(_ entry: Entry) -> Bool {
+        partitions.contains(view.tokenSpace.partition(of: entry.token))
+    }
+
+    private mutating func confirm(_ answers: [Inquiry.Answer]) {
+        var rejected: Set<Entry> = []
+        for (share, answer) in zip(shares, answers) {
+            guard case .wanted(let indices) = answer.response, indices.allSatisfy(share.entries.indices.contains) else {
+                blockers.insert(answer.node)
+                return phase = .over
+            }
+            if PlantedBug.ownersNeedNotHaveTheTombstone.isPlanted { continue }
+            rejected.formUnion(indices.map { share.entries[$0] })
+            if !indices.isEmpty { blockers.insert(answer.node) }
+        }
+        confirmed += batch.filter { !rejected.contains($0) }
+        pending = pending.dropFirst(batch.count)
+        if pending.isEmpty { phase = confirmed.isEmpty ? .over : .measure }
+    }
+
+    /// Handles the answers to a poll. Returns the lowest generation, or `nil` if the round is over.
+    private mutating func review(_ answers: [Inquiry.Answer], atLeast least: ReapGeneration = .first) -> ReapGeneration?
+    {
+        var generations: [NodeID: ReapGeneration] = [:]
+        for case (let node, .inspected(.surveyed(let survey))) in answers {
+            highest = max(highest, survey.generation)
+            let baseline = baselines[node] ?? survey
+            baselines[node] = baseline
+            guard survey.condition == .sound, survey.incidents == baseline.incidents,
+                survey.used.capacity == view.partitionCount
+            else { continue }
+            generations[node] = survey.generation
+            if PlantedBug.straysDoNotDelayReaping.isPlanted { continue }
+            for partition in survey.used.intersection(partitions) where !view.isOwner(node, of: partition) {
+                partitions.remove(partition)
+                blockers.insert(node)
+            }
+        }
+        // A member that is further behind must not catch up in single steps, without a revalidation.
+        let isInStep = { [highest] (generation: ReapGeneration) in generation >= least && generation.overlaps(highest) }
+        if partitions.isEmpty { phase = .over }
+        guard require(answers, { generations[$0.node].map(isInStep) ?? false }), !isOver else { return nil }
+        return generations.values.min()
+    }
+
+    /// Ends the round unless all answers meet a condition, and returns whether they do.
+    private mutating func require(_ answers: [Inquiry.Answer], _ condition: (Inquiry.Answer) -> Bool) -> Bool {
+        let failed = answers.filter { !condition($0) }.map(\.node)
+        blockers.formUnion(failed)
+        if !failed.isEmpty { phase = .over }
+        return failed.isEmpty
+    }
+}

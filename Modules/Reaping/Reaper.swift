@@ -1,0 +1,155 @@
+import Causality
+import PlantedBugs
+public import ReplicaHandoff
+import Ring
+public import StateMachines
+
+/// Looks for tombstones in this node's partitions, and leads the rounds that remove them.
+///
+/// ```
+///   idle ── due ──► listing ── some found ──► waiting ◄──► asking ── the round is over ──► idle
+/// ```
+/// A node sends nothing unless it has tombstones and can reach all members. Any number of rounds can run in a cluster
+/// at once, and they advance the generation for each other.
+public struct Reaper: TransferMachine, Sendable {
+    private enum Phase {
+        case idle(until: Instant?)
+        case listing(PartitionSet, TransferTicket)
+        case waiting(until: Instant)
+        case asking(Inquiry)
+    }
+
+    /// A node usually looks only at the partitions of which it is the first owner. One round in this many has all of
+    /// its partitions, because each store notices at its own time that values have expired.
+    private static let fullRoundRarity = 4
+
+    private let configuration: ReapConfiguration
+    private var view: TransferView?
+    private var phase = Phase.idle(until: nil)
+    private var tickets = TicketSource()
+    private var listed: [Entry] = []
+    /// The token at which the next listing continues, so that keys that must stay cannot fill every round.
+    private var cursor: UInt64 = 0
+    private var round: ReapRound?
+    private var roundCount = 0
+    private var highest = ReapGeneration.first
+    private var isRequested = false
+    private var isServingRequest = false
+    /// Whether an operator has paused reaping.
+    public private(set) var isPaused = false
+    /// The members because of which the last round has left tombstones, or could not begin, sorted.
+    public private(set) var blockers: [NodeID] = []
+    private var reapedBefore = 0
+
+    /// Creates a reaper that begins a period after its first view.
+    public init(configuration: ReapConfiguration) {
+        self.configuration = configuration
+    }
+
+    /// The number of keys that this node's rounds have removed since it started.
+    public var reapedCount: Int { reapedBefore + (round?.reapedCount ?? 0) }
+
+    /// Whether a round is yet to end that an operator waits for: one that was asked for, or the last before a pause.
+    public var isPending: Bool {
+        if case .idle = phase { isRequested } else { isRequested || isServingRequest || isPaused }
+    }
+
+    /// The time of the next round or step, or of a timeout.
+    public var nextDeadline: Instant? {
+        switch phase {
+        case .idle(let due): isPaused ? nil : due
+        case .listing: nil
+        case .waiting(let end): end
+        case .asking(let inquiry): inquiry.deadline
+        }
+    }
+
+    /// Handles an event. A step takes O(members × partitions + the keys of a batch), and three steps of each round
+    /// O(its keys).
+    public mutating func receive(
+        _ event: consuming TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
+    ) {
+        switch event {
+        case .viewChanged(let next):
+            if view == nil { phase = .idle(until: configuration.period.map(now.advanced(by:))) }
+            view = next
+        case .directed(.reap): isRequested = true
+        case .directed(.pauseReaping): isPaused = true
+        case .directed(.resumeReaping): isPaused = false
+        case .answered, .failed, .stored: handle(result: event, at: now, into: &effects)
+        default: return
+        }
+        expire(at: now, into: &effects)
+    }
+
+    /// Begins the round or the step that is due.
+    public mutating func expire(at now: Instant, into effects: inout Effects<TransferEffect>) {
+        if case .asking(let inquiry) = phase, inquiry.isOver(at: now) {
+            round?.handle(inquiry.answers)
+            phase = .waiting(until: now.advanced(by: round?.delay ?? .zero))
+            if round?.isOver == true { finish(blockedBy: round?.blockers.sorted() ?? [], at: now, into: &effects) }
+        }
+        let isDue = nextDeadline.map { $0 <= now } ?? false
+        if case .idle = phase, isDue || isRequested, let view {
+            (isServingRequest, isRequested) = (isRequested, false)
+            roundCount += 1
+            let isFull = roundCount.isMultiple(of: Self.fullRoundRarity) && !isServingRequest
+            list(isFull ? view.owned : view.owned.filtered { view.owners(of: $0).first == view.own }, into: &effects)
+        } else if case .waiting = phase, isDue, let round {
+            let requests = round.requests.map { ($0, HandoffRequest.reap($1, epoch: round.view.epoch)) }
+            phase = .asking(
+                Inquiry(requests, until: now.advanced(by: configuration.requestTimeout), &tickets, into: &effects))
+        }
+    }
+
+    private mutating func handle(result: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>) {
+        switch (phase, result) {
+        case (.asking(var inquiry), _):
+            inquiry.record(result)
+            phase = .asking(inquiry)
+        case (.listing(let partitions, let expected), .stored(let ticket, let answer)) where ticket == expected:
+            guard case .scanned(let entries, let next) = answer, let view else {
+                return finish(blockedBy: view.map { [$0.own] } ?? [], at: now, into: &effects)
+            }
+            var absent = view.members.filter { !view.isReachable($0) || view.membersWithoutRepair.contains($0) }
+            if PlantedBug.absentMemberIsNotPolled.isPlanted { absent = view.membersWithoutRepair }
+            listed += entries
+            guard listed.isEmpty || absent.isEmpty else {
+                cursor = 0
+                return finish(blockedBy: absent, at: now, into: &effects)
+            }
+            cursor = next ?? 0
+            guard next == nil || listed.count >= configuration.roundLimit else {
+                return list(partitions, into: &effects)
+            }
+            guard !listed.isEmpty else { return finish(blockedBy: [], at: now, into: &effects) }
+            round = ReapRound(listed, view: view, highest: highest, configuration: configuration)
+            (listed, phase) = ([], .waiting(until: now))
+        default:
+            break
+        }
+    }
+
+    private mutating func list(_ partitions: PartitionSet, into effects: inout Effects<TransferEffect>) {
+        let ticket = tickets.next()
+        phase = .listing(partitions, ticket)
+        effects.emit(
+            .store(.reaping(.scanTombstones(partitions, from: cursor, limit: configuration.scanLimit)), ticket))
+    }
+
+    private mutating func finish(
+        blockedBy nodes: [NodeID], at now: Instant, into effects: inout Effects<TransferEffect>
+    ) {
+        var hasMore = false
+        if let round = round.take() {
+            highest = round.highest
+            reapedBefore += round.reapedCount
+            hasMore = cursor != 0 && round.reapedCount > 0
+            if round.reapedCount > 0 { effects.emit(.observe(.reaping(.reaped(keys: round.reapedCount)))) }
+        }
+        (listed, blockers) = ([], nodes)
+        isRequested = isRequested || isServingRequest && hasMore
+        phase = .idle(until: configuration.period.map { hasMore ? now : now.advanced(by: $0) })
+        if PlantedBug.blockedRoundIsTheLast.isPlanted, !nodes.isEmpty { phase = .idle(until: nil) }
+    }
+}

@@ -1,0 +1,34 @@
+public import Causality
+import PlantedBugs
+import Synchronization
+
+/// What the reaping of tombstones reads.
+extension ObjectReader {
+    /// The store's generation. Get it before the objects that are to carry it.
+    public var generation: ReapGeneration { ReapGeneration(shared.generation.load(ordering: .acquiring)) }
+
+    /// The sequence number at which the store has entered its ``generation``.
+    public var generationSequence: UInt64 { shared.generationSequence.load(ordering: .acquiring) }
+
+    /// Whether the store may have values that were deleted and reaped. Until other nodes have vouched for its copies,
+    /// it neither serves nor accepts any.
+    public var isSuspended: Bool { shared.isSuspended.load(ordering: .acquiring) }
+
+    /// How often the store may have forgotten something since it was opened: failed commits, and rebuilt copies.
+    public var incidents: UInt64 { shared.incidents.load(ordering: .acquiring) }
+
+    /// Whether the index has all records of the log. Otherwise, one that is missing now may be back after a restart.
+    public var isComplete: Bool { !mayLackRecords && !engine.recovery.isPartial }
+
+    /// The number of objects in quarantine.
+    public var quarantinedCount: Int { engine.usage(of: .quarantine, tokens: 0...UInt64.max).records }
+
+    /// Returns whether an object has only tombstones, and values that have certainly expired. Reads the disk unless the
+    /// index says that it is deleted.
+    public func hasNoValue(_ entry: IndexEntry) throws(StorageFailure) -> Bool {
+        guard !entry.isDeleted else { return true }
+        var time = UInt64(shared.endedBy.load(ordering: .relaxed)) * 1000
+        if PlantedBug.unexpiredValueIsReaped.isPlanted { time = .max }
+        return try objects(of: [entry])[0]?.object.isDeleted(at: time) ?? false
+    }
+}

@@ -1,0 +1,15 @@
+import Synchronization
+
+/// What an ``ObjectStore`` tells its readers, apart from its records. Only the thread that writes changes it.
+final class SharedStoreState: Sendable {
+    /// The number of the generation on disk. It changes after the batch with it has become visible.
+    let generation = Atomic<UInt64>(0)
+    /// The sequence number of the record with the generation.
+    let generationSequence = Atomic<UInt64>(0)
+    /// See ``ObjectReader/isSuspended``.
+    let isSuspended = Atomic(false)
+    /// See ``ObjectReader/incidents``.
+    let incidents = Atomic<UInt64>(0)
+    /// The time up to which values have certainly expired, in seconds since 1970, or 0 if it is not known.
+    let endedBy = Atomic<UInt32>(0)
+}

@@ -1,0 +1,123 @@
+import Causality
+import Hashing
+import ReplicaHandoff
+import Ring
+import StateMachines
+import Storage
+import StoreFixture
+import Testing
+import VirtualDisk
+
+@testable import NodeCore
+
+/// What reaping relies on in a single store, which does not sync its writes.
+@Suite struct ReapingStoreTests {
+    private let disk = VirtualFileSystem()
+    private let fixture: StoreFixture
+    private var store: ObjectStore
+
+    init() throws {
+        fixture = try StoreFixture(on: disk, durability: .none)
+        store = fixture.store
+    }
+
+    @discardableResult
+    private func perform(_ task: StorageTask) throws -> StorageAnswer {
+        guard let operations = task.operations(in: store.tokenSpace) else {
+            return task.read(from: store.reader, ring: fixture.home.ring)
+        }
+        let results = operations.map { store.prepare($0, wall: 0) }
+        try store.commit()
+        return results.allSatisfy { $0 == .accepted } ? .done : .failed
+    }
+
+    /// Stores a key, and returns its entry, or nothing if the store rejects it.
+    @discardableResult
+    private func write(_ name: String, isDelete: Bool = false, expiry: Expiry = .never) throws -> [OfferRequest.Entry] {
+        let key = ByteBuffer(string: name)
+        let token = Token(key: key).value
+        let content: Sibling.Content = isDelete ? .tombstone : .value(key, contentType: "")
+        _ = store.prepare(
+            .write(ClientWrite(token: token, key: key, content: content, seeing: .everythingHere, expiry: expiry)),
+            wall: 0)
+        try store.commit()
+        return store.reader.entries(of: token).map(OfferRequest.Entry.init)
+    }
+
+    private mutating func restart() throws {
+        disk.endProcess()
+        store = try open(disk)
+    }
+
+    private func open(_ disk: VirtualFileSystem) throws -> ObjectStore {
+        let home = try #require(try NodeHome.open(in: "data", on: disk, bootID: 1))
+        return try home.openStore(
+            on: try LogEngine(disk, directory: "data/store", configuration: StoreFixture.smallLog), durability: .none,
+            limits: SiblingLimits(), hintLimit: 1, hasSeeds: false)
+    }
+
+    private func doubtful(under generation: UInt64) throws -> Set<OfferRequest.Entry> {
+        var (found, cursor) = (Set<OfferRequest.Entry>(), UInt64?(0))
+        while let from = cursor,
+            case .scanned(let entries, let next) = try perform(
+                .reaping(.scanDoubtful(ReapGeneration(generation), from: from, limit: 1)))
+        {
+            (found, cursor) = (found.union(entries), next)
+        }
+        return found
+    }
+
+    @Test func `a generation is durable, with everything before it`() throws {
+        try write("a")
+        try perform(.reaping(.enter(ReapGeneration(5))))
+        let reader = try open(disk.image()).reader
+        #expect(reader.generation.number == 5 && reader.usage(of: 0...UInt64.max).records == 1 && !reader.isSuspended)
+    }
+
+    @Test func `a survey shows a copy that has come and gone`() throws {
+        let before = store.reader.survey(since: .max, in: store.tokenSpace)
+        try perform(.dropEntries(PartitionID(index: 0), try write("a")))
+        let after = store.reader.survey(since: before.sequence, in: store.tokenSpace)
+        #expect(after.used.count == 1 && store.reader.survey(since: after.sequence, in: store.tokenSpace).used.isEmpty)
+    }
+
+    @Test func `only the same tombstone, or a value that has certainly expired, is confirmed`() throws {
+        let entries =
+            try write("a", isDelete: true) + write("a", isDelete: true) + write("b")
+            + write("c", expiry: .at(milliseconds: 9500))
+        store.noteExpiry(upTo: 9)
+        #expect(try perform(.reaping(.confirm(entries))) == .missing([0, 2, 3]))
+        store.noteExpiry(upTo: 10)
+        #expect(try perform(.reaping(.confirm(entries))) == .missing([0, 2]))
+    }
+
+    @Test mutating func `a log that has lost records is suspended, and its older values are in doubt`() throws {
+        let older = try write("a")
+        try write("b", isDelete: true)
+        try perform(.reaping(.enter(ReapGeneration(5))))
+        let newer = try write("c")
+        try fixture.engine.assumeLoss()
+        try restart()
+        #expect(try doubtful(under: 6) == Set(older) && doubtful(under: 7) == Set(older + newer))
+        #expect(try write("d").isEmpty && perform(.loadEntries(older, byteLimit: 1)) == .failed)
+        #expect(throws: StorageFailure.busy) {
+            try store.reader.readIfCached(token: older[0].token, key: ByteBuffer(string: "a"))
+        }
+        try perform(.reaping(.enter(ReapGeneration(5))))
+        try restart()
+        #expect(!store.reader.isSuspended)
+    }
+
+    @Test mutating func `a start that cannot read its whole log does not store a generation`() throws {
+        try write("a")
+        try fixture.engine.sync()
+        let segment = try #require(try disk.list("data/store").first { $0.hasPrefix("segment") })
+        disk.setUnreadable(0..<512, in: "data/store/" + segment)
+        try restart()
+        try perform(.reaping(.enter(ReapGeneration(5))))
+        try store.forgetLoss()
+        #expect(store.reader.generation.number == 5 && !store.reader.isComplete)
+        try restart()
+        #expect(store.reader.generation == .first)
+    }
+}

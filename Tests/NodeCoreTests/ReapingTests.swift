@@ -1,0 +1,111 @@
+import Causality
+import Coordinator
+import Hashing
+import ReplicaHandoff
+import Ring
+import StateMachines
+import Storage
+import Testing
+import VirtualDisk
+import WireFormat
+
+@testable import NodeCore
+
+/// Three nodes that have the keys `gone` and `kept`.
+@Suite struct ReapingTests {
+    private let cluster: VirtualCluster
+    private let key = ByteBuffer(string: "gone")
+
+    init() throws {
+        cluster = try VirtualCluster.resting(3)
+        for key in ["gone", "kept"] { _ = try cluster.put(key, "old", of: 0, RequestOptions(write: .all)) }
+    }
+
+    private func node(_ index: Int) throws -> SingleThreadedNode { try #require(cluster.hosts[index].node) }
+    private var recordCounts: [Int] { cluster.hosts.compactMap { $0.node?.reader.usage(of: 0...UInt64.max).records } }
+
+    private func deleteAndReap() throws {
+        _ = try cluster.ask(.put(PutRequest(key: key, content: .tombstone)), of: 0)
+        cluster.run(.seconds(1))
+        cluster.schedule(.event(.repair(.reap)), on: 0, after: 0)
+        cluster.run(.seconds(15))
+    }
+
+    @Test func `a delayed copy cannot bring a reaped key back`() throws {
+        let old = try #require(try node(0).reader.read(token: Token(key: key).value, key: key))
+        try deleteAndReap()
+        #expect(recordCounts == [1, 1, 1])
+        for (generation, count) in [(0, 1), (2, 1), (6, 1), (3, 2)] as [(UInt64, Int)] {
+            var payload = ByteBuffer()
+            ReplicaRequest.store(key: key, object: old, purpose: .repair, generation: ReapGeneration(generation))
+                .encode(into: &payload)
+            cluster.ask(
+                Frame(header: FrameHeader(kind: .replica, requestID: 0), payload: payload), from: 1, to: 0, lane: 0)
+            cluster.run(.seconds(1))
+            #expect(recordCounts[0] == count)
+        }
+    }
+
+    @Test func `a replica answers only reads that began under an overlapping generation`() throws {
+        let ring = try node(0).view.ring
+        let view = ClusterView(ring: ring, own: cluster.hosts[0].id, unreachable: [], generation: ReapGeneration(4))
+        let placement = PlacementView(
+            epoch: ring.epoch, fingerprint: ring.replicas(of: ring.partition(of: Token(key: key))).fingerprint)
+        var shard = RequestShard(configuration: ShardConfiguration(), view: view)
+        var effects = Effects<ShardEffect>()
+        for number in 2...6 as ClosedRange<UInt64> {
+            let read = ReplicaRequest.read(key: key, view: placement, generation: ReapGeneration(number))
+            shard.receive(.replicaRequest(read, from: .client(1)), at: .zero, into: &effects)
+        }
+        let loads = effects.takeAll().map { if case .load = $0 { true } else { false } }
+        #expect(loads == [false, true, true, true, false])
+    }
+
+    @Test func `a restored node quarantines only what the others do not know`() throws {
+        let image = cluster.hosts[2].fileSystem.image()
+        _ = try cluster.put("kept", "new", of: 0)
+        try deleteAndReap()
+        cluster.crash(2)
+        cluster.hosts[2].fileSystem = image
+        try cluster.start(2)
+        #expect(try cluster.get("gone", of: 2).values ?? [] == [])
+        cluster.rest()
+        cluster.expectOwnersAlike()
+        #expect(recordCounts == [1, 1, 1])
+        try cluster.stop(2)
+        try cluster.start(2)
+        let task = StorageTask.reaping(.loadQuarantined(tokens: 0...UInt64.max, limit: 10))
+        guard case .quarantined(_, let kept, nil) = task.read(from: try node(2).reader, ring: cluster.ring),
+            kept.count == 1, case .found(let entry) = kept[0]
+        else {
+            Issue.record("the quarantine does not have exactly one key")
+            return
+        }
+        cluster.rest()
+        _ = try cluster.put("gone", "other", of: 0)
+        for put in entry.restoringWrites(at: 0) { _ = try cluster.ask(.put(put), of: 2) }
+        #expect(try cluster.get("gone", of: 1).values == ["old", "other"])
+    }
+
+    @Test func `a new member adopts the generation, and has nothing to quarantine`() throws {
+        try deleteAndReap()
+        cluster.partition([3], from: [0, 1, 2])
+        try cluster.add(joiningThrough: 0)
+        cluster.run(.seconds(20))
+        #expect(try cluster.put("early", "value", of: 3, RequestOptions(write: .one)).dot == nil)
+        cluster.heal()
+        cluster.rest()
+        cluster.expectOwnersAlike()
+        #expect(try node(3).reader.generation == ReapGeneration(4) && node(3).reader.quarantinedCount == 0)
+    }
+
+    @Test(arguments: [false, true])
+    func `a node does not follow a member that knows a clone in its place`(knowsClone: Bool) throws {
+        var answer = try node(1).exchange
+        answer.generation = ReapGeneration(1)
+        if knowsClone { _ = answer.membership.amend(cluster.hosts[0].id) { $0.port += 1 } }
+        try node(0).inbox.emit(.control(.exchangeAnswered(answer, from: cluster.hosts[1].id)))
+        cluster.run(.seconds(2))
+        #expect(try node(0).reader.generation.number == (knowsClone ? 0 : 1))
+    }
+}
