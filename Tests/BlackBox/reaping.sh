@@ -16,12 +16,14 @@ prints() { grep -E "$1" <("${@:2}" 2>&1 | tee /dev/stderr); }
 quarantine() { "$toystore" quarantine --node "127.0.0.1:${ports[2]}" "$@"; }
 
 stop 3
-eventually "$toystore" put hinted old --node "127.0.0.1:${ports[2]}"
-eventually prints 'n2 has a hint for n3' "$toystore" explain hinted
+# The coordinator stores the hint, so this needs a key of which n2 is the first owner.
+for hinted in hinted{1..100}; do prints ' 1 n2 ' "$toystore" locate "$hinted" &>/dev/null && break; done
+eventually "$toystore" put "$hinted" old --node "127.0.0.1:${ports[2]}"
+eventually prints 'n2 has a hint for n3' "$toystore" explain "$hinted"
 stop 2
 cp -a "$folder/n2" "$folder/backup"
 restart 2
-for key in 0 1 hinted; do eventually "$toystore" delete "$key"; done
+for key in 0 1 "$hinted"; do eventually "$toystore" delete "$key"; done
 eventually "$toystore" put 2 changed
 
 "$toystore" reap --now >"$folder/out" 2>&1
@@ -29,7 +31,7 @@ eventually "$toystore" put 2 changed
 eventually prints 'not reaped yet because of n3$' "$toystore" explain 0
 restart 3
 eventually "$toystore" put brief value --ttl 1s --w all
-for key in 0 1 hinted brief; do eventually prints ': no copy exists$' "$toystore" explain "$key"; done
+for key in 0 1 "$hinted" brief; do eventually prints ': no copy exists$' "$toystore" explain "$key"; done
 eventually prints '^no tombstones are left' "$toystore" reap
 
 stop 2
@@ -45,7 +47,7 @@ done
 says n2 'the store was checked' 60
 settle
 eventually "$toystore" repair --now --check
-for key in 0 1 hinted; do
+for key in 0 1 "$hinted"; do
     [[ $(curl -s -o /dev/null -w '%{http_code}' "$(url 2)/kv/$key?r=all") == 404 ]] || fail "$key is back" "$folder/n2.log"
 done
 [[ $(curl -s "$(url 2)/kv/{2,3}?r=all") == 'changedvalue 3' ]] || fail "other values are wrong" "$folder/n2.log"
