@@ -47,6 +47,9 @@ extension ControlPlane {
             effects.emit(.handoff(request.readable(by: membership[node]), to: node, .transfer(kind, ticket)))
         case .store(.merge(let entries), let ticket):
             merge(entries, .transfer(kind, ticket), at: now, into: &effects)
+        case .store(.reaping(.replace(let entries, let others)), let ticket):
+            effects.emit(.storage(.reaping(.replace(entries, by: others)), .transfer(kind, ticket)))
+            reportStrays(among: others, at: now, into: &effects)
         case .store(let task, let ticket):
             effects.emit(.storage(kind == .inbound ? task : paced(task, at: now), .transfer(kind, ticket)))
         case .claim(let partitions):
@@ -156,6 +159,13 @@ extension ControlPlane {
         _ entries: [TransferEntry], _ ticket: ControlTicket, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         effects.emit(.storage(.merge(entries), ticket))
+        reportStrays(among: entries, at: now, into: &effects)
+    }
+
+    /// Tells the transfer machines of stored entries whose partitions this node does not own.
+    private mutating func reportStrays(
+        among entries: [TransferEntry], at now: Instant, into effects: inout Effects<ControlEffect>
+    ) {
         let view = publisher.latestForTransfers
         var partitions = PartitionSet.none(of: view.partitionCount)
         for entry in entries {
