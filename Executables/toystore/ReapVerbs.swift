@@ -27,16 +27,9 @@ struct Reap: Verb {
             throw CommandFailure(.usage, "give only one of --now, --pause and --resume.")
         }
         let action: RepairRequest.Action? = now ? .reap : pause ? .pauseReaping : resume ? .resumeReaping : nil
-        var (json, status) = try await cluster.ask(action, on: console)
-        var display = ProgressDisplay(on: console)
-        while now || pause, let line = ReapReport(status).progress {
-            display.show(line, line: line, at: .now)
-            guard (try? await Task.sleep(for: .milliseconds(250))) != nil else {
-                throw CommandFailure(.cannotServe, "the wait was cancelled. The rounds go on.")
-            }
-            (json, status) = try await cluster.ask(nil, on: console)
+        let (json, status) = try await cluster.carryOut(action, on: console) {
+            now || pause ? ReapReport($0).progress : nil
         }
-        display.clear()
         try cluster.json ? console.write(json: json) : console.write(ReapReport(status).text)
         if now, !status.reapBlockedBy.isEmpty { throw CommandFailure(.no, "not all tombstones could be reaped.") }
         let missed = status.members.filter { $0.reaping.paused != pause }.map(\.name) + status.unreported

@@ -99,16 +99,9 @@ extension ConnectionOptions {
         _ action: RepairRequest.Action?, on console: Console
     ) async throws(CommandFailure) -> (json: ByteBuffer, status: RepairStatus, failure: CommandFailure?) {
         let began = ContinuousClock.now
-        var (json, status) = try await ask(action, on: console)
-        var display = ProgressDisplay(on: console)
-        while action == .compare, let line = RepairReport(status).progress {
-            display.show(line, line: line, at: .now)
-            guard (try? await Task.sleep(for: .milliseconds(250))) != nil else {
-                throw CommandFailure(.cannotServe, "the wait was cancelled. The comparisons go on.")
-            }
-            (json, status) = try await ask(nil, on: console)
+        let (json, status) = try await carryOut(action, on: console) {
+            action == .compare ? RepairReport($0).progress : nil
         }
-        display.clear()
         let elapsed = began.duration(to: .now) / .seconds(1)
         let missed =
             status.members.filter {
@@ -123,8 +116,25 @@ extension ConnectionOptions {
         )
     }
 
-    /// Carries out an action, and returns the status right after it.
-    func ask(
+    /// Carries out an action, and shows its progress until `progress` returns `nil`. Returns the last status.
+    func carryOut(
+        _ action: RepairRequest.Action?, on console: Console, progress: (RepairStatus) -> String?
+    ) async throws(CommandFailure) -> (ByteBuffer, RepairStatus) {
+        var (json, status) = try await ask(action, on: console)
+        var display = ProgressDisplay(on: console)
+        while let line = progress(status) {
+            display.show(line, line: line, at: .now)
+            // Members do not announce that they have finished, so they are polled. A cancelled task would not sleep.
+            guard (try? await Task.sleep(for: .milliseconds(250))) != nil else {
+                throw CommandFailure(.cannotServe, "the wait was cancelled. The members continue their work.")
+            }
+            (json, status) = try await ask(nil, on: console)
+        }
+        display.clear()
+        return (json, status)
+    }
+
+    private func ask(
         _ action: RepairRequest.Action?, on console: Console
     ) async throws(CommandFailure) -> (ByteBuffer, RepairStatus) {
         let json = try await withClient(on: console, to: "get the status of repairs") {

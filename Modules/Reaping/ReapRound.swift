@@ -14,11 +14,11 @@ import StateMachines
 /// owner has in another state, and the partitions that any other member has used. The module's page has the proof.
 struct ReapRound: Sendable {
     private enum Phase: Equatable {
-        /// Each member says where its log is, so that later polls can ask what it has stored since.
+        /// Each member reports its last sequence number. Later polls ask for the partitions written after it.
         case survey
         /// Each owner confirms that it has exactly these tombstones.
         case confirm
-        /// Each member says its generation. Copies that the tombstones cover carry none that is higher.
+        /// Each member reports its generation. No copy of a deleted value carries a higher one than these.
         case measure
         /// All members advance to `next`, and so on until they have reached `goal`.
         case advance(next: ReapGeneration, goal: ReapGeneration)
