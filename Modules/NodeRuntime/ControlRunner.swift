@@ -19,7 +19,7 @@ final class ControlRunner: @unchecked Sendable {
     let storage: StorageRunner
     private let observers: NodeObservers
 
-    private(set) var machine: ControlPlane
+    let machine: ControlPlane
     private var effects = Effects<ControlEffect>(capacity: 64)
     private var timer = DeadlineTimer()
     private var pendingEvents: [ControlEvent] = []
@@ -43,7 +43,7 @@ final class ControlRunner: @unchecked Sendable {
     private(set) var acceptsWrites = false
 
     init(
-        machine: consuming ControlPlane, eventLoop: any EventLoop, storage: StorageRunner,
+        machine: ControlPlane, eventLoop: any EventLoop, storage: StorageRunner,
         observers: NodeObservers
     ) {
         self.machine = machine

@@ -77,7 +77,7 @@ import Testing
                 id: NodeID(high: 0, low: number), name: "n\(number)", host: "10.0.0.\(number)", port: 7400, state: .up,
                 holdings: .all(of: ring.partitions), softwareVersion: number == 2 ? version : Release.version)
         }
-        var plane = ControlPlane(
+        let plane = ControlPlane(
             own: members[0].id, membership: Membership(members), restoredIncarnation: 0,
             configuration: ControlConfiguration(cluster: "c", ring: ring), seed: 1)
         var effects = Effects<ControlEffect>()

@@ -76,7 +76,7 @@ import Testing
     }
 
     @Test func `a node cannot pull partitions that it does not own in this node's view`() {
-        var control = ControlPlane(
+        let control = ControlPlane(
             own: Self.own, membership: membership, restoredIncarnation: 0,
             configuration: ControlConfiguration(cluster: "test", ring: ring), seed: 1)
         var effects = Effects<ControlEffect>()

@@ -52,7 +52,7 @@ import WireFormat
     private let caller = ControlCaller(connection: 1, requestID: 1)
 
     @Test func `another member with this node's name is reported once, after a connection to it has opened`() {
-        var control = control(knowing: [member(Self.own)])
+        let control = control(knowing: [member(Self.own)])
         var effects = Effects<ControlEffect>()
         func namesakes() -> [NodeID] {
             effects.takeAll().compactMap { effect in
@@ -73,7 +73,7 @@ import WireFormat
     }
 
     @Test func `a change takes effect once it is on disk, and changes during a write are written next`() {
-        var control = control(knowing: [member(Self.own)])
+        let control = control(knowing: [member(Self.own)])
         var effects = Effects<ControlEffect>()
         control.receive(.start(seeds: []), at: .zero, into: &effects)
         let alone = control.membership
@@ -100,7 +100,7 @@ import WireFormat
     }
 
     @Test func `a failed write of the membership is retried after a delay`() {
-        var control = control(knowing: [member(Self.own)])
+        let control = control(knowing: [member(Self.own)])
         var effects = Effects<ControlEffect>()
         control.receive(.start(seeds: []), at: .zero, into: &effects)
         control.receive(.exchangeRequested(exchange([member(Self.other)]), caller), at: .zero, into: &effects)
@@ -115,7 +115,7 @@ import WireFormat
 
     @Test func `after a rollback, a node uses a new actor and gives up its partitions, only once`() {
         let before = member(Self.own)
-        var control = control(knowing: [before, member(Self.other)])
+        let control = control(knowing: [before, member(Self.other)])
         var effects = Effects<ControlEffect>()
         control.receive(.start(seeds: []), at: .zero, into: &effects)
         #expect(!Outcome(&effects).acceptsWrites)
@@ -140,7 +140,7 @@ import WireFormat
 
     @Test
     func `a node coordinates writes after a majority of its peers has answered, or with a new actor after a timeout`() {
-        var control = control(knowing: [member(Self.own), member(Self.other)])
+        let control = control(knowing: [member(Self.own), member(Self.other)])
         var effects = Effects<ControlEffect>()
         control.receive(.start(seeds: []), at: .zero, into: &effects)
         #expect(!Outcome(&effects).acceptsWrites)
@@ -151,7 +151,7 @@ import WireFormat
         #expect(outcome.acceptsWrites && outcome.actors.count == 1 && outcome.actors != [Self.own])
 
         let others = (2..<5).map { NodeID(high: 2, low: $0) }
-        var asking = self.control(knowing: ([Self.own] + others).map { member($0) })
+        let asking = self.control(knowing: ([Self.own] + others).map { member($0) })
         asking.receive(.start(seeds: []), at: .zero, into: &effects)
         asking.receive(.viewAdopted(asking.membership.epoch), at: .zero, into: &effects)
         for (peer, isEnough) in [(others[0], false), (others[0], false), (others[1], true)] {
@@ -163,14 +163,14 @@ import WireFormat
             #expect(outcome.acceptsWrites == isEnough && outcome.actors.isEmpty)
         }
 
-        var alone = self.control(knowing: [member(Self.own)])
+        let alone = self.control(knowing: [member(Self.own)])
         alone.receive(.start(seeds: []), at: .zero, into: &effects)
         alone.receive(.viewAdopted(alone.membership.epoch), at: .zero, into: &effects)
         #expect(Outcome(&effects).acceptsWrites)
     }
 
     @Test func `the membership of a cluster with another ID is not merged`() throws {
-        var control = control(knowing: [member(Self.own)])
+        let control = control(knowing: [member(Self.own)])
         var effects = Effects<ControlEffect>()
         control.receive(.start(seeds: []), at: .zero, into: &effects)
         let foreign = MembershipExchange(
@@ -181,7 +181,7 @@ import WireFormat
 
     @Test func `a node never adopts a foreign record of itself, even if several arrive shortly after each other`() {
         let before = member(Self.own)
-        var control = control(knowing: [before, member(Self.other)])
+        let control = control(knowing: [before, member(Self.other)])
         var effects = Effects<ControlEffect>()
         control.receive(.start(seeds: []), at: .zero, into: &effects)
         var later = before
@@ -211,7 +211,7 @@ import WireFormat
             own.restart(Self.own, bootID: 4, wasPublished: true) { _ in }
         }
         own.restart(Self.own, bootID: 6, wasPublished: false) { _ in }
-        var control = control(knowing: own.records)
+        let control = control(knowing: own.records)
         var effects = Effects<ControlEffect>()
         control.receive(.start(seeds: []), at: .zero, into: &effects)
         let exchange = MembershipExchange(configuration: ring, membership: peerMembership)

@@ -32,7 +32,7 @@ import Testing
         let (own, ring) = (NodeID(high: 1, low: 1), RingConfiguration.standard)
         let all = PartitionSet.all(of: ring.partitions)
         let member = Member(id: own, name: "n1", host: "10.0.0.1", port: 7400, state: .up, holdings: all)
-        var control = ControlPlane(
+        let control = ControlPlane(
             own: own, membership: Membership([member]), restoredIncarnation: 1,
             configuration: ControlConfiguration(cluster: "virtual", ring: ring), seed: 1)
         var effects = Effects<ControlEffect>()

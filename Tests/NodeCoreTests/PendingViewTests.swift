@@ -40,7 +40,7 @@ import WireFormat
     }
 
     @Test func `a node confirms a handoff under a new view only after all of its shards have that view`() throws {
-        var control = control(Membership([member(1), member(2)]))
+        let control = control(Membership([member(1), member(2)]))
         var effects = Effects<ControlEffect>()
         control.receive(.start(seeds: []), at: .zero, into: &effects)
         control.receive(.viewAdopted(control.membership.epoch), at: .zero, into: &effects)
@@ -64,7 +64,7 @@ import WireFormat
     @Test(arguments: [false, true])
     func `a node gives up partitions unless a change of the membership is pending`(isPending: Bool) throws {
         let members = (1...4).map { member($0) }
-        var control = control(Membership(members))
+        let control = control(Membership(members))
         var effects = Effects<ControlEffect>()
         control.receive(.start(seeds: []), at: .zero, into: &effects)
         control.receive(.viewAdopted(control.membership.epoch), at: .zero, into: &effects)
@@ -97,7 +97,7 @@ import WireFormat
     @Test func `a node writes that others have its record, even if nothing else has changed`() {
         var membership = Membership([member(1), member(2)])
         membership.restart(Self.own, bootID: 5, wasPublished: false) { _ in }
-        var control = control(membership)
+        let control = control(membership)
         var effects = Effects<ControlEffect>()
         control.receive(.start(seeds: []), at: .zero, into: &effects)
         #expect(written(&effects).isEmpty)

@@ -14,7 +14,7 @@ import WireFormat
 
     /// A control plane that has started, and whose membership has one other member at 10.0.0.2.
     private final class Bench {
-        var control: ControlPlane
+        let control: ControlPlane
         var effects = Effects<ControlEffect>()
         var now = Instant.zero
 

@@ -18,7 +18,7 @@ import Testing
                 holdings: $0 == ids[0] ? .none(of: 1024) : .all(of: 1024),
                 softwareVersion: $0 == ids[2] ? "0.2.0" : Release.version)
         }
-        var control = ControlPlane(
+        let control = ControlPlane(
             own: ids[0], membership: Membership(members), restoredIncarnation: 1,
             configuration: ControlConfiguration(cluster: "virtual", ring: .standard), seed: 1)
         var effects = Effects<ControlEffect>()

@@ -23,7 +23,7 @@ extension ControlPlane {
     }
 
     /// Applies the changes of a plan, if it still holds. Answers once they are on disk.
-    mutating func commit(_ order: PlanCommit, request: UInt64, into effects: inout Effects<ControlEffect>) {
+    func commit(_ order: PlanCommit, request: UInt64, into effects: inout Effects<ControlEffect>) {
         // Before this node has heard from the others, it may know only older directives, which theirs would override.
         guard !startup.isWaiting, !unwrittenCommits.isFull else {
             effects.emit(.answerCommit(.notReady, request: request))
@@ -54,14 +54,14 @@ extension ControlPlane {
     }
 
     /// Answers the requests whose changes are on disk now.
-    mutating func answerWrittenCommits(into effects: inout Effects<ControlEffect>) {
+    func answerWrittenCommits(into effects: inout Effects<ControlEffect>) {
         for (request, plan) in unwrittenCommits.takeAll(in: membership) {
             effects.emit(.answerCommit(.applied(plan), request: request))
         }
     }
 
     /// Answers all requests whose changes are not on disk, because it has failed.
-    mutating func answerUnwrittenCommits(into effects: inout Effects<ControlEffect>) {
+    func answerUnwrittenCommits(into effects: inout Effects<ControlEffect>) {
         for request in unwrittenCommits.takeAll() {
             effects.emit(.answerCommit(.notWritten, request: request))
         }

@@ -6,7 +6,7 @@ extension ControlPlane {
     /// Removes the members that have been absent for too long, if that loses nothing, and otherwise reports why not.
     ///
     /// Several nodes may do this at once. That is harmless: their removals merge into one.
-    mutating func evictAbsentMembers(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func evictAbsentMembers(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard let deadline = eviction.nextDeadline, deadline <= now else { return }
         let view = view
         // If a removal is held back, the member has the last copies of something.

@@ -6,14 +6,14 @@ import Ring
 public import StateMachines
 
 extension ControlPlane {
-    mutating func notifyGossip(
+    func notifyGossip(
         _ event: consuming GossipEvent, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         gossip.receive(event, at: now, into: &gossipEffects)
         carryOutGossip(at: now, into: &effects)
     }
 
-    mutating func carryOutGossip(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func carryOutGossip(at now: Instant, into effects: inout Effects<ControlEffect>) {
         for effect in gossipEffects.takeAll() {
             switch effect {
             case .send(let datagram, let address):
@@ -39,7 +39,7 @@ extension ControlPlane {
     }
 
     /// A failed member keeps its partitions. Only the members that requests wait for change.
-    private mutating func handle(
+    private func handle(
         _ observation: GossipObservation, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         switch observation {
@@ -66,7 +66,7 @@ extension ControlPlane {
     }
 
     /// Connects at once to a member that the gossip protocol has found alive, at its current address.
-    private mutating func handleAlive(
+    private func handleAlive(
         _ member: GossipMember, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         let hasMoved = view.ring.index(of: member.id) != nil && view.addresses(of: member.id).first != member.address
@@ -77,7 +77,7 @@ extension ControlPlane {
     }
 
     /// Publishes whether a member can be reached, if that has changed.
-    mutating func review(_ node: NodeID, at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func review(_ node: NodeID, at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard node != own, membership[node] != nil else { return }
         if reachability.review(node, status: gossip.status(of: node), at: now) {
             publish(at: now, into: &effects)
@@ -102,11 +102,11 @@ extension ControlPlane {
 
 extension ControlPlane {
     /// Sets this node's wall clock, in milliseconds since 1970. The driver calls this before each event.
-    public mutating func set(wall: UInt64, at now: Instant) {
+    public func set(wall: UInt64, at now: Instant) {
         clocks.clock.set(wall: wall, at: now)
     }
 
-    mutating func readClock(
+    func readClock(
         of datagram: GossipDatagram, from address: GossipAddress, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
@@ -117,7 +117,7 @@ extension ControlPlane {
 
     /// Reports once when a member's clock has become wrong, and once when it is right again. Does nothing until most
     /// clocks were compared, because it is not known earlier which of them are wrong.
-    mutating func reportClocks(into effects: inout Effects<ControlEffect>) {
+    func reportClocks(into effects: inout Effects<ControlEffect>) {
         guard hasComparedClocks else { return }
         for change in clocks.clock.takeChanges() {
             effects.emit(.observe(.clockChanged(change, name: membership[change.node]?.name ?? "")))
@@ -126,7 +126,7 @@ extension ControlPlane {
 
     /// Reports an observation with the member's name. The gossip finds a new member before its record arrives, so its
     /// joining is reported later.
-    private mutating func report(_ observation: GossipObservation, into effects: inout Effects<ControlEffect>) {
+    private func report(_ observation: GossipObservation, into effects: inout Effects<ControlEffect>) {
         let name = observation.member.flatMap { membership[$0]?.name }
         if case .joined(let member) = observation, name == nil {
             unnamedMembers = unnamedMembers.filter { $0.id != member.id && gossip.status(of: $0.id) != nil } + [member]
@@ -136,7 +136,7 @@ extension ControlPlane {
     }
 
     /// Reports new members whose records have arrived.
-    mutating func reportNamedMembers(into effects: inout Effects<ControlEffect>) {
+    func reportNamedMembers(into effects: inout Effects<ControlEffect>) {
         guard !unnamedMembers.isEmpty else { return }
         for member in unnamedMembers {
             if let name = membership[member.id]?.name {
@@ -149,7 +149,7 @@ extension ControlPlane {
     /// Reports each other member that has this node's name and an open connection, once for as long as both keep the
     /// name. Both nodes continue, because only people and commands use names. A new member may take the name of a dead
     /// one.
-    mutating func reportNamesakes(into effects: inout Effects<ControlEffect>) {
+    func reportNamesakes(into effects: inout Effects<ControlEffect>) {
         guard let name = membership[own]?.name else { return }
         var found: Set<NodeID> = []
         for record in membership.records

@@ -53,7 +53,7 @@ extension ControlPlane {
     }
 
     /// Notes from a member's answer whether it knows that this node has left.
-    mutating func noteWitness(_ node: NodeID, with known: Membership, into effects: inout Effects<ControlEffect>) {
+    func noteWitness(_ node: NodeID, with known: Membership, into effects: inout Effects<ControlEffect>) {
         guard let record = ownRecord, record.state == .left else { return }
         if known[own]?.state == .left || known.hasForgotten(record) { departureWitnesses.insert(node) }
         leaveIfHandedOver(into: &effects)
@@ -61,20 +61,20 @@ extension ControlPlane {
 
     /// Asks members until enough of them know. They answer before they have stored the news, and do not call a node
     /// that has left.
-    mutating func announceDeparture(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func announceDeparture(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard view.ownIndex == nil, ownRecord?.effectiveState == .left, !isDepartureKnown else { return }
         startExchanges(at: now, into: &effects)
     }
 
     /// Notes whether this node has to hand over its data, and how many partitions it has to begin with.
-    mutating func noteDeparture() {
+    func noteDeparture() {
         isDeparting = [.leaving, .left].contains(ownRecord?.effectiveState)
         partitionsAtDeparture = ownRecord?.holdings.count ?? 0
     }
 
     /// Leaves the ring, if an operator has said so and the owners have all copies and hints of this node. Reports it
     /// once the rest is handed over too.
-    mutating func leaveIfHandedOver(into effects: inout Effects<ControlEffect>) {
+    func leaveIfHandedOver(into effects: inout Effects<ControlEffect>) {
         guard !startup.isWaiting, isDeparting, hasHandedOver, let record = ownRecord else { return }
         switch record.effectiveState {
         case .leaving where record.holdings.isEmpty || PlantedBug.leavesBeforeHandover.isPlanted:

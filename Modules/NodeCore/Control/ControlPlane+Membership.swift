@@ -10,7 +10,7 @@ import WireFormat
 
 extension ControlPlane {
     /// Starts the gossip protocol, and publishes the first view.
-    mutating func start(seeds: [GossipAddress], at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func start(seeds: [GossipAddress], at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard !hasStarted else { return }
         hasStarted = true
         gossip.receive(.digestChanged(membership.epoch.digest), at: now, into: &gossipEffects)
@@ -34,7 +34,7 @@ extension ControlPlane {
 
     /// Stops waiting although too few peers have answered. The disk may be an old image, and the peers that know may be
     /// among those that did not answer. So the node uses a new actor for its writes.
-    mutating func stopWaitingWithoutMajority(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func stopWaitingWithoutMajority(at now: Instant, into effects: inout Effects<ControlEffect>) {
         if configuration.peerWaitLimit > .zero, durableMembership.pending.hasOthers(than: own) {
             effects.emit(.adoptActor(NodeID(high: generator.next(), low: generator.next())))
             if isNew { startup.requireRecognition() }
@@ -44,14 +44,14 @@ extension ControlPlane {
 
     /// Ends the wait for the peers (``StartupGuard``): transfers may begin now, and writes once everything that the
     /// peers have sent is on disk and used by all shards.
-    private mutating func stopWaiting(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    private func stopWaiting(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard startup.stopWaiting() else { return }
         notifyTransfersOfView(at: now, into: &effects)
         becomeUpIfComplete(into: &effects)
         acceptWritesIfAdopted(into: &effects)
     }
 
-    mutating func acceptWritesIfAdopted(into effects: inout Effects<ControlEffect>) {
+    func acceptWritesIfAdopted(into effects: inout Effects<ControlEffect>) {
         if startup.finish(isEverythingAdopted: publisher.isAdopted && durableMembership.isOnDisk) {
             effects.emit(.acceptWrites)
         }
@@ -70,7 +70,7 @@ extension ControlPlane {
     }
 
     /// Exchanges memberships with a node, unless that is under way.
-    mutating func exchange(with node: NodeID, at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func exchange(with node: NodeID, at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard node != own, membership[node] != nil, exchanges.begin(with: node, at: now) else { return }
         effects.emit(
             .exchange(MembershipExchange(configuration: configuration.ring, membership: membership), with: node))
@@ -78,7 +78,7 @@ extension ControlPlane {
 
     /// Exchanges memberships with a few random members, and with some to which there has been no connection yet.
     /// Without a connection, this node would notice their failure later.
-    mutating func startExchanges(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func startExchanges(at now: Instant, into effects: inout Effects<ControlEffect>) {
         var others = view.ring.members.map(\.id).filter { $0 != own && !reachability.unreachable.contains($0) }
         for node in others.filter({ !reachability.wasTried($0) }).prefix(Self.firstExchangeLimit) {
             exchange(with: node, at: now, into: &effects)
@@ -92,7 +92,7 @@ extension ControlPlane {
     /// The maximum number of members to contact at once because there has been no connection to them.
     private static let firstExchangeLimit = 16
 
-    mutating func exchangeAnswered(
+    func exchangeAnswered(
         _ exchange: MembershipExchange, by node: NodeID, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         if let began = exchanges.end(with: node) {
@@ -122,7 +122,7 @@ extension ControlPlane {
     }
 
     /// Merges a peer's membership. `node` is the peer if this is the answer to an exchange that this node started.
-    mutating func merge(
+    func merge(
         _ exchange: MembershipExchange, from node: NodeID?, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         // A node that is about to join sends an empty membership to get the cluster's parameters.
@@ -143,7 +143,7 @@ extension ControlPlane {
 
     /// Returns whether a peer that has members belongs to this cluster. Reports another cluster once, and again every
     /// ten minutes.
-    private mutating func isOfThisCluster(
+    private func isOfThisCluster(
         _ exchange: MembershipExchange, at now: Instant, into effects: inout Effects<ControlEffect>
     ) -> Bool {
         guard exchange.configuration != configuration.ring, !exchange.membership.records.isEmpty else { return true }
@@ -161,13 +161,13 @@ extension ControlPlane {
 
 extension ControlPlane {
     /// Changes this node's record. The change is published when it is on disk.
-    mutating func amendOwnRecord(into effects: inout Effects<ControlEffect>, _ change: (inout Member) -> Void) {
+    func amendOwnRecord(into effects: inout Effects<ControlEffect>, _ change: (inout Member) -> Void) {
         if durableMembership.amend(own, change) {
             durableMembership.write(into: &effects)
         }
     }
 
-    private mutating func compareOwnRecord(
+    private func compareOwnRecord(
         with copy: Member, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         guard let record = durableMembership.pending[own] else { return }
@@ -186,7 +186,7 @@ extension ControlPlane {
 
     /// Publishes this node's own record again, with a higher version than the one that a peer has. The node's own
     /// fields win, except that its state never goes back.
-    mutating func correctOwnRecord(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func correctOwnRecord(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard let record = durableMembership.pending[own], let conflicting = rollback.nextCorrection(at: now) else {
             return
         }
@@ -201,7 +201,7 @@ extension ControlPlane {
     /// Handles the discovery that the disk was rolled back, or that another node runs on a copy of it. Dots and
     /// acknowledgements may exist that this node has forgotten, so it uses a new actor for its writes. It also gives up
     /// the partitions that others hold, and pulls them again.
-    mutating func handleRollback(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func handleRollback(at now: Instant, into effects: inout Effects<ControlEffect>) {
         if PlantedBug.restoredNodeGoesOn.isPlanted { return }
         guard rollback.noteRollback() else { return }
         effects.emit(.observe(.rolledBack))
@@ -217,7 +217,7 @@ extension ControlPlane {
 
     /// Changes the state from `joining` to `up` when this node holds all partitions that it owns. It may own none,
     /// because of a small weight. Does nothing while the node waits for its peers (``StartupGuard``).
-    mutating func becomeUpIfComplete(into effects: inout Effects<ControlEffect>) {
+    func becomeUpIfComplete(into effects: inout Effects<ControlEffect>) {
         guard !startup.isWaiting, let record = durableMembership.pending[own],
             record.effectiveState == .joining, let index = view.ring.index(of: own),
             view.ring.partitions(ownedBy: index).allSatisfy({ record.holdings.contains($0) })

@@ -15,14 +15,14 @@ struct WaitingRequest {
 /// The sender paces a transfer, because a new node does not know how fast requests were before it joined.
 extension ControlPlane {
     /// Passes an event to the pacer.
-    mutating func notifyPacer(
+    func notifyPacer(
         _ event: TransferPacer.Event, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         pacer.receive(event, at: now, into: &pacerEffects)
         carryOutPacing(at: now, into: &effects)
     }
 
-    mutating func carryOutPacing(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func carryOutPacing(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard !pacerEffects.isEmpty else { return }
         for effect in pacerEffects.takeAll() {
             notifyTransfers(.paused(effect == .pause), at: now, into: &effects)
@@ -37,7 +37,7 @@ extension ControlPlane {
     }
 
     /// Keeps a request until the pause ends.
-    mutating func postpone(_ request: WaitingRequest, into effects: inout Effects<ControlEffect>) {
+    func postpone(_ request: WaitingRequest, into effects: inout Effects<ControlEffect>) {
         if waitingRequests.count < WaitingRequest.limit {
             waitingRequests.append(request)
         } else {
@@ -68,7 +68,7 @@ extension ControlPlane {
 
     /// Tells the pacer what the store has read for a transfer. Only work that stops during a pause counts, because
     /// other work could extend the pause forever.
-    mutating func chargePacer(
+    func chargePacer(
         for answer: StorageAnswer, _ ticket: ControlTicket, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         let byteCount =

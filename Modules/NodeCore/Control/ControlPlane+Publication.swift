@@ -8,7 +8,7 @@ import StateMachines
 extension ControlPlane {
     /// Handles a write of the membership file. If it contained changes, they take effect now: the node publishes the
     /// new ring to its shards, and the changes to other members.
-    mutating func membershipPersisted(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func membershipPersisted(at now: Instant, into effects: inout Effects<ControlEffect>) {
         let (before, conflicts) = (ownRecord?.effectiveState, membership.conflicts)
         if durableMembership.written() {
             for conflict in membership.conflicts where !conflicts.contains(conflict) {
@@ -26,7 +26,7 @@ extension ControlPlane {
     }
 
     /// Handles that this node's state has changed from `before`.
-    private mutating func stateChanged(from before: MemberState?, into effects: inout Effects<ControlEffect>) {
+    private func stateChanged(from before: MemberState?, into effects: inout Effects<ControlEffect>) {
         guard let state = ownRecord?.effectiveState, state != before else { return }
         noteDeparture()
         switch state {
@@ -46,7 +46,7 @@ extension ControlPlane {
 
     /// Publishes the ring of the current membership, and which members can be reached, to the shards and the transfer
     /// machines.
-    mutating func publish(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func publish(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard hasStarted else { return }
         var ring = view.ring
         if ring.epoch != membership.epoch {
@@ -81,13 +81,13 @@ extension ControlPlane {
 
     /// Passes the latest view to the transfer machines, except while the node waits for its peers (``StartupGuard``):
     /// it must not claim or relinquish partitions then.
-    mutating func notifyTransfersOfView(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func notifyTransfersOfView(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard !startup.isWaiting else { return }
         notifyTransfers(.viewChanged(publisher.latestForTransfers), at: now, into: &effects)
     }
 
     /// Handles that all shards use the view of an epoch or a later one.
-    mutating func adopt(_ epoch: RingEpoch, at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func adopt(_ epoch: RingEpoch, at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard let lost = publisher.adopt(epoch) else { return }
         acceptWritesIfAdopted(into: &effects)
         // Until now, the shards may have stored data as an owner, which the transfer machines do not know of.

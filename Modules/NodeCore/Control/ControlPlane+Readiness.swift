@@ -72,7 +72,7 @@ extension ControlPlane {
     private var awaitedNames: [String] { awaitedHolders.compactMap { membership[$0]?.name }.sorted() }
 
     /// Finds the ``awaitedHolders`` of the latest view, and reports them if they have changed.
-    mutating func reportAwaitedHolders(into effects: inout Effects<ControlEffect>) {
+    func reportAwaitedHolders(into effects: inout Effects<ControlEffect>) {
         let view = publisher.latestForTransfers
         var found: Set<NodeID> = []
         if !reachability.unreachable.isEmpty {

@@ -10,7 +10,7 @@ extension ControlPlane {
     /// Serves a request of a round's leader, which may be this node. Returns `false` if their memberships differ.
     ///
     /// The start of a node changes its record, so only one of several nodes with copies of a disk can take part.
-    mutating func serve(
+    func serve(
         _ request: ReapRequest, under epoch: RingEpoch, _ ticket: ControlTicket, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) -> Bool {
@@ -30,7 +30,7 @@ extension ControlPlane {
     }
 
     /// Notes the generation in a node's answer to an exchange, whose membership has been merged.
-    mutating func noteGeneration(
+    func noteGeneration(
         in answer: MembershipExchange, of node: NodeID, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         guard durableMembership.pending[node]?.effectiveState.isInRing == true else { return }
@@ -45,7 +45,7 @@ extension ControlPlane {
 
     /// Passes on the highest generation that a member has reported, once the membership that came with it is in effect.
     /// Under an earlier one, a revalidation would not know whom to ask.
-    mutating func followReportedGeneration(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func followReportedGeneration(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard durableMembership.isOnDisk, reportedGeneration > transfers.generations.stored else { return }
         notify(.generationSeen(reportedGeneration), .generations, at: now, into: &effects)
     }

@@ -7,7 +7,7 @@ import StateMachines
 
 extension ControlPlane {
     /// Passes an event to all transfer machines. Each ignores what does not concern it.
-    mutating func notifyTransfers(
+    func notifyTransfers(
         _ event: TransferEvent, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         for kind in TransferKind.allCases {
@@ -17,7 +17,7 @@ extension ControlPlane {
     }
 
     /// Passes the result of an effect to the machine that had emitted it, and that waits for it.
-    mutating func deliverResult(
+    func deliverResult(
         of ticket: ControlTicket, at now: Instant, into effects: inout Effects<ControlEffect>,
         _ event: (TransferTicket) -> TransferEvent
     ) {
@@ -26,7 +26,7 @@ extension ControlPlane {
         leaveIfHandedOver(into: &effects)
     }
 
-    mutating func notify(
+    func notify(
         _ event: TransferEvent, _ kind: TransferKind, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         for effect in transfers.receive(event, by: kind, at: now) {
@@ -35,7 +35,7 @@ extension ControlPlane {
         followTransfers(at: now, into: &effects)
     }
 
-    mutating func carryOut(
+    func carryOut(
         _ effect: TransferEffect, of kind: TransferKind, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         switch effect {
@@ -80,7 +80,7 @@ extension ControlPlane {
 
     /// Carries out an operator's command, and passes it on to the members that can be reached. Their summaries show
     /// whether it has arrived.
-    mutating func broadcast(_ command: RepairCommand, at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func broadcast(_ command: RepairCommand, at now: Instant, into effects: inout Effects<ControlEffect>) {
         let view = publisher.latestForTransfers
         for node in view.members
         where node != own && view.isReachable(node) && !view.membersWithoutRepair.contains(node) {
@@ -101,7 +101,7 @@ extension ControlPlane {
 
     /// Tells the shards of a new generation, and the store when its last damaged partition was restored, or has left
     /// this node.
-    mutating func followTransfers(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func followTransfers(at now: Instant, into effects: inout Effects<ControlEffect>) {
         if view.generation != transfers.generations.generation { publish(at: now, into: &effects) }
         // The loss is what makes a revalidation begin again after a restart.
         guard hasLoss, transfers.inbound.damaged.isEmpty, !transfers.generations.isRevalidating else { return }
@@ -112,7 +112,7 @@ extension ControlPlane {
     /// Serves a request of another node under the view that all shards use, not under the latest. Under the latest, a
     /// shard could still acknowledge writes without a new owner after that owner has read this node's copy. The store
     /// carries out tasks in order, after all earlier operations.
-    mutating func serve(
+    func serve(
         _ request: HandoffRequest, from node: NodeID, _ caller: ControlCaller, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
@@ -123,7 +123,7 @@ extension ControlPlane {
     }
 
     /// Checks a request against the view that all shards use now, and starts its task in the same step.
-    mutating func serveNow(
+    func serveNow(
         _ request: HandoffRequest, from node: NodeID, _ caller: ControlCaller, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
@@ -155,7 +155,7 @@ extension ControlPlane {
 
     /// Merges entries from another node. Some may belong to a partition that this node no longer owns, because they
     /// were requested or offered under an earlier view.
-    private mutating func merge(
+    private func merge(
         _ entries: [TransferEntry], _ ticket: ControlTicket, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         effects.emit(.storage(.merge(entries), ticket))
@@ -163,7 +163,7 @@ extension ControlPlane {
     }
 
     /// Tells the transfer machines of stored entries whose partitions this node does not own.
-    private mutating func reportStrays(
+    private func reportStrays(
         among entries: [TransferEntry], at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         let view = publisher.latestForTransfers

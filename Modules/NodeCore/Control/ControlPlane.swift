@@ -26,7 +26,10 @@ import WireFormat
 /// The members exchange their memberships, which converge by merging: when a membership changes, when a gossip message
 /// has another digest, when two nodes disagree about a partition, and when a member joins or returns. The ring is a
 /// function of the membership, so all members get the same ring.
-public struct ControlPlane: StateMachine, ~Copyable {
+///
+/// Use it from one thread at a time. It is a class because the compiler's ownership checks take minutes for a
+/// noncopyable struct of this size.
+public final class ControlPlane: StateMachine {
     let configuration: ControlConfiguration
     let own: NodeID
     /// The number from which this start counts `StoreSurvey.incidents`.
@@ -34,7 +37,7 @@ public struct ControlPlane: StateMachine, ~Copyable {
     var generator: SeededGenerator
     var gossip: SWIM
     var gossipEffects = Effects<GossipEffect>()
-    var transfers: TransferHost
+    let transfers: TransferHost
     var pacer = TransferPacer()
     var pacerEffects = Effects<TransferPacer.Effect>()
     var waitingRequests: [WaitingRequest] = []
@@ -115,7 +118,7 @@ public struct ControlPlane: StateMachine, ~Copyable {
     }
 
     /// Handles one event. O(partitions × members) if it changes the ring.
-    public mutating func receive(
+    public func receive(
         _ event: consuming ControlEvent, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         defer { nextDeadline = earliestDeadline }
@@ -197,7 +200,7 @@ public struct ControlPlane: StateMachine, ~Copyable {
     }
 
     /// Handles the deadlines of all state machines here.
-    public mutating func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    public func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
         defer { nextDeadline = earliestDeadline }
         durableMembership.expire(at: now, into: &effects)
         if let end = startup.nextDeadline, end <= now {

@@ -32,7 +32,7 @@ public enum TransferKind: Hashable, Sendable, CaseIterable {
 /// ```
 /// The machines do not know each other. Each ignores the events that do not concern it. The control plane treats all of
 /// them alike, so a new kind needs only a case of ``TransferKind`` and a line in each function here.
-struct TransferHost: ~Copyable {
+final class TransferHost {
     private(set) var inbound: InboundTransfer
     private(set) var hints: HintDelivery
     private(set) var outbound: OutboundTransfer
@@ -65,7 +65,7 @@ struct TransferHost: ~Copyable {
     }
 
     /// Passes an event to one machine, and returns the machine's effects.
-    mutating func receive(_ event: TransferEvent, by kind: TransferKind, at now: Instant) -> [TransferEffect] {
+    func receive(_ event: TransferEvent, by kind: TransferKind, at now: Instant) -> [TransferEffect] {
         switch kind {
         case .inbound: inbound.receive(event, at: now, into: &effects)
         case .hints: hints.receive(event, at: now, into: &effects)
@@ -79,7 +79,7 @@ struct TransferHost: ~Copyable {
     }
 
     /// Handles the deadlines of one machine, and returns the machine's effects.
-    mutating func expire(_ kind: TransferKind, at now: Instant) -> [TransferEffect] {
+    func expire(_ kind: TransferKind, at now: Instant) -> [TransferEffect] {
         switch kind {
         case .inbound: inbound.expire(at: now, into: &effects)
         case .hints: hints.expire(at: now, into: &effects)

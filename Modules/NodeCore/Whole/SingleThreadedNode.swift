@@ -49,7 +49,7 @@ public final class SingleThreadedNode: StateMachine {
     var maintainsAt = Instant.distantFuture
     /// Whether maintenance is due, but has to wait for the end of a commit.
     var isMaintenanceDue = false
-    var control: ControlPlane
+    let control: ControlPlane
     var controlEffects = Effects<ControlEffect>()
     var shards: [RequestShard]
     var shardEffects = Effects<ShardEffect>()
