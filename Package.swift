@@ -320,7 +320,7 @@ let package = Package(
             ["StateMachines", "Causality", "Coordinator", "Ring", "NodeCore", "NodeHTTPAPI", nioCore, nioPosix]),
         executable(
             "toystore-storage-table", in: "Benchmarks/StorageTable",
-            ["PosixDisk", "Hashing", "StateMachines", "Storage"]),
+            ["PosixDisk", "Hashing", "Ring", "StateMachines", "Storage"]),
         executable("toystore-placement-table", in: "Benchmarks/PlacementTable", ["StateMachines", "Hashing", "Ring"]),
         executable(
             "toystore-rpc-echo", in: "Benchmarks/RPCEcho",

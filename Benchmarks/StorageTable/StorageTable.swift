@@ -1,11 +1,12 @@
 import Glibc
 import Hashing
 import PosixDisk
+import Ring
 import StateMachines
 import Storage
 
-/// Prints the performance of the log engine on the local disk: synced batches of 100-byte values, point reads from the
-/// page cache, starts with and without a checkpoint, and the memory of the index.
+/// Prints the performance of the log engine on the local disk: synced batches of 100-byte values, what digests add to
+/// a put, point reads from the page cache, starts with and without a checkpoint, and the memory of the index.
 ///
 ///     swift run -c release toystore-storage-table [directory] [keys]
 @main
@@ -22,6 +23,7 @@ struct StorageTable {
         for batch in [1, 8, 64] {
             try table.puts(batch: batch)
         }
+        try table.digests()
         try table.reads()
     }
 
@@ -75,6 +77,37 @@ struct StorageTable {
             "puts, synced batches of \(size): \(Int(count / seconds)) per second, "
                 + "\(Self.rounded(spent / count * 1e6)) µs CPU each")
         try engine.close()
+    }
+
+    /// Measures overwrites in pairs: in a store that keeps the digests of its partitions, and in one that does not.
+    private func digests() throws {
+        let engines = try (0..<2).map {
+            try LogEngine(PosixFileSystem(), directory: "\(directory)/digests-\($0)-\(getpid())")
+        }
+        _ = engines[1].summaries(in: TokenSpace(partitionCount: 1024))
+        let value = ByteBuffer(repeating: 7, count: 100)
+        let batches = (0..<200).map { number in
+            var batch = WriteBatch()
+            for key in (number * 64..<number * 64 + 64).map(key) {
+                batch.put(.objects, token: token(key), key: key, value: value, hash: token(key))
+            }
+            return batch
+        }
+        var pairs: [[Double]] = []
+        for round in 0..<41 {
+            var pair = [0.0, 0.0]
+            for index in [round % 2, 1 - round % 2] {
+                let cpu = Self.seconds(CLOCK_PROCESS_CPUTIME_ID)
+                for batch in batches { try engines[index].append(batch, durability: .none) }
+                pair[index] = (Self.seconds(CLOCK_PROCESS_CPUTIME_ID) - cpu) / (200 * 64) * 1e6
+            }
+            pairs.append(pair)
+        }
+        let (without, added) = (pairs.map { $0[0] }.sorted()[20], pairs.map { $0[1] - $0[0] }.sorted()[20])
+        print(
+            "digests add \(Self.rounded(added)) µs CPU to an overwrite of \(Self.rounded(without)) µs (medians of 41 pairs)"
+        )
+        for engine in engines { try engine.close() }
     }
 
     private func reads() throws {

@@ -63,6 +63,23 @@ stop_nodes() {
     started=() pids=()
 }
 
+# for_keys PREFIX COUNT FIELDS: sends a batch operation with these fields for each of the keys PREFIX-0, PREFIX-1, …,
+# through n1 and n2.
+for_keys() {
+    local lane count
+    count=$(for lane in {0..5}; do send_batches "$lane" "$@" & done | jq -s add)
+    ((count == $2)) || fail "$count of $2 operations have succeeded"
+}
+
+# send_batches LANE PREFIX COUNT FIELDS: sends a sixth of the batches, and prints how many operations of each succeed.
+send_batches() {
+    local first url=http://127.0.0.1:$((ports[$1 % 2 + 1] + 1))/v1/kv:batch
+    for ((first = $1 * 1000; first < $3; first += 6000)); do
+        echo "[$(seq -s , -f "{\"key\":\"$2-%.0f\",$4}" "$first" $((first + 999 < $3 ? first + 999 : $3 - 1)))]" |
+            curl -s -H 'Content-Type: application/json' -d @- "$url" | grep -o '"status":20[04]' | wc -l
+    done
+}
+
 # cpu_milliseconds NODE…: prints the processor time that the nodes have used.
 cpu_milliseconds() {
     local index

@@ -29,6 +29,9 @@ struct WorldArguments: ParsableArguments {
     @Option(help: "Whether nodes reap tombstones: true or false.")
     var reaping = true
 
+    @Option(parsing: .unconditional, help: "Partition the network once more, for this many simulated days: 0 to 30.")
+    var partitionDays = 0
+
     func validate() throws {
         if let omit, Omissions(omit) == nil {
             throw ValidationError(
@@ -37,6 +40,9 @@ struct WorldArguments: ParsableArguments {
         }
         guard (3...12).contains(nodes) else {
             throw ValidationError("--nodes: 3 to 12, not \(nodes): the invariants assume three copies")
+        }
+        guard (0...30).contains(partitionDays) else {
+            throw ValidationError("--partition-days: 0 to 30, not \(partitionDays)")
         }
         guard seconds == nil || minutes == nil else {
             throw ValidationError("--minutes and --seconds exclude each other")
@@ -54,6 +60,7 @@ struct WorldArguments: ParsableArguments {
         var options = RunOptions(seed: seed)
         options.nodes = nodes
         options.isReaping = reaping
+        options.partitionDays = partitionDays
         options.seconds = seconds ?? (minutes ?? 1) * 60
         if let faults {
             options.faults = faults

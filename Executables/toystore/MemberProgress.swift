@@ -52,9 +52,10 @@ extension MemberStatus {
     /// Limits a number of partitions to what a ring can have, so that calculations with it cannot overflow.
     static func clamped(_ partitions: Int) -> Int { min(max(partitions, 0), 1 << 16) }
 
-    /// Whether the member has exactly the partitions that it owns. Equal numbers suffice if none is missing.
+    /// Whether the member has exactly the partitions that it owns, and stays. Equal numbers suffice if none is missing.
     var isSettled: Bool {
         state != "joining" && state != "leaving" && missing == 0 && partitionsHeld == partitionsOwned
+            && heldBack != true
     }
 }
 
@@ -101,6 +102,9 @@ extension ClusterStatus {
         var work = present.filter { $0.reachable && progress(of: $0) != nil }.map { "\($0.name) is \(state(of: $0))" }
         if work.count > Self.listLimit {
             work = Array(work.prefix(Self.listLimit)) + ["so are \(work.count - Self.listLimit) others"]
+        }
+        work += present.filter { $0.heldBack == true }.prefix(Self.listLimit).map {
+            "the departure of \($0.name) is held back, and toystore status says why"
         }
         if work.isEmpty { work = ["former owners still hand over their partitions"] }
         return (work + [silentMembers].compactMap(\.self)).joined(separator: "; ")

@@ -10,13 +10,13 @@ struct RepairReport {
 
     /// The result in a line, a table of the members, and what an operator should know.
     var text: String {
-        var table = Table(columns: [.left, .left, .right, .right, .right, .right, .right])
-        table.add(["NAME", "REPAIRS", "COMPARED", "DIFFERING", "REPAIRED", "DAMAGED", "SCRUB"])
+        var table = Table(columns: [.left, .left, .right, .right, .right, .right, .right, .right])
+        table.add(["NAME", "REPAIRS", "COMPARED", "DIFFERING", "REPAIRED", "BY READS", "DAMAGED", "SCRUB"])
         for member in status.members {
             table.add([
                 member.name, member.paused ? "paused" : "on",
                 member.asOfSeconds.map { "\(Quantity.seconds($0)) ago" } ?? "not all", Self.count(member.divergentKeys),
-                Self.count(member.repairedKeys), Self.count(member.damagedRecords),
+                Self.count(member.repairedKeys), Self.count(member.readRepairs ?? 0), Self.count(member.damagedRecords),
                 "\(member.scrubPercent) % of pass \(member.scrubPasses &+ 1)",
             ])
         }

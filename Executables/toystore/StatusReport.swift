@@ -12,7 +12,7 @@ struct StatusReport {
     }
 
     var text: String {
-        header + "\n" + members + notes + clocks + transfers
+        header + "\n" + members + notes + quarantines + clocks + transfers
     }
 
     private var header: String {
@@ -47,6 +47,16 @@ struct StatusReport {
     }
 
     private var notes: String { (status.notes ?? []).map { $0 + "\n" }.joined() }
+
+    /// A line for each member with keys in its quarantine.
+    private var quarantines: String {
+        status.members.compactMap { member in
+            member.quarantinedKeys.map {
+                "\(member.name) has \($0 == 1 ? "1 key" : "\(count($0)) keys") in its quarantine: "
+                    + "toystore quarantine --node \(member.address)\n"
+            }
+        }.joined()
+    }
 
     /// A line for each member whose clock is wrong.
     private var clocks: String {

@@ -75,6 +75,9 @@ public struct Object: Equatable, Sendable {
         if PlantedBug.clockDecidesBetweenSiblings.isPlanted {
             siblings = Array(siblings.sorted { $0.timestamp < $1.timestamp }.suffix(1))
         }
+        if PlantedBug.tombstoneBeatsUnseenValue.isPlanted, siblings.contains(where: { $0.content == .tombstone }) {
+            siblings.removeAll { $0.content != .tombstone }
+        }
         context.merge(other.context)
         return true
     }

@@ -14,6 +14,9 @@ public struct RunOptions: Sendable {
     public var areFaultsFixed = false
     /// Whether nodes reap tombstones. Seeds that were recorded before there was reaping run without it.
     public var isReaping = true
+    /// The length in days of one more partition, in the middle of the faults; 0 for none. Requests and other faults
+    /// pause, except during its first and last 30 seconds.
+    public var partitionDays = 0
     /// The faults and the turns of clients that are left out.
     public var omissions = Omissions()
     /// Receives a line of text for each event.
@@ -35,6 +38,9 @@ public struct RunOptions: Sendable {
         }
         if !isReaping {
             command += " --reaping false"
+        }
+        if partitionDays > 0 {
+            command += " --partition-days \(partitionDays)"
         }
         if !omissions.isEmpty {
             command += " --omit \(omissions)"

@@ -31,6 +31,7 @@ extension Simulation {
             try handle(next.event)
             try endRun(if: world.violation)
             if !world.removals.isEmpty { try checkRemovals() }
+            if quarantine.isWaiting { try endRun(if: quarantine.check(workload.history, in: world)) }
             if world.hasRingChanged {
                 noteFormerMembers()
                 injector.retireRemovedNodes(in: world)
@@ -92,7 +93,7 @@ extension Simulation {
         case .check:
             injector.retireRemovedNodes(in: world)
             if world.options.evictAfter != nil { world.evictions.sample(world.hosts, at: world.now) }
-            try endRun(if: checkRegularly() ?? world.compactAll())
+            if !injector.isResting { try endRun(if: checkRegularly() ?? world.compactAll()) }
             for (frame, host) in world.lateCopies?.draw() ?? [] where world.hosts[host].node != nil {
                 world.inject(frame, into: world.hosts[host])
             }

@@ -21,6 +21,7 @@ extension Simulation {
                 try endRun(if: reaping.checkReaping(of: object, index, key, at: host, in: world))
             } else {
                 world.marks.count(.copyReplaced)
+                quarantine.note(object, index, key, at: host, in: world)
                 // Its copies do not count for any rule.
                 if isLossy(host) { continue }
                 // A new member may have been known only to a node whose disk has gone back in time.
@@ -38,7 +39,7 @@ extension Simulation {
     }
 
     private func isLossy(_ host: SimulatedHost) -> Bool {
-        host.isClone || injector.disksLost > 0 && host.index == injector.lossyHost
+        host.isClone || injector.hasLostDisk && host.index == injector.lossyHost
     }
 
     /// Notes the members that some node no longer counts, so that its rounds go on without them.

@@ -47,6 +47,7 @@ extension Simulation {
         try run(for: Self.restLimit) { $0.world.hosts.allSatisfy { $0.node?.hasUncommitted != true } }
         try direct(.compare)
         try endRun(if: RepairChecker(world: world).checkGauge(ring))
+        try checkGaugeUnderLoad()
         try direct(.resume)
         if ClusterChecker(world: world).checkCopies() != nil { try awaitRepair() }
         for entry in merged {
@@ -55,6 +56,30 @@ extension Simulation {
             where (try? host.node?.reader.intact(token: token.value, key: entry.key)) != entry.object {
                 throw Violation(.repairConverges, "host \(host.index) lacks a version of \(String(buffer: entry.key))")
             }
+        }
+    }
+
+    /// Counts the divergent keys again while clients write others. The count must leave out the writes in flight, so
+    /// this needs a run in which they arrive before a comparison looks a second time.
+    private func checkGaugeUnderLoad() throws(Violation) {
+        guard world.options.repair.settlingTime >= .milliseconds(100), world.options.storeLimits == nil,
+            injector.disksLost == 0, workload.slowdown == 1
+        else { return }
+        let actual = RepairChecker(world: world).status.divergentKeys
+        // The clients' last timers must be over before they begin again.
+        try run(for: workload.options.pause)
+        workload.isStopped = false
+        workload.start(in: world)
+        try run(for: FaultInjector.second)
+        try direct(.compare)
+        let reported = RepairChecker(world: world).status.divergentKeys
+        workload.isStopped = true
+        try run(for: workload.options.timeout + FaultInjector.second)
+        try run(for: Self.restLimit, until: isAtRest)
+        world.marks.count(.gaugedUnderLoad)
+        guard abs(reported - actual) * 100 <= actual else {
+            throw Violation(
+                .gaugeIsExact, "under load, the cluster reports \(reported) divergent keys, but has \(actual)")
         }
     }
 

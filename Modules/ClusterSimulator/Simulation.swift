@@ -29,6 +29,7 @@ public final class Simulation {
     var hints = HintChecker()
     var deaths = DeathChecker()
     var reaping = ReapChecker()
+    var quarantine = QuarantineChecker()
     /// The members that have left or were removed, according to any node at any time.
     var formerMembers: Set<NodeID> = []
     /// A fingerprint of each key's owners and holders at the last check.
@@ -134,6 +135,7 @@ public final class Simulation {
         injector.begin(in: world)
         if options.isReaping, injector.options[.replay] > 0 { world.lateCopies = LateCopies(seed: ~options.seed) }
         let began = world.now
+        if options.partitionDays > 0 { try partitionForDays() }
         // A long partition or pause extends the run.
         while world.now < began + injector.length {
             try run(for: began + injector.length - world.now)
@@ -144,6 +146,19 @@ public final class Simulation {
         try run(for: Self.recoveryTime)
         workload.isStopped = true
         try run(for: workload.options.timeout + FaultInjector.second)
+    }
+
+    /// Runs until a partition of days is nearly over. Clients rest for most of it, because the time that the checkers
+    /// take grows with the square of the requests.
+    private func partitionForDays() throws(Violation) {
+        let margin = 30 * FaultInjector.second
+        try run(for: injector.requestedLength / 2)
+        let time = injector.partition(world, days: options.partitionDays)
+        try run(for: margin)
+        (workload.isStopped, injector.isResting) = (true, true)
+        try run(for: time - 2 * margin)
+        (workload.isStopped, injector.isResting) = (false, false)
+        workload.start(in: world)
     }
 
     private func comeToRest() throws(Violation) {

@@ -18,6 +18,8 @@ final class ControlRunner: @unchecked Sendable {
     let eventLoop: any EventLoop
     let storage: StorageRunner
     private let observers: NodeObservers
+    /// The subscriber for the shards' observations.
+    let readRepairs = ReadRepairCounter()
 
     let machine: ControlPlane
     private var effects = Effects<ControlEffect>(capacity: 64)
@@ -185,7 +187,9 @@ final class ControlRunner: @unchecked Sendable {
 
     /// Returns the statistics of this node.
     func ownStatistics(for request: StatisticsRequest = StatisticsRequest()) -> NodeStatistics {
-        machine.statistics(of: storage.reader, for: request, at: Clock.now())
+        var statistics = machine.statistics(of: storage.reader, for: request, at: Clock.now())
+        statistics.readRepairs = readRepairs.count
+        return statistics
     }
 
     /// Requests the statistics of another node. The completion gets `nil` if that node does not answer in time.

@@ -197,7 +197,7 @@ final class LocalNodeService: NodeService {
             let numbers = statistics[record.id]
             let index = view.ring.index(of: record.id)
             let place = view.addresses(of: record.id).first
-            return MemberStatus(
+            var status = MemberStatus(
                 id: record.id.description, name: record.name,
                 address: "\(place?.endpoint ?? record.endpoint)",
                 http: record.httpPort == 0 ? "" : "\(Endpoint(host: record.host, port: Int(record.httpPort)))",
@@ -218,6 +218,9 @@ final class LocalNodeService: NodeService {
                 damagedRecords: numbers.map { Int(clamping: $0.damagedRecords) },
                 clockOffsetMilliseconds: control.machine.clockOffset(of: record.id).map { Int($0) },
                 version: record.softwareVersion)
+            if let count = numbers?.quarantinedKeys, count > 0 { status.quarantinedKeys = Int(clamping: count) }
+            if record.isHeldBack { status.heldBack = true }
+            return status
         }
         var transfers: [TransferStatus] = []
         for (_, numbers) in statistics.sorted(by: { $0.key < $1.key }) {

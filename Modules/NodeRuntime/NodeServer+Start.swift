@@ -158,10 +158,12 @@ extension NodeServer {
         shardConfiguration.timeout = configuration.timeout.nanoseconds
         shardConfiguration.isDurable = configuration.engine == .log && configuration.durability == .sync
         shardConfiguration.bootID = home.record?.bootID ?? generator.next()
+        var shardObservers = observers
+        shardObservers.subscribe(control.readRepairs.note)
         let shards = loops.enumerated().map { index, loop in
             ShardRunner(
                 index: index, machine: RequestShard(configuration: shardConfiguration, view: view), eventLoop: loop,
-                storage: storage, control: { control.receive($0) }, observers: observers)
+                storage: storage, control: { control.receive($0) }, observers: shardObservers)
         }
         let service = LocalNodeService(
             clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, shards: shards,

@@ -61,7 +61,9 @@ struct ObservationLogger: Sendable {
 
     private func note(_ damage: SegmentDamage) {
         if let failure = damage.failure {
-            logger.error("a file of the store cannot be read: \(failure); check the disk and the system log")
+            logger.error(
+                "a file of the store cannot be read: \(failure); the node moves what is left of it, and restores the rest from other owners. Check the disk and the system log"
+            )
         } else {
             logger.error(
                 "stored records are damaged: they are answered as damaged until the other owners have sent their copies",

@@ -210,6 +210,12 @@
     case absentWitnessVouches
     /// A clone follows the generations in single steps, while the rounds poll the original.
     case cloneFollowsGenerations
+    /// A revalidation gives up a value without putting it into the quarantine.
+    case quarantineIsSkipped
+    /// Compaction leaves a segment with bad sectors alone, so that their records are never restored.
+    case badSectorsStay
+    /// A tombstone wins against a value that its delete had not seen (weaviate#12361).
+    case tombstoneBeatsUnseenValue
 
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between

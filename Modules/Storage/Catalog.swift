@@ -21,8 +21,8 @@ struct SegmentState: Sendable {
     var keepsDamage = false
     /// Whether a read has failed, and that was reported.
     var hasFailedReads = false
-    /// Whether the disk fails to read a part of it. Compaction leaves the segment alone, because the part may be
-    /// readable again later.
+    /// Whether the start could not read a part of it. Compaction leaves the segment alone, because the next start may
+    /// find records there that are not in the index.
     var isUnreadable = false
     /// How often compaction could not read it. Compaction tries it again, after more and more of its other choices.
     var refusals = 0
@@ -30,6 +30,9 @@ struct SegmentState: Sendable {
     /// Whether it was being written when the last process ended, and could not be read to its end. The next start looks
     /// again.
     var isOpenEnded = false
+
+    /// Whether compaction should save its intact records before anything else.
+    var needsRescue: Bool { isDamaged || hasFailedReads }
 
     /// Returns the entry of the manifest. `isOpen` tells whether the segment is being written.
     func manifestEntry(isOpen: Bool = false) -> Manifest.Segment {
@@ -71,6 +74,13 @@ struct Catalog: ~Copyable {
     subscript(space: Space) -> TokenIndex {
         _read { yield indexes[space] }
         _modify { yield &indexes[space] }
+    }
+
+    /// The number of records and drops in all spaces.
+    var entryCount: Int {
+        var count = 0
+        for space in Space.allCases { count += self[space].usage.records + self[space].dropCount }
+        return count
     }
 
     /// Passes every slot of a token to `body`, in the order of their sequence numbers.
@@ -141,6 +151,7 @@ struct Catalog: ~Copyable {
             let old = self[space].entry(at: position)?.slot
         else { return }
         self[space].replace(at: position, with: slot)
+        damage.remove(slot.sequence)
         count(old, sign: -1)
         count(slot, sign: 1)
     }

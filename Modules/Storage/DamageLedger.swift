@@ -35,7 +35,7 @@ struct DamageLedger: Sendable {
         if sequences.count < Self.limit { sequences.insert(sequence) }
     }
 
-    /// Removes a record that has left the index: it was replaced, dropped, or repaired with another replica's copy.
+    /// Removes a record that was replaced or dropped, or that has turned out to be intact.
     mutating func remove(_ sequence: UInt64) {
         if !sequences.isEmpty { sequences.remove(sequence) }
         if !reported.isEmpty { reported.remove(sequence) }

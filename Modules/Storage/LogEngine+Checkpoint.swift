@@ -54,11 +54,30 @@ extension LogEngine {
         try writer.withLock { (writer: inout sending Writer) throws(StorageFailure) in
             try writer.checkWritable()
             try rewriteUnsyncedTails(&writer)
-            try syncActive(&writer)
-            try writeCheckpoint(&writer)
-            try saveManifest(&writer)
-            removeOldCheckpoints(writer)
+            try replaceCheckpoint(&writer)
         }
+    }
+
+    /// Replaces the checkpoint if the index has lost a tenth of its entries since, to give their space back.
+    func shrinkCheckpoint(_ writer: inout Writer) throws(StorageFailure) {
+        let gone = writer.checkpointEntryCount - catalog.withLock { $0.entryCount }
+        guard gone * 10 > writer.checkpointEntryCount,
+            gone * CheckpointFormat.entryByteCount >= configuration.idleGarbageByteCount
+        else { return }
+        // After a failure, the next regular checkpoint is soon enough.
+        writer.checkpointEntryCount = 0
+        do throws(StorageFailure) {
+            try replaceCheckpoint(&writer)
+        } catch .full {
+            // The old one stays valid.
+        }
+    }
+
+    private func replaceCheckpoint(_ writer: inout Writer) throws(StorageFailure) {
+        try syncActive(&writer)
+        try writeCheckpoint(&writer)
+        try saveManifest(&writer)
+        removeOldCheckpoints(writer)
     }
 
     /// Writes the index to a new file, which becomes valid with the next manifest. The records in the index must be
@@ -69,9 +88,7 @@ extension LogEngine {
             writer.checkpoint = nil
             return
         }
-        let count = catalog.withLock { catalog in
-            Space.allCases.reduce(0) { $0 + catalog[$1].usage.records + catalog[$1].dropCount }
-        }
+        let count = catalog.withLock { $0.entryCount }
         if reserve.byteCount > 0, let free = freeSpace(&writer) {
             // A checkpoint only saves time, so it must not use the space that deletes and compaction need.
             guard free - CheckpointFormat.byteCount(entries: count) >= reserve.floor(for: .delete) else { throw .full }
@@ -102,6 +119,7 @@ extension LogEngine {
         writer.checkpoint = Manifest.Checkpoint(
             number: number, segment: writer.active?.number ?? writer.nextSegment,
             offset: UInt64(writer.active?.end ?? 0))
+        writer.checkpointEntryCount = count
     }
 
     private func block(_ block: Int, of space: Space, number: UInt32, after cursor: inout ScanCursor?) -> ByteBuffer? {

@@ -11,8 +11,15 @@ extension LogEngine {
             catalog.withLock { $0.endedBy = configuration.shrink == nil ? 0 : time }
             try rewriteUnsyncedTails(&writer)
             try sealDamagedSegment(&writer)
-            return try compactStep(budget: min(max(budget, 4 << 10), 64 << 20), &writer)
+            let progress = try compactStep(budget: min(max(budget, 4 << 10), 64 << 20), &writer)
+            if writer.isIdle, !progress.hasMore { try shrinkCheckpoint(&writer) }
+            return progress
         }
+    }
+
+    /// Makes compaction thorough until the next batch (``StorageEngine/noteIdle()``).
+    public func noteIdle() {
+        writer.withLock { $0.isIdle = true }
     }
 
     /// Copies the live records in a part of one segment to the end of the log, with their sequence numbers. Deletes the
@@ -29,13 +36,17 @@ extension LogEngine {
         var progress = CompactionProgress(hasMore: true)
         var next = segment.end
         if offset < segment.end, segment.liveBytes > 0 {
-            guard let chunk = try readChunk(of: segment, from: offset, budget: budget) else {
+            let items: [SegmentImage.Item]
+            if let chunk = try readChunk(of: segment, from: offset, budget: budget) {
+                (items, next) = (chunk.items, chunk.end)
+            } else if let intact = try readAroundBadSectors(of: segment, from: offset, &writer) {
+                items = intact
+            } else {
                 writer.compaction = nil
                 progress.hasMore = chooseSegment(&writer) != nil
                 return progress
             }
-            progress.bytesCopied = try copyLive(chunk.items, of: segment, &writer)
-            next = chunk.end
+            progress.bytesCopied = try copyLive(items, of: segment, &writer)
         }
         writer.compaction = Writer.Compaction(segment: number, offset: next)
         if next >= segment.end {
@@ -45,65 +56,16 @@ extension LogEngine {
         return progress
     }
 
-    /// Returns the segment to compact. Damaged segments come first. Otherwise, while the log is too long for its live
-    /// data, it is the one with the most garbage. Its share of garbage is at least the average, so each copied byte
-    /// frees more than `threshold − 1` bytes. If the disk runs short of space, any segment qualifies that is at least
-    /// 1/30 garbage. In each case, there must be space for a copy of the live data.
-    ///
-    /// Each failed sync ends a segment early. If there are too many short ones, they are merged, because each has an
-    /// open file.
-    ///
-    /// Expired values are garbage. If nothing is written any more, all of them may be in the segment that was written
-    /// last. That one is taken once expired values fill a quarter of a segment, and hardly anything else in it is live.
     private func chooseSegment(_ writer: inout Writer) -> UInt32? {
         let free = reserve.byteCount > 0 ? freeSpace(&writer) ?? .max : .max
-        let isShort = writer.isShort
+        let choice = CompactionChoice(
+            configuration: configuration, active: writer.active?.number, free: free, isShort: writer.isShort,
+            isIdle: writer.isIdle)
         return catalog.withLock { catalog in
             catalog.choices += 1
-            var live = 0
-            var total = 0
-            var best: (garbage: Int, number: UInt32)?
-            var active: UInt32?
-            var shortest: (byteCount: Int, number: UInt32)?
-            var shortCount = 0
-            for segment in catalog.segments {
-                if segment.keepsDamage {
-                    // It stays as it is until everything in it has been replaced.
-                    if segment.liveBytes == 0 { return segment.number }
-                    continue
-                }
-                let ended = segment.endedBytes(by: catalog.endedBy)
-                let needed = segment.liveBytes - ended
-                live += needed
-                total += segment.end
-                if segment.number == writer.active?.number, ended >= configuration.segmentByteCount / 4,
-                    needed <= segment.end / 8
-                {
-                    active = segment.number
-                }
-                guard segment.number != writer.active?.number, !segment.isUnreadable, segment.nextTry <= catalog.choices
-                else { continue }
-                if segment.isDamaged, needed < free { return segment.number }
-                // This only frees space.
-                if segment.liveBytes == 0 { return segment.number }
-                if segment.end < configuration.segmentByteCount / 16 {
-                    shortCount += 1
-                    if needed < free, segment.end < shortest?.byteCount ?? .max {
-                        shortest = (segment.end, segment.number)
-                    }
-                }
-                let garbage = segment.end - SegmentHeader.byteCount - needed
-                if garbage * (isShort ? 30 : 10) > segment.end, needed < free, garbage > best?.garbage ?? 0 {
-                    best = (garbage, segment.number)
-                }
-            }
-            if shortCount > Self.shortSegmentLimit, let shortest { return shortest.number }
-            guard isShort || Double(total) > configuration.compactionThreshold * Double(live) else { return nil }
-            return best?.number ?? active
+            return choice.segment(in: catalog)
         }
     }
-
-    private static let shortSegmentLimit = 16
 
     /// Returns the records of whole batches from an offset on, about `budget` bytes of them, the offset at which they
     /// end, and whether a part of them is damaged. Returns `nil` if the disk fails to read the segment; compaction then

@@ -47,8 +47,9 @@ extension LogEngine {
             catalog.damage.insert(slot.sequence)
             guard let index = catalog.index(of: slot.segment) else { return }
             catalog.segments[index].isDamaged = true
-            // Compaction leaves a segment alone that the disk fails to read, so it would not report this record.
-            if catalog.segments[index].isUnreadable || catalog.segments[index].refusals > 0 {
+            // Compaction may leave a segment alone that the disk fails to read, and would not report this record.
+            let segment = catalog.segments[index]
+            if !segment.keepsDamage, segment.isUnreadable || segment.refusals > 0 {
                 catalog.damage.report(slot, token: token, in: path(FileName.segment(slot.segment)))
             }
         }
@@ -64,10 +65,10 @@ extension LogEngine {
         }
     }
 
-    /// Ends the segment that is being written if it is damaged, so that compaction can read it.
+    /// Ends the segment that is being written if it is damaged or fails to be read, so that compaction can read it.
     func sealDamagedSegment(_ writer: inout Writer) throws(StorageFailure) {
         guard let number = writer.active?.number,
-            catalog.withLock({ catalog in catalog.index(of: number).map { catalog.segments[$0].isDamaged } }) == true
+            catalog.withLock({ catalog in catalog.index(of: number).map { catalog.segments[$0].needsRescue } }) == true
         else { return }
         try sealSegment(&writer)
     }

@@ -30,7 +30,7 @@ extension LogEngine {
         while index >= 0 {
             let candidate = index == 0 ? first : candidates.rest[index - 1]
             index -= 1
-            guard
+            guard !candidate.isGivenUp,
                 let bytes = try candidate.file.readIfCached(candidate.slot.byteCount, at: candidate.slot.offset)
             else { return .wouldBlock }
             switch candidate.examine(bytes, at: bytes.readerIndex, token: token, key: key) {
@@ -116,7 +116,9 @@ extension LogEngine {
             for item in found[next...last] {
                 let index = bytes.readerIndex + item.candidate.slot.offset - begin
                 switch item.candidate.examine(bytes, at: index, token: entries[item.index].token, key: nil) {
-                case .record(let record): records[item.index] = record
+                case .record(let record):
+                    records[item.index] = record
+                    noteIntact(item.candidate)
                 case .otherKey: break
                 case .damaged: noteDamage(item.candidate.slot, token: entries[item.index].token, in: space)
                 }
@@ -159,14 +161,18 @@ extension LogEngine {
     ) throws(StorageFailure) -> Candidate.Finding {
         let bytes = try read(candidate, candidate.slot.byteCount)
         let finding = candidate.examine(bytes, at: bytes.readerIndex, token: token, key: key)
-        if case .damaged = finding { noteDamage(candidate.slot, token: token, in: space) }
+        switch finding {
+        case .record: noteIntact(candidate)
+        case .otherKey: break
+        case .damaged: noteDamage(candidate.slot, token: token, in: space)
+        }
         return finding
     }
 
     /// Reads bytes of a segment, from the start of a record on.
     private func read(_ candidate: Candidate, _ byteCount: Int) throws(StorageFailure) -> ByteBuffer {
         do throws(StorageFailure) {
-            return try candidate.file.read(byteCount, at: candidate.slot.offset)
+            return try candidate.read(byteCount)
         } catch {
             noteFailedRead(of: candidate.slot.segment, error)
             throw error
@@ -203,11 +209,24 @@ struct Candidate: Sendable {
     let slot: Slot
     let file: any StorageFile
     let nonce: UInt64
+    /// Whether compaction could not save the record. If the disk fails to read it, it counts as damaged.
+    let isGivenUp: Bool
 
     init(slot: Slot, segment: SegmentState) {
         self.slot = slot
         file = segment.file
         nonce = segment.nonce
+        isGivenUp = segment.keepsDamage && segment.hasFailedReads
+    }
+
+    /// Reads bytes from the start of the record on. Returns none if it was given up, and is still unreadable.
+    func read(_ byteCount: Int) throws(StorageFailure) -> ByteBuffer {
+        do throws(StorageFailure) {
+            return try file.read(byteCount, at: slot.offset)
+        } catch {
+            guard isGivenUp, error != .closed else { throw error }
+            return ByteBuffer()
+        }
     }
 
     func prefetch() {
@@ -237,10 +256,10 @@ struct Candidate: Sendable {
     /// Compares the record's key, and reads only its head and key for this.
     func compareKey(_ key: ByteBuffer) throws(StorageFailure) -> KeyFinding {
         let usual = min(slot.byteCount, RecordHead.byteCount + (4 << 10))
-        var bytes = try file.read(usual, at: slot.offset)
+        var bytes = try read(usual)
         guard let head = RecordHead(in: bytes, at: bytes.readerIndex) else { return .damaged }
         if RecordHead.byteCount + head.keyCount > bytes.readableBytes {
-            bytes = try file.read(RecordHead.byteCount + head.keyCount, at: slot.offset)
+            bytes = try read(RecordHead.byteCount + head.keyCount)
         }
         guard
             head.sequence == slot.sequence,

@@ -23,7 +23,7 @@ extension LogEngine {
         }
         let needed = active.end + byteCount
         guard needed > active.allocated else { return }
-        let wanted = min(active.capacity, max(needed, active.allocated + configuration.preallocationByteCount))
+        let wanted = min(active.capacity, max(needed, active.allocated + preallocation(for: writer)))
         let target = try extent(from: active.allocated, needed: needed, wanted: wanted, use, &writer)
         // If space may run out, the zeros also show that before the batch is written.
         let hasAmpleSpace = reserve.byteCount > 0 && target == wanted && !writer.isShort
@@ -31,6 +31,11 @@ extension LogEngine {
             try active.file.preallocate(target)
         }
         writer.active?.allocated = target
+    }
+
+    /// Returns the number of bytes to allocate ahead of the log's end. Compaction of an idle store needs none.
+    func preallocation(for writer: Writer) -> Int {
+        writer.isIdle ? 0 : configuration.preallocationByteCount
     }
 
     /// Returns the new length of a file: the wanted one, or only the needed one if more would use a part of the

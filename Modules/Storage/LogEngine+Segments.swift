@@ -38,7 +38,7 @@ extension LogEngine {
         try syncActive(&writer)
         let capacity = max(configuration.segmentByteCount, SegmentHeader.byteCount + byteCount)
         let needed = SegmentHeader.byteCount + byteCount
-        let wanted = min(capacity, max(needed, configuration.preallocationByteCount))
+        let wanted = min(capacity, max(needed, preallocation(for: writer)))
         let allocated = try extent(from: 0, needed: needed, wanted: wanted, use, &writer)
         let number = writer.nextSegment
         let nonce = nonce(for: number, sequence: writer.nextSequence)

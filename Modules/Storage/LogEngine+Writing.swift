@@ -46,6 +46,7 @@ extension LogEngine {
         let byteCount = try batch.byteCount()
         let first = writer.nextSequence
         guard !batch.isEmpty else { return first }
+        writer.isIdle = false
         guard first + UInt64(batch.count) < Slot.sequenceLimit else {
             throw .unsupported("more than 2^48 writes to one store")
         }

@@ -43,6 +43,9 @@ public final class LogEngine: StorageEngine {
         /// Creates the default configuration.
         public init() {}
 
+        /// The least garbage in a segment or in the checkpoint for which an idle store rewrites it, in bytes.
+        var idleGarbageByteCount: Int { max(segmentByteCount / 256, 1 << 10) }
+
         func state(of value: ByteBuffer?, in space: Space) -> ValueState {
             guard let value, let earlierState else { return .lasting }
             return earlierState(space, value)
@@ -192,6 +195,8 @@ struct Writer: Sendable {
     var nextSequence: UInt64 = 1
     var nextCheckpoint: UInt32 = 1
     var checkpoint: Manifest.Checkpoint?
+    /// The number of index entries in the checkpoint.
+    var checkpointEntryCount = 0
     /// The drops that wait for a segment to be deleted. Only looked up, never iterated.
     var waiting: [UInt32: [DropName]] = [:]
     var compaction: Compaction?
@@ -206,6 +211,8 @@ struct Writer: Sendable {
     /// Whether the free space was less than twice the reserve when it was last measured. Compaction then takes any
     /// gain.
     var isShort = false
+    /// Whether no batch was appended since ``LogEngine/noteIdle()``.
+    var isIdle = false
     /// Whether it is unknown which manifest is on disk, so that further writes might be forgotten.
     var isReadOnly = false
     var isClosed = false

@@ -41,10 +41,12 @@ struct Recovery: ~Copyable {
         openSegments(manifest)
         report.wasClean = (manifest.isClean || report.isNew) && !report.isDamaged
         var begin: (segment: UInt32, offset: Int) = (0, 0)
+        var writer = Writer()
         if let checkpoint = manifest.checkpoint {
             let reading = readCheckpoint(checkpoint)
             if reading == .complete {
                 begin = (checkpoint.segment, Int(truncatingIfNeeded: checkpoint.offset))
+                writer.checkpointEntryCount = catalog.entryCount
             } else {
                 // The log has the same content.
                 catalog = Catalog(segments: catalog.segments)
@@ -77,7 +79,6 @@ struct Recovery: ~Copyable {
             // The process crashed during the very first write: there never was a manifest.
             (report.manifestLost, report.segmentsLost, report.isNew, hasLoss) = (false, 0, true, false)
         }
-        var writer = Writer()
         writer.nextSegment = max(manifest.nextSegment, (catalog.segments.last?.number ?? 0) + 1)
         writer.nextCheckpoint = max(manifest.nextCheckpoint, 1)
         writer.checkpoint = manifest.checkpoint

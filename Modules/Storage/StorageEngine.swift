@@ -61,6 +61,10 @@ public protocol StorageEngine: AnyObject, Sendable {
     @discardableResult
     func compactStep(budget: Int, endedBy time: UInt32) throws(StorageFailure) -> CompactionProgress
 
+    /// Notes that nothing was written for a while. Until the next batch, compaction reclaims garbage that would not be
+    /// worth its cost in a busy store.
+    func noteIdle()
+
     /// Writes the index to disk, so that the next start does not have to read the log before this point. O(keys).
     func checkpoint() throws(StorageFailure)
 
@@ -99,6 +103,9 @@ public protocol StorageEngine: AnyObject, Sendable {
 extension StorageEngine {
     /// Does nothing.
     public func prefetch(_ entries: [IndexEntry], in space: Space) {}
+
+    /// Does nothing.
+    public func noteIdle() {}
 
     /// Calls ``compactStep(budget:endedBy:)`` with 0: no value has expired.
     @discardableResult

@@ -53,6 +53,7 @@ done
 [[ $(curl -s "$(url 2)/kv/{2,3}?r=all") == 'changedvalue 3' ]] || fail "other values are wrong" "$folder/n2.log"
 
 eventually prints '^3 keys in the quarantine' quarantine
+eventually prints '^n2 has 3 keys in its quarantine' "$toystore" status
 eventually prints '"quarantinedAt":\["n2"\]' curl -s "$(url 1)/explain/0"
 quarantine --discard >"$folder/out" 2>&1 && fail "all keys are discarded without --all" "$folder/out"
 quarantine --restore 1 >"$folder/out" 2>&1 || fail "a key cannot be restored" "$folder/out"

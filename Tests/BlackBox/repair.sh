@@ -43,6 +43,9 @@ grep -q '^"new": n3 has no copy$' "$folder/out" && grep -q '^"2": n3 lacks write
     fail "the lost delete is not explained" "$folder/out"
 curl -s "$url/explain/new" | grep -q '"state":"missing"' || fail "the lost write is not explained"
 curl -s "$url/repair?local=true" | grep -q '"divergentKeys":4' || fail "n1 does not count the 4 keys"
+eventually "$toystore" get 1 --r all
+has_read_repair() { curl -s "$url/repair?local=true" | grep -q '"readRepairs":[1-9]'; }
+eventually has_read_repair
 
 # Only n3 repairs after its restart.
 restart true --compare-every 1s
@@ -67,4 +70,4 @@ for verb in 'explain 3' 'repair --pause'; do
     "$toystore" $verb >"$folder/out" 2>&1
     (($? == 3)) || fail "$verb does not say that it has missed members" "$folder/out"
 done
-echo "three lost writes, a lost delete and a flipped byte are repaired without a read"
+echo "lost writes, a lost delete and a flipped byte are repaired without a read"

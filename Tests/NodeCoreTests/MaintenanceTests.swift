@@ -73,4 +73,16 @@ import VirtualDisk
         bench.maintenance.tick(at: Self.start.advanced(by: .seconds(2)), into: &bench.observations)
         #expect(try bench.keysAfterPowerCut() == 2)
     }
+
+    @Test func `a store is idle after a whole interval without a write, and then gives garbage back`() throws {
+        var bench = try Bench()
+        for _ in 0..<60 { bench.put(1) }
+        var sizes: [Int] = []
+        for seconds in [5, 10] {
+            bench.maintenance.tick(at: Self.start.advanced(by: .seconds(seconds)), into: &bench.observations)
+            bench.maintenance.reclaim(into: &bench.observations) { true }
+            sizes.append(bench.disk.usedBytes)
+        }
+        #expect(sizes[1] * 2 < sizes[0])
+    }
 }

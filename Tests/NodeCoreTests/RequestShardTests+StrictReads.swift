@@ -155,4 +155,13 @@ extension RequestShardTests {
         #expect(Self.replies(effects) == [.found(Self.object)])
         #expect(effects.contains { if case .send(.store(_, _, .repair, _), _, .ignored) = $0 { true } else { false } })
     }
+
+    @Test func `a read repairs its coordinator's own copy too`() throws {
+        var run = try Run()
+        let (own, other) = try Self.beginRead(&run, sloppy: true)
+        _ = run.receive(.loaded(own, .success(nil)))
+        let effects = run.receive(.replicaResponse(other, .copy(Self.object)))
+        #expect(
+            effects.contains { if case .store(.ignored, .merge(_, _, Self.object, _)) = $0 { true } else { false } })
+    }
 }

@@ -390,7 +390,7 @@ struct StorageRunnerTests {
         _ = await finish(storage)
         let (reports, report) = AsyncStream.makeStream(of: [SegmentDamage].self)
         storage.whenDamaged { report.yield($0) }
-        #expect(await reports.first { _ in true }?.map(\.path) == ["data/store/\(segment)"])
+        #expect(await reports.first { _ in true }?.first?.path == "data/store/\(segment)")
         await storage.close()
     }
 

@@ -256,8 +256,9 @@ struct DamageTableTests {
         let file = try path(of: .sealedSegment, on: disk)
         try apply(.flippedByte, to: file, of: .sealedSegment, on: disk)
         _ = countDamaged(in: engine, "after the damage")
-        disk.setUnreadable(100..<101, in: file)
+        disk.setFaults { $0.operation == .read ? .error(code: FileSystemFault.inputOutputCode) : nil }
         while try engine.compactStep(budget: 1 << 20).hasMore {}
+        disk.setFaults(nil)
         _ = engine.takeDamage()
         for _ in 0..<2 { _ = countDamaged(in: engine, "after compaction has failed") }
         #expect(engine.takeDamage().map(\.tokens.count) == [1])

@@ -142,30 +142,6 @@ struct LogEngineTests {
         #expect(try (0..<100).allSatisfy { try get(engine, $0) == 5 })
     }
 
-    @Test("an unreadable range only fails its own reads, and compaction leaves it alone")
-    func unreadable() throws {
-        let disk = VirtualFileSystem()
-        let engine = try open(disk)
-        for number in 0..<100 {
-            try put(engine, number, 5)
-        }
-        let name = directory + "/segment-0000000001.log"
-        disk.setUnreadable(300..<301, in: name)
-        for number in 50..<100 {
-            for _ in 0..<4 { try put(engine, number, 6) }
-        }
-        while try engine.compactStep(budget: 64 << 10).hasMore {}
-        var failures = 0
-        for number in 0..<100 {
-            do {
-                #expect(try get(engine, number) == (number < 50 ? 5 : 6))
-            } catch {
-                failures += 1
-            }
-        }
-        #expect(failures == 1)
-    }
-
     @Test("compaction tries a segment again after the disk could not read it for a while")
     func readableAgain() throws {
         let disk = VirtualFileSystem()

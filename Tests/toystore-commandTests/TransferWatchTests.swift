@@ -68,6 +68,14 @@ import Testing
             Self.status([member("n1", held: 110)]).unfinishedWork == "former owners still hand over their partitions")
     }
 
+    @Test func `a departure that is held back is not done`() {
+        var leaving = member("n2")
+        leaving.heldBack = true
+        #expect(
+            Self.status([member("n1"), leaving]).unfinishedWork
+                == "the departure of n2 is held back, and toystore status says why")
+    }
+
     @Test func `the progress of all members is shown, and then what has moved`() {
         var watch = TransferWatch()
         watch.receive(

@@ -8,7 +8,7 @@ extension Invariant {
         .hintsAreConfirmed, .samePlacement, .zonesDistinct, .comesToRest, .goodput, .roomIsReclaimed, .starts,
         .answeredWritesAreOver, .plansAreKept, .departuresAreSafe, .formerMembersStayGone, .seatsAreInherited,
         .evictionsAreSafe, .digestsAreRight, .repairConverges, .gaugeIsExact, .reapedStaysGone,
-        .onlyTombstonesAreReaped, .tombstonesAreReaped, .quarantineHasACause,
+        .onlyTombstonesAreReaped, .tombstonesAreReaped, .quarantineHasACause, .quarantineKeepsValues,
     ]
 
     /// All rules that the simulator checks.
@@ -58,7 +58,8 @@ extension Invariant {
         "repairConverges",
         "in a cluster at rest, anti-entropy gives all owners the merge of their copies, without any read")
     package static let gaugeIsExact = Invariant(
-        "gaugeIsExact", "in a cluster at rest, each owner counts exactly the keys that differ")
+        "gaugeIsExact",
+        "each owner counts exactly the keys that differ in a cluster at rest, and the cluster within 1 % under load")
     package static let reapedStaysGone = Invariant(
         "reapedStaysGone", "no member in service stores or shows a value that a reaped tombstone has covered")
     package static let onlyTombstonesAreReaped = Invariant(
@@ -67,6 +68,8 @@ extension Invariant {
         "tombstonesAreReaped", "in a cluster at rest, all tombstones are reaped")
     package static let quarantineHasACause = Invariant(
         "quarantineHasACause", "a store gives up copies only if its disk has failed, or its node was not a member")
+    package static let quarantineKeepsValues = Invariant(
+        "quarantineKeepsValues", "a value that a store gives up is in its quarantine, unless another store knows it")
     package static let incarnationsGrow = Invariant(
         "incarnationsGrow",
         "no node has seen a higher incarnation of a member than the member itself, and a member's incarnation never "

@@ -58,6 +58,10 @@ extension FaultInjector {
         if generator.chance(1, in: 3) {
             host.wallSkew = Int64(generator.below(UInt64(2 * day))) - day
         }
+        if generator.chance(1, in: 6) {
+            world.marks.count(.clockJumpOfAYear)
+            host.wallSkew = generator.chance(1, in: 2) ? 365 * day : -365 * day
+        }
         world.report("the wall clock of host \(host.index) is \(host.wallSkew) ms ahead")
     }
 

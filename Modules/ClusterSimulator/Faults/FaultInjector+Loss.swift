@@ -60,7 +60,14 @@ extension FaultInjector {
         let range = offset..<min(byteCount, offset + Int(draw(1...32)) * sector)
         world.report("\(range.count) bytes of \(path) on host \(host.index) become unreadable")
         host.fileSystem.setUnreadable(range, in: path)
-        // The disk counts as failed from now on, even if the node has not noticed yet.
+        // A running node saves what is left of a segment, and the other owners restore the rest.
+        guard !path.hasSuffix(".log") || generator.chance(1, in: 4) else { return }
+        giveUpDisk(of: host, in: world)
+    }
+
+    /// Has an operator replace the disk with unreadable sectors. It counts as failed from now on.
+    mutating func giveUpDisk(of host: SimulatedHost, in world: World) {
+        isBadDiskGivenUp = true
         host.failure = .inputOutput(code: FileSystemFault.inputOutputCode, "unreadable sectors")
         world.after(draw(Self.second...20 * Self.second), .remedy(.replaceDisk))
     }

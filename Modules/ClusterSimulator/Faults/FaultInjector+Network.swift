@@ -78,6 +78,16 @@ extension FaultInjector {
         partition(world, for: time)
     }
 
+    /// Partitions the network for some days, and extends the run by them. Returns their length in nanoseconds.
+    mutating func partition(_ world: World, days: Int) -> Int64 {
+        let time = Int64(days) * 86_400 * Self.second
+        beginDraws(0xda75, 0)
+        world.marks.count(.partitionOfDays)
+        length += time
+        partition(world, for: time)
+        return time
+    }
+
     /// Partitions the network.
     mutating func partition(_ world: World, for time: Int64) {
         let count = world.hosts.count

@@ -80,6 +80,12 @@ extension FaultInjector {
     private mutating func restart(_ host: SimulatedHost, in world: World) {
         do throws(StorageFailure) {
             try world.start(host)
+            if hasUnreadableSectors, host.index == lossyHost, !isLossyDiskReplaced,
+                host.node?.reader.isComplete == false
+            {
+                // The start could not read the log, which only another disk ends.
+                giveUpDisk(of: host, in: world)
+            }
             refuseIfRemoved(host, in: world)
         } catch {
             world.marks.count(.failedStart)
@@ -131,7 +137,7 @@ extension FaultInjector {
         for member in removals {
             world.after(Self.second, .remedy(.remove(member: member)))
         }
-        if hasUnreadableSectors {
+        if isBadDiskGivenUp {
             world.after(2 * Self.second, .remedy(.replaceDisk))
         }
     }

@@ -40,8 +40,12 @@ struct FaultInjector {
     /// Images of the lossy disk, with the identity that it had.
     var backups: [(id: NodeID, disk: VirtualFileSystem, isDamaged: Bool)] = []
     var hasUnreadableSectors = false
+    /// Whether the disk that has them is to be replaced.
+    var isBadDiskGivenUp = false
     var hasLongPartition = false
     var hasLongPause = false
+    /// Whether faults are left out for now, in the middle of a partition of days.
+    var isResting = false
     /// Members that an operator still has to remove.
     var removals: [NodeID] = []
     /// Members that an operator has told to leave, until they have left or stay.
@@ -71,7 +75,7 @@ struct FaultInjector {
     private static func index(of kind: FaultKind) -> Int { FaultKind.allCases.firstIndex(of: kind) ?? 0 }
 
     /// Seeds the random numbers of one fault or remedy, so that they do not depend on those of others.
-    private mutating func beginDraws(_ name: UInt64, _ number: UInt64) {
+    mutating func beginDraws(_ name: UInt64, _ number: UInt64) {
         generator = SeededGenerator(seed: seed ^ name &+ number &* 0x9e37_79b9_7f4a_7c15)
     }
 
@@ -104,7 +108,7 @@ struct FaultInjector {
         counts[Self.index(of: kind)] += 1
         beginDraws(kind.seed, UInt64(number))
         scheduleNext(kind, in: world)
-        guard !omissions.contains(number, of: .fault(kind)) else { return }
+        guard !isResting, !omissions.contains(number, of: .fault(kind)) else { return }
         switch kind {
         case .packetLoss, .duplication, .replay, .reordering, .delay, .corruption, .lateControl: break
         case .clogging, .disconnection, .halfOpen: injectOnPair(kind, in: world)

@@ -56,7 +56,8 @@ public enum FaultKind: String, CaseIterable, Sendable {
     /// Processes restart at other addresses, with current seeds: one, several or all of them; or two swap their
     /// addresses, or one takes over the address of another.
     case move
-    /// The wall clock of one host jumps by up to an hour or a day, or is corrected, and drifts by up to 1 in 1,000.
+    /// The wall clock of one host jumps by up to an hour, a day or a year, or is corrected, and drifts by up to 1 in
+    /// 1,000.
     case clock
 
     // MARK: Disks
@@ -78,8 +79,8 @@ public enum FaultKind: String, CaseIterable, Sendable {
     case lostDisk
     /// A write to that disk goes to a wrong offset in the file.
     case misdirectedWrite
-    /// Some sectors of a file on that disk become unreadable. An operator replaces the disk after 1 s to 20 s. At most
-    /// once in a run.
+    /// Some sectors of a file on that disk become unreadable. The node restores their records, or an operator replaces
+    /// the disk after 1 s to 20 s. At most once in a run.
     case unreadable
     /// That disk is restored to an image from 1 s to 60 s before, taken while its node was running or after a clean
     /// stop.

@@ -65,7 +65,8 @@ extension PlantedBug {
             Circumstances(faults: [.replay, .partition])
         case .suspendedStoreIsRead:
             Circumstances(faults: [.restoredBackup, .stalledControl, .lateControl, .overload], seconds: 120)
-        case .outdatedStoreIsTrusted:
+        case .badSectorsStay: Circumstances(faults: [.unreadable])
+        case .outdatedStoreIsTrusted, .quarantineIsSkipped:
             Circumstances(faults: [.restoredBackup, .clone, .lateControl, .overload])
         case .absentWitnessVouches: Circumstances(faults: [.restoredBackup, .massRestart, .partition], seconds: 120)
         default: nil

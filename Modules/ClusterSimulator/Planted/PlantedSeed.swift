@@ -88,6 +88,9 @@ extension RunOptions {
             case "--reaping":
                 guard let isReaping = Bool(value) else { return nil }
                 self.isReaping = isReaping
+            case "--partition-days":
+                guard let days = Int(value) else { return nil }
+                partitionDays = days
             case "--omit":
                 guard let omissions = Omissions(value) else { return nil }
                 self.omissions = omissions

@@ -11,11 +11,11 @@ public enum Mark: Int, CaseIterable, Sendable {
     case lostDatagram, duplicateDatagram, replayedDatagram, corruptDatagram, corruptFrame, longDelay, brokenConnection,
         silentConnection
     case lateControl, stalledControl, clogging, halfOpen, partition, oneWayPartition, bridge, longPartition
-    case blockedDatagrams, datagramsReportedBlocked
+    case partitionOfDays, blockedDatagrams, datagramsReportedBlocked
     // Hosts
     case kill, powerCut, crashAtEffect, powerCutInCommit, massRestart, pause, silentPause, pauseOfMinutes, slowHost
     case move, moveOfAll, swappedAddresses, upgrade
-    case clockJump
+    case clockJump, clockJumpOfAYear
     // Disks
     case failedCommit, failedStart, fullDisk, failedSync, diskError, slowDisk, lyingSync, rot, lostDisk
     case misdirectedWrite, unreadableRange, restoredBackup, clone, cleanStop, crowdedDisk
@@ -35,8 +35,8 @@ public enum Mark: Int, CaseIterable, Sendable {
     // Within nodes
     case hedged, fallbackUsed, repaired, disagreed, up, acquired, relinquished, rolledBack
     case hinted, hintGone, suspected, unreachable, refuted, metNewerSelf, wokeLate, unreadableRecord, notWritten
-    case compacted, checkpointed, diskRecovered, shrunkenValue, differenceFound, scrubbed
-    case reaped, expiredValueReaped, revalidated, copyReplaced, soundCopyReplaced
+    case compacted, checkpointed, diskRecovered, shrunkenValue, differenceFound, gaugedUnderLoad, scrubbed
+    case reaped, expiredValueReaped, revalidated, copyReplaced, soundCopyReplaced, valueQuarantined
 
     /// The subject of a mark. The marks of a group are declared together, in the order of the groups.
     public enum Group: String, CaseIterable, Sendable {

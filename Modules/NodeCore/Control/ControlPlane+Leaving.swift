@@ -15,9 +15,9 @@ extension ControlPlane {
     public func unfinishedDeparture(damagedRecords: UInt64, quarantinedKeys: Int = 0) -> String? {
         if ownRecord?.isHeldBack == true { return "its departure is held back; toystore status says why" }
         switch ownRecord?.effectiveState {
-        case .removed: return nil
-        case .left where quarantinedKeys > 0:
+        case .left where quarantinedKeys > 0, .removed where quarantinedKeys > 0:
             return "only it has \(quarantinedKeys) quarantined keys: restore or discard them with toystore quarantine"
+        case .removed: return nil
         case .left where hasHandedOver: return isDepartureKnown ? nil : "too few members know yet that it has left"
         case .left: return "it hands over the last copies and hints"
         case .leaving: break
@@ -37,7 +37,7 @@ extension ControlPlane {
     }
 
     /// Whether no copies and no hints are left for other nodes.
-    private var hasHandedOver: Bool {
+    var hasHandedOver: Bool {
         if PlantedBug.leavesBeforeHandover.isPlanted { return true }
         return hasInventory && publisher.isAdopted && durableMembership.isOnDisk
             && transfers.outbound.pending.isEmpty && transfers.hints.pending.isEmpty

@@ -32,8 +32,8 @@ extension ControlPlane {
             return .ready(hasQuorum: view.hasQuorum, writeFailure: writeFailure)
         }
         switch ownRecord?.effectiveState {
-        case .left: return .notReady("this node has left the cluster; \(Self.afterLeaving)")
-        case .removed: return .notReady("this node was removed from the cluster; \(Self.afterLeaving)")
+        case .left: return .notReady("this node has left the cluster; \(afterLeaving)")
+        case .removed: return .notReady("this node was removed from the cluster; \(afterLeaving)")
         case .waiting:
             let name = ownRecord?.name ?? ""
             return .notReady(
@@ -51,7 +51,11 @@ extension ControlPlane {
     }
 
     /// What to do with a node that has left or was removed.
-    private static var afterLeaving: String { "stop it, or let it join again with an empty data directory" }
+    private var afterLeaving: String {
+        guard hasHandedOver else { return "keep it running until it has handed over its copies" }
+        return "see whether toystore quarantine lists writes that only it has; then stop it, or let it join again with "
+            + "an empty data directory"
+    }
 
     /// How many partitions this node has, and what keeps it from getting the others.
     private var joiningProgress: String {

@@ -7,7 +7,8 @@ import StateMachines
 import WireFormat
 
 extension ControlPlane {
-    /// Serves a request of a round's leader, which may be this node. Returns `false` if their memberships differ.
+    /// Serves a request of a round's leader, which may be this node. Returns `false` if their memberships differ,
+    /// or a former member is still handing over.
     ///
     /// The start of a node changes its record, so only one of several nodes with copies of a disk can take part.
     func serve(
@@ -18,6 +19,7 @@ extension ControlPlane {
         case .poll(let generation, let sequence):
             let agrees = membership.epoch == epoch && durableMembership.pending.epoch == epoch
             guard agrees || PlantedBug.roundIgnoresMembership.isPlanted else { return false }
+            guard handover.member == nil else { return false }
             notify(.generationSeen(generation), .generations, at: now, into: &effects)
             // The store answers after it has stored the generation.
             effects.emit(.storage(.inspect(.survey(since: sequence)), ticket))
@@ -34,13 +36,22 @@ extension ControlPlane {
         in answer: MembershipExchange, of node: NodeID, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         guard durableMembership.pending[node]?.effectiveState.isInRing == true else { return }
-        // If the member has another record of this node, the rounds may be polling a clone in its place.
-        let mayBeReplaced = answer.membership[own].map { $0 != ownRecord } ?? false
-        if mayBeReplaced, answer.generation.overlaps(view.generation), !PlantedBug.cloneFollowsGenerations.isPlanted {
-            return
-        }
+        // A store that the rounds do not poll must fall behind, or it would never be revalidated.
+        guard isPolled(under: answer.membership) || !answer.generation.overlaps(view.generation) else { return }
         reportedGeneration = max(reportedGeneration, answer.generation)
         followReportedGeneration(at: now, into: &effects)
+    }
+
+    /// Returns whether rounds under a membership poll this node. If that has another record of it, they may poll a
+    /// clone in its place.
+    private func isPolled(under other: Membership) -> Bool {
+        guard let record = other[own], record.effectiveState.isInRing else { return false }
+        return record == ownRecord || PlantedBug.cloneFollowsGenerations.isPlanted
+    }
+
+    /// Delays reaping if the node that has connected, or has sent copies, has left or was removed.
+    func noteHandover(by node: NodeID, at now: Instant) {
+        if membership[node]?.effectiveState.isInRing == false { handover.heard(node, at: now) }
     }
 
     /// Passes on the highest generation that a member has reported, once the membership that came with it is in effect.

@@ -116,6 +116,10 @@ extension ControlPlane {
         _ request: HandoffRequest, from node: NodeID, _ caller: ControlCaller, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
+        switch request {
+        case .offer, .deliver: noteHandover(by: node, at: now)
+        case .pull, .inspect, .direct, .reap: break
+        }
         guard !pacer.isPaused || !request.isPaced else {
             return postpone(WaitingRequest(request: request, node: node, caller: caller), into: &effects)
         }

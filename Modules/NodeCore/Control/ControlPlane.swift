@@ -21,7 +21,7 @@ import WireFormat
 ///               └── UnwrittenCommits, EvictionWatch: changes by operators, and without them
 /// ```
 /// `ExchangeTable` limits the exchanges of memberships, and `MemberClocks` reads the members' clocks from messages.
-/// `TransferPacer` pauses transfers if they delay requests.
+/// `TransferPacer` pauses transfers if they delay requests, and `HandoverWatch` delays reaping for former members.
 ///
 /// The members exchange their memberships, which converge by merging: when a membership changes, when a gossip message
 /// has another digest, when two nodes disagree about a partition, and when a member joins or returns. The ring is a
@@ -51,6 +51,7 @@ public final class ControlPlane: StateMachine {
     var unwrittenCommits = UnwrittenCommits()
     var eviction: EvictionWatch
     var clocks: MemberClocks
+    var handover = HandoverWatch()
 
     /// The members with this node's name that were reported.
     var namesakes: Set<NodeID> = []
@@ -164,6 +165,7 @@ public final class ControlPlane: StateMachine {
             review(node, at: now, into: &effects)
         case .contacted(let node):
             effects.emit(.reconnect(node))
+            noteHandover(by: node, at: now)
         case .exchangeNeeded(let node):
             exchange(with: node, at: now, into: &effects)
         case .viewAdopted(let epoch):
@@ -211,6 +213,7 @@ public final class ControlPlane: StateMachine {
             publish(at: now, into: &effects)
         }
         reportClocks(into: &effects)
+        handover.expire(at: now)
         gossip.expire(at: now, into: &gossipEffects)
         carryOutGossip(at: now, into: &effects)
         evictAbsentMembers(at: now, into: &effects)

@@ -84,6 +84,10 @@ public struct MemberStatus: Hashable, Sendable, Codable {
     /// The minimum number of damaged records in the member's store that are not repaired yet. Absent if the member did
     /// not report it.
     public var damagedRecords: Int?
+    /// The number of keys in the member's quarantine. Absent if there are none.
+    public var quarantinedKeys: Int?
+    /// Whether the member's departure or removal is held back; the notes say why. Absent if it is not.
+    public var heldBack: Bool?
     /// The number of milliseconds by which the member's clock is ahead of the cluster's time. Absent if it is not
     /// known.
     public var clockOffsetMilliseconds: Int?

@@ -7,7 +7,14 @@ extension ControlPlane {
     public var notes: [String] {
         let absence = isInRing ? nil : "the node that answers is not a member any more: it has left, or was removed"
         return [absence, redundancy].compactMap(\.self) + membership.conflicts.map(membership.explain)
-            + [eviction.obstacle?.description].compactMap(\.self)
+            + [eviction.obstacle?.description, lateHandover].compactMap(\.self)
+    }
+
+    private var lateHandover: String? {
+        guard let record = handover.member.flatMap({ membership[$0] }), record.effectiveState == .removed else {
+            return nil
+        }
+        return "\(record.name) was removed, but is running: reaping waits while it hands over its copies"
     }
 
     /// Returns for how long this node has been unable to reach a member, or `nil` if it can, or has never tried.

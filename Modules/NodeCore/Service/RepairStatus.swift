@@ -32,6 +32,8 @@ public struct RepairStatus: Hashable, Sendable, Codable {
         public var pendingComparisons: Int
         /// The number of keys that its comparisons have repaired since it started, at either side.
         public var repairedKeys: Int
+        /// The number of stale copies that its reads have found and sent a repair for, since it started.
+        public var readRepairs: Int?
         /// The number of its records that are known to be damaged.
         public var damagedRecords: Int
         /// How much of the current pass its scrub has done.
@@ -106,6 +108,7 @@ public struct RepairStatus: Hashable, Sendable, Codable {
                     divergentKeys: summary.divergentKeys.values.reduce(0, &+),
                     asOfSeconds: summary.ageMilliseconds.map { Double($0) / 1000 },
                     pendingComparisons: summary.pendingComparisons, repairedKeys: summary.repairedKeys,
+                    readRepairs: Int(clamping: numbers.readRepairs),
                     damagedRecords: Int(clamping: numbers.damagedRecords), scrubPercent: summary.scrubPercent,
                     scrubPasses: summary.scrubPasses, reaping: reapReport))
         }

@@ -14,7 +14,7 @@ public struct MaintenancePolicy: Sendable {
     public var idleInterval: Duration = .seconds(180)
     /// The number of bytes that compaction reads in one step.
     public var compactionStep = 1 << 20
-    /// How often to probe a disk that has failed, and to check whether an idle node needs a checkpoint.
+    /// How often to probe a disk that has failed, and to check whether the node is idle.
     public var checkInterval: Duration = .seconds(5)
     /// How often to sync writes that commits did not sync. `nil` if commits sync, or if this is left to the operating
     /// system.

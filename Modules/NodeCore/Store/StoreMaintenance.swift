@@ -17,6 +17,7 @@ public struct StoreMaintenance {
         didSet { store.noteExpiry(upTo: endedBy) }
     }
     private var checksAt: Instant
+    private var hasWrittenSinceCheck = false
     private var syncsAt: Instant
     /// The reason why the store rejects writes, or `nil` if it accepts them.
     public private(set) var failing: StorageFailure?
@@ -35,13 +36,15 @@ public struct StoreMaintenance {
     public mutating func commit(into observations: inout Effects<StoreObservation>) -> StorageFailure? {
         defer { reportState(into: &observations) }
         // A commit without a batch may still write, to reserve epochs.
-        let byteCount = store.isBatchEmpty ? 0 : store.batchByteCount
+        let hasBatch = !store.isBatchEmpty
+        let byteCount = hasBatch ? store.batchByteCount : 0
         do throws(StorageFailure) {
             try store.commit()
         } catch {
             return error
         }
         policy.wrote(byteCount)
+        hasWrittenSinceCheck = hasWrittenSinceCheck || hasBatch
         return nil
     }
 
@@ -77,6 +80,8 @@ public struct StoreMaintenance {
             try? store.probe()
         }
         store.checkFreeSpace()
+        if !hasWrittenSinceCheck, store.failing == nil { engine.noteIdle() }
+        hasWrittenSinceCheck = false
         reportState(into: &observations)
         checkpointIfDue(isIdle: true, at: now, into: &observations)
         reportDamage(into: &observations)

@@ -120,7 +120,9 @@ extension ObjectStore {
                 return .refused(.storage(.full))
             }
             guard let epoch = epoch(after: LocalCopy(epoch: 0), incoming: other.context) else { return .refused(.busy) }
-            if isUnknown { try quarantine(own, token: token, key: record.key) }
+            if isUnknown, !PlantedBug.quarantineIsSkipped.isPlanted {
+                try quarantine(own, token: token, key: record.key)
+            }
             if !other.covers(own) { willRemove?(record.key, own, .replaced) }
             if other.isEmpty {
                 batch.drop(.objects, token: token, key: record.key, replacing: record.sequence)

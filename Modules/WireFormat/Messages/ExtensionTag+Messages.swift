@@ -29,4 +29,8 @@ extension ExtensionTag {
     static let generation = ExtensionTag(rawValue: 13)
     /// In ``NodeStatistics``: the summary of reaping.
     static let reaping = ExtensionTag(rawValue: 14)
+    /// In ``NodeStatistics``: the number of read repairs, a varint.
+    static let readRepairs = ExtensionTag(rawValue: 15)
+    /// In ``NodeStatistics``: the number of quarantined keys, a varint.
+    static let quarantinedKeys = ExtensionTag(rawValue: 16)
 }

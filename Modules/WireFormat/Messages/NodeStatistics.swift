@@ -18,6 +18,9 @@ public import StateMachines
 /// | extension | partitions to receive or to hand over, a varint |
 /// | extension | the size of each partition, a varint for each |
 /// | extension | the summary of anti-entropy |
+/// | extension | the summary of reaping |
+/// | extension | read repairs, a varint |
+/// | extension | quarantined keys, a varint |
 public struct NodeStatistics: Hashable, Sendable {
     /// The number of keys with a value on the node's disk, including expired ones.
     public var keys: UInt64
@@ -43,6 +46,10 @@ public struct NodeStatistics: Hashable, Sendable {
     public var repair: RepairSummary?
     /// The state of reaping. It comes with ``repair``.
     public var reaping: ReapSummary?
+    /// The number of stale copies that the node's reads have found and sent a repair for, since it started.
+    public var readRepairs: UInt64 = 0
+    /// The number of keys in the node's quarantine.
+    public var quarantinedKeys: UInt64 = 0
 
     /// The maximum number of transfers in a message.
     public static let transferLimit = 64
@@ -88,6 +95,12 @@ public struct NodeStatistics: Hashable, Sendable {
         if isExtended, let reaping {
             buffer.writeExtension(.reaping) { reaping.encode(into: &$0) }
         }
+        if isExtended, readRepairs > 0 {
+            buffer.writeExtension(.readRepairs) { $0.writeVarint(readRepairs) }
+        }
+        if isExtended, quarantinedKeys > 0 {
+            buffer.writeExtension(.quarantinedKeys) { $0.writeVarint(quarantinedKeys) }
+        }
     }
 
     /// Decodes statistics that fill the buffer.
@@ -111,6 +124,8 @@ public struct NodeStatistics: Hashable, Sendable {
                 }
             case .repair: repair = try RepairSummary(decoding: &field)
             case .reaping: reaping = try ReapSummary(decoding: &field)
+            case .readRepairs: readRepairs = try field.decodeVarint("read repairs")
+            case .quarantinedKeys: quarantinedKeys = try field.decodeVarint("quarantined keys")
             default: break
             }
         }

@@ -1,0 +1,64 @@
+/// Chooses the segment to compact.
+///
+/// Damaged segments come first. Otherwise, while the log is too long for its live data, it is the one with the most
+/// garbage. Its share of garbage is at least the average, so each copied byte frees more than `threshold − 1` bytes. If
+/// the disk runs short of space, any segment qualifies that is at least 1/30 garbage. In each case, there must be space
+/// for a copy of the live data.
+///
+/// Each failed sync ends a segment early. If there are too many short ones, they are merged, because each has an open
+/// file.
+///
+/// The segment that is being written is taken once expired values fill a quarter of a segment, and hardly anything else
+/// in it is live. An idle store takes every segment that is a tenth garbage, this one too.
+struct CompactionChoice {
+    let configuration: LogEngine.Configuration
+    /// The segment that is being written.
+    let active: UInt32?
+    /// The free bytes of the disk.
+    let free: Int
+    let isShort: Bool
+    let isIdle: Bool
+
+    private static let shortSegmentLimit = 16
+
+    /// Returns the number of the segment, or `nil` if none is worth it. O(segments).
+    func segment(in catalog: borrowing Catalog) -> UInt32? {
+        var live = 0
+        var total = 0
+        var best: (garbage: Int, number: UInt32)?
+        var expired: UInt32?
+        var shortest: (byteCount: Int, number: UInt32)?
+        var shortCount = 0
+        for segment in catalog.segments {
+            if segment.keepsDamage {
+                // It stays as it is until everything in it has been replaced.
+                if segment.liveBytes == 0 { return segment.number }
+                continue
+            }
+            let ended = segment.endedBytes(by: catalog.endedBy)
+            let needed = segment.liveBytes - ended
+            live += needed
+            total += segment.end
+            guard !segment.isUnreadable, segment.nextTry <= catalog.choices else { continue }
+            let garbage = segment.end - SegmentHeader.byteCount - needed
+            let isWorthwhile = garbage * (isShort ? 30 : 10) > segment.end && needed < free
+            // Without a minimum, each pause of a few writes would cost a new segment.
+            if isIdle, isWorthwhile, garbage >= configuration.idleGarbageByteCount { return segment.number }
+            if segment.number == active {
+                if ended >= configuration.segmentByteCount / 4, needed <= segment.end / 8 { expired = segment.number }
+                continue
+            }
+            if segment.needsRescue, needed < free { return segment.number }
+            // This only frees space.
+            if segment.liveBytes == 0 { return segment.number }
+            if segment.end < configuration.segmentByteCount / 16 {
+                shortCount += 1
+                if needed < free, segment.end < shortest?.byteCount ?? .max { shortest = (segment.end, segment.number) }
+            }
+            if isWorthwhile, garbage > best?.garbage ?? 0 { best = (garbage, segment.number) }
+        }
+        if shortCount > Self.shortSegmentLimit, let shortest { return shortest.number }
+        guard isShort || Double(total) > configuration.compactionThreshold * Double(live) else { return nil }
+        return best?.number ?? expired
+    }
+}

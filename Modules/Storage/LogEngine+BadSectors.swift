@@ -1,0 +1,73 @@
+import PlantedBugs
+import StateMachines
+import Synchronization
+
+/// Compaction of a segment with bad sectors.
+///
+/// ```
+///   a read fails ──► compaction reads each live record alone ──► intact ones move to the end of the log
+///                                                            └─► the others count as damaged, and are replaced
+/// ```
+/// A record that the disk reads again before it is replaced is moved after all.
+extension LogEngine {
+    /// The maximum number of unreadable records in a segment. With more, the disk fails rather than some sectors.
+    private static let badRecordLimit = 1024
+
+    /// Returns the live records that can be read from an offset of a segment to its end. Returns `nil` if the whole
+    /// disk seems to fail. O(keys).
+    func readAroundBadSectors(
+        of segment: SegmentState, from offset: Int, _ writer: inout Writer
+    ) throws(StorageFailure) -> [SegmentImage.Item]? {
+        if PlantedBug.badSectorsStay.isPlanted { return nil }
+        guard (try? fileSystem.openFile(path(FileName.manifest)).read(1, at: 0)) != nil else { return nil }
+        var items: [SegmentImage.Item] = []
+        var failures = 0
+        var attempts = 3
+        for slot in liveSlots(in: segment.number, from: offset) {
+            guard let bytes = segment.read(slot, attempts: attempts) else {
+                failures += 1
+                guard failures <= Self.badRecordLimit else { return nil }
+                // The next record may be in the same sector, and a disk can take seconds for each attempt.
+                attempts = 1
+                continue
+            }
+            attempts = 3
+            let image = SegmentImage(nonce: segment.nonce, start: slot.offset, bytes: bytes)
+            items += image.salvage(slot.offset..<image.end)
+        }
+        // The page cache may have answered the other reads, so only a write shows that the disk is there.
+        if failures > 0 { try saveManifest(&writer) }
+        return items
+    }
+
+    /// Returns the slots that point into a segment from an offset on, in the order of their offsets.
+    private func liveSlots(in segment: UInt32, from offset: Int) -> [Slot] {
+        var slots: [Slot] = []
+        for space in Space.allCases {
+            catalog.withLock { catalog in
+                catalog[space].walk(from: 0, after: nil, through: .max) { _, slot in
+                    if slot.segment == segment, slot.offset >= offset { slots.append(slot) }
+                    return true
+                }
+            }
+        }
+        return slots.sorted { $0.offset < $1.offset }
+    }
+
+    /// Has compaction take a segment again, because a record that it had given up is intact.
+    func noteIntact(_ candidate: Candidate) {
+        guard candidate.isGivenUp else { return }
+        catalog.withLock { catalog in
+            if let index = catalog.index(of: candidate.slot.segment) { catalog.segments[index].keepsDamage = false }
+        }
+    }
+}
+
+extension SegmentState {
+    fileprivate func read(_ slot: Slot, attempts: Int) -> ByteBuffer? {
+        for _ in 0..<attempts {
+            if let bytes = try? file.read(slot.byteCount, at: slot.offset) { return bytes }
+        }
+        return nil
+    }
+}
