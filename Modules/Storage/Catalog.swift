@@ -21,8 +21,10 @@ struct SegmentState: Sendable {
     var keepsDamage = false
     /// Whether a read has failed, and that was reported.
     var hasFailedReads = false
-    /// Whether the start could not read a part of it. Compaction leaves the segment alone, because the next start may
-    /// find records there that are not in the index.
+    /// Whether compaction has given up the live records that are left, because the disk fails to read them.
+    var hasBadSectors = false
+    /// Whether a start or the rewriting of an unsynced tail could not read a part of it. Compaction leaves the segment
+    /// alone, because the next start may find records there that are not in the index.
     var isUnreadable = false
     /// How often compaction could not read it. Compaction tries it again, after more and more of its other choices.
     var refusals = 0
@@ -34,11 +36,12 @@ struct SegmentState: Sendable {
     /// Whether compaction should save its intact records before anything else.
     var needsRescue: Bool { isDamaged || hasFailedReads }
 
-    /// Returns the entry of the manifest. `isOpen` tells whether the segment is being written.
-    func manifestEntry(isOpen: Bool = false) -> Manifest.Segment {
+    /// Returns the entry of the manifest. If the segment is being written, `durable` is how far it is on disk, so that
+    /// a start does not take damage before that offset for a torn write.
+    func manifestEntry(writtenUpTo durable: Int? = nil) -> Manifest.Segment {
         Manifest.Segment(
-            number: number, nonce: nonce, end: isOpen || isOpenEnded ? 0 : UInt64(end), isDamaged: isDamaged,
-            unsynced: unsynced.map(UInt64.init))
+            number: number, nonce: nonce, end: durable != nil || isOpenEnded ? 0 : UInt64(end), isDamaged: isDamaged,
+            unsynced: (unsynced ?? durable).map(UInt64.init))
     }
 
     /// Returns how many of the live bytes a compaction would not copy, because their values have expired by this time.
@@ -50,7 +53,7 @@ struct SegmentState: Sendable {
 /// The state that the writer shares with readers: the indexes, and the segments that they point into.
 ///
 /// It is guarded by one mutex, which is held for work on the index and never during a call to the disk. Only the writer
-/// changes it, except for counters, so what the writer has read stays true until it writes.
+/// changes it, except for counters and marks of damage, so what the writer has read stays true until it writes.
 struct Catalog: ~Copyable {
     private var indexes = SpaceIndexes()
     /// Sorted by number.

@@ -26,6 +26,7 @@ struct CompactionChoice {
         var live = 0
         var total = 0
         var best: (garbage: Int, number: UInt32)?
+        var oldest: UInt32?
         var expired: UInt32?
         var shortest: (byteCount: Int, number: UInt32)?
         var shortCount = 0
@@ -43,7 +44,7 @@ struct CompactionChoice {
             let garbage = segment.end - SegmentHeader.byteCount - needed
             let isWorthwhile = garbage * (isShort ? 30 : 10) > segment.end && needed < free
             // Without a minimum, each pause of a few writes would cost a new segment.
-            if isIdle, isWorthwhile, garbage >= configuration.idleGarbageByteCount { return segment.number }
+            if isIdle, isWorthwhile, garbage >= configuration.idleGarbageByteCount { oldest = oldest ?? segment.number }
             if segment.number == active {
                 if ended >= configuration.segmentByteCount / 4, needed <= segment.end / 8 { expired = segment.number }
                 continue
@@ -57,6 +58,8 @@ struct CompactionChoice {
             }
             if isWorthwhile, garbage > best?.garbage ?? 0 { best = (garbage, segment.number) }
         }
+        // Older segments go first, because drops in later ones wait for them.
+        if let oldest { return oldest }
         if shortCount > Self.shortSegmentLimit, let shortest { return shortest.number }
         guard isShort || Double(total) > configuration.compactionThreshold * Double(live) else { return nil }
         return best?.number ?? expired

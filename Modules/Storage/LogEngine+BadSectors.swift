@@ -20,13 +20,21 @@ extension LogEngine {
     ) throws(StorageFailure) -> [SegmentImage.Item]? {
         if PlantedBug.badSectorsStay.isPlanted { return nil }
         guard (try? fileSystem.openFile(path(FileName.manifest)).read(1, at: 0)) != nil else { return nil }
+        // The page cache may answer every read that works, so only a write shows that the disk is there.
+        try saveManifest(&writer)
         var items: [SegmentImage.Item] = []
         var failures = 0
         var attempts = 3
         for slot in liveSlots(in: segment.number, from: offset) {
             guard let bytes = segment.read(slot, attempts: attempts) else {
                 failures += 1
-                guard failures <= Self.badRecordLimit else { return nil }
+                guard failures <= Self.badRecordLimit else {
+                    // Another attempt would hold up the writes just as long.
+                    catalog.withLock { catalog in
+                        if let index = catalog.index(of: segment.number) { catalog.segments[index].nextTry = .max }
+                    }
+                    return nil
+                }
                 // The next record may be in the same sector, and a disk can take seconds for each attempt.
                 attempts = 1
                 continue
@@ -35,8 +43,6 @@ extension LogEngine {
             let image = SegmentImage(nonce: segment.nonce, start: slot.offset, bytes: bytes)
             items += image.salvage(slot.offset..<image.end)
         }
-        // The page cache may have answered the other reads, so only a write shows that the disk is there.
-        if failures > 0 { try saveManifest(&writer) }
         return items
     }
 
@@ -52,6 +58,16 @@ extension LogEngine {
             }
         }
         return slots.sorted { $0.offset < $1.offset }
+    }
+
+    /// Returns whether a record was given up because the disk fails to read it (``StorageEngine/isGivenUp(_:in:)``).
+    public func isGivenUp(_ entry: IndexEntry, in space: Space) -> Bool {
+        catalog.withLock { catalog in
+            guard let slot = catalog.slot(of: entry.token, sequence: entry.sequence, in: space),
+                let index = catalog.index(of: slot.segment)
+            else { return false }
+            return catalog.segments[index].hasBadSectors
+        }
     }
 
     /// Has compaction take a segment again, because a record that it had given up is intact.

@@ -39,12 +39,14 @@ extension LogEngine {
             let items: [SegmentImage.Item]
             if let chunk = try readChunk(of: segment, from: offset, budget: budget) {
                 (items, next) = (chunk.items, chunk.end)
-            } else if let intact = try readAroundBadSectors(of: segment, from: offset, &writer) {
-                items = intact
             } else {
+                // If anything fails from here on, other segments come first for a while.
                 writer.compaction = nil
-                progress.hasMore = chooseSegment(&writer) != nil
-                return progress
+                guard let intact = try readAroundBadSectors(of: segment, from: offset, &writer) else {
+                    progress.hasMore = chooseSegment(&writer) != nil
+                    return progress
+                }
+                items = intact
             }
             progress.bytesCopied = try copyLive(items, of: segment, &writer)
         }

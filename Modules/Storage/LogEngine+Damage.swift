@@ -102,6 +102,7 @@ extension LogEngine {
             if !catalog.segments[index].keepsDamage, damage.records > 0 { catalog.damage.report(damage) }
             catalog.segments[index].isDamaged = true
             catalog.segments[index].keepsDamage = true
+            catalog.segments[index].hasBadSectors = catalog.segments[index].hasFailedReads
             return true
         }
     }

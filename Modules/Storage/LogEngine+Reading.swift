@@ -103,7 +103,7 @@ extension LogEngine {
             var last = next
             let begin = found[next].candidate.slot.offset
             var end = begin + found[next].candidate.slot.byteCount
-            while last + 1 < found.count {
+            while last + 1 < found.count, !found[next].candidate.isGivenUp {
                 let following = found[last + 1].candidate.slot
                 guard
                     following.segment == found[next].candidate.slot.segment, following.offset - end <= 4 << 10,
@@ -216,7 +216,7 @@ struct Candidate: Sendable {
         self.slot = slot
         file = segment.file
         nonce = segment.nonce
-        isGivenUp = segment.keepsDamage && segment.hasFailedReads
+        isGivenUp = segment.hasBadSectors
     }
 
     /// Reads bytes from the start of the record on. Returns none if it was given up, and is still unreadable.

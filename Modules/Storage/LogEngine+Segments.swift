@@ -128,10 +128,10 @@ extension LogEngine {
         manifest.nextCheckpoint = writer.nextCheckpoint
         manifest.checkpoint = writer.checkpoint
         manifest.lossSequence = writer.lossSequence
-        let active = segment == nil && !isClean ? writer.active?.number : nil
+        let active = segment == nil && !isClean ? writer.active : nil
         manifest.segments = catalog.withLock { catalog in
             catalog.segments.lazy.filter { $0.number != omitted }.map { state in
-                state.manifestEntry(isOpen: state.number == active)
+                state.manifestEntry(writtenUpTo: state.number == active?.number ? active?.durable : nil)
             }
         }
         if let segment {

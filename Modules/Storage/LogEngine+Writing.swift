@@ -150,7 +150,7 @@ extension LogEngine {
         }
         for (index, candidates) in unresolved {
             let operation = batch.operations[index]
-            var slots = try Self.slots(of: operation.key, among: candidates, mayRepeat: operation.mayRepeat)
+            var slots = try Self.slots(replacedBy: operation, among: candidates)
             plans[index].replaced = slots.popLast()
             plans[index].others = slots
         }
@@ -186,19 +186,22 @@ extension LogEngine {
     /// another key and be readable again later. With `mayRepeat`, it stays beside the new record instead, as it does at
     /// a start. (A caller that names the record by its sequence number, from a scan, does not need this read.)
     private static func slots(
-        of key: ByteBuffer, among candidates: [Candidate], mayRepeat: Bool
+        replacedBy operation: WriteBatch.Operation, among candidates: [Candidate]
     ) throws(StorageFailure) -> [Slot] {
         var same: [Slot] = []
         var damaged: [Slot] = []
         for candidate in candidates {
             do throws(StorageFailure) {
-                switch try candidate.compareKey(key) {
+                switch try candidate.compareKey(operation.key) {
                 case .same: same.append(candidate.slot)
                 case .other: break
-                case .damaged: damaged.append(candidate.slot)
+                case .damaged:
+                    // Hints for different recipients share a token, and differ in their hashes.
+                    let isOther = operation.mayRepeat && operation.value != nil && candidate.slot.hash != operation.hash
+                    if !isOther { damaged.append(candidate.slot) }
                 }
             } catch {
-                guard mayRepeat, error != .closed else { throw error }
+                guard operation.mayRepeat, error != .closed else { throw error }
             }
         }
         return same.isEmpty ? damaged : same

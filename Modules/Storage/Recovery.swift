@@ -378,6 +378,11 @@ extension Recovery {
         }
     }
 
+    /// Returns whether a segment is damaged, but the index has all of its records.
+    private func hasKnownDamage(_ segment: UInt32) -> Bool {
+        catalog.index(of: segment).map { catalog.segments[$0].isDamaged && !catalog.segments[$0].isUnreadable } ?? false
+    }
+
     /// Puts a record into the index, if it is the newest of its key so far.
     private mutating func replay(_ item: SegmentImage.Item, of segment: SegmentState) {
         let head = item.head
@@ -407,6 +412,9 @@ extension Recovery {
                 let finding: Candidate.KeyFinding
                 do {
                     finding = try candidate.compareKey(item.key)
+                } catch  where hasKnownDamage(candidate.slot.segment) {
+                    // It was given up, and this record has restored it.
+                    finding = .damaged
                 } catch {
                     // It may have another key, so it stays beside the new record. Reads return the newest one that they
                     // find, the next write of the key replaces both, and the next start compares them again.

@@ -43,6 +43,10 @@ public protocol StorageEngine: AnyObject, Sendable {
     /// the entries. A record is `nil` if it has been replaced or dropped since, or is damaged.
     func read(_ entries: [IndexEntry], in space: Space) throws(StorageFailure) -> [Record?]
 
+    /// Returns whether a record counts as damaged because the disk fails to read it. Unlike one with a wrong checksum,
+    /// it may be readable again later.
+    func isGivenUp(_ entry: IndexEntry, in space: Space) -> Bool
+
     /// Starts to load the records of these entries into memory, and does not wait for them.
     func prefetch(_ entries: [IndexEntry], in space: Space)
 
@@ -106,6 +110,9 @@ extension StorageEngine {
 
     /// Does nothing.
     public func noteIdle() {}
+
+    /// Returns `false`.
+    public func isGivenUp(_ entry: IndexEntry, in space: Space) -> Bool { false }
 
     /// Calls ``compactStep(budget:endedBy:)`` with 0: no value has expired.
     @discardableResult

@@ -33,9 +33,29 @@ import WireFormat
         cluster.run(.seconds(15))
     }
 
-    @Test func `reaping waits while a removed node is heard from`() throws {
-        cluster.schedule(.event(.contacted(by: cluster.hosts[3].id)), on: 1, after: 0)
+    /// Lets an offer of the removed node through to a member.
+    private func offer() throws {
+        let offer = OfferRequest(partition: PartitionID(index: 0), entries: [], epoch: .zero)
+        var effects = Effects<ControlEffect>()
+        try node(1).control.receive(
+            .handoffRequested(.offer(offer), from: cluster.hosts[3].id, ControlCaller(connection: 0, requestID: 0)),
+            at: node(1).now, into: &effects)
         cluster.run(.seconds(1))
+    }
+
+    @Test func `reaping waits for an hour at most`() {
+        var watch = HandoverWatch()
+        let waits = [0, 3599, 3610].map { seconds in
+            let now = Instant.zero.advanced(by: .seconds(seconds))
+            watch.expire(at: now)
+            watch.heard(cluster.hosts[3].id, at: now) { _ in true }
+            return watch.member != nil
+        }
+        #expect(waits == [true, true, false])
+    }
+
+    @Test func `reaping waits while a removed node is heard from`() throws {
+        try offer()
         #expect(try node(1).notes.contains { $0.contains("reaping waits") })
         reap()
         #expect(try node(0).reader.generation == .first && node(1).notes.isEmpty)

@@ -81,8 +81,9 @@ import VirtualDisk
         for seconds in [5, 10] {
             bench.maintenance.tick(at: Self.start.advanced(by: .seconds(seconds)), into: &bench.observations)
             bench.maintenance.reclaim(into: &bench.observations) { true }
-            sizes.append(bench.disk.usedBytes)
+            let segments = try bench.disk.list("data/store").filter { $0.hasPrefix("segment") }
+            sizes.append(segments.reduce(0) { $0 + (bench.disk.contents(of: "data/store/" + $1)?.readableBytes ?? 0) })
         }
-        #expect(sizes[1] * 2 < sizes[0])
+        #expect(sizes[0] > 4096 && sizes[1] < 1024)
     }
 }

@@ -120,4 +120,16 @@ import VirtualDisk
         try restart()
         #expect(store.reader.generation == .first)
     }
+
+    @Test func `a revalidation does not pass over a value in a bad sector, which may be readable later`() throws {
+        let entries = try write("a")
+        try fixture.engine.sync()
+        let segment = try #require(try disk.list("data/store").first { $0.hasPrefix("segment") })
+        disk.setUnreadable(0..<512, in: "data/store/" + segment)
+        for _ in 0..<2 {
+            #expect(try perform(.reaping(.replace(entries, by: []))) == .failed)
+            while try fixture.engine.compactStep(budget: 1 << 20).hasMore {}
+        }
+        #expect(store.reader.damagedRecords == 1)
+    }
 }

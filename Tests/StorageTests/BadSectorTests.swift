@@ -23,6 +23,8 @@ struct BadSectorTests {
         #expect(keys.filter { log.read($0) != .success(5) } == failing)
         #expect(failing.allSatisfy { log.read($0) == .failure(.damaged) })
         #expect(log.engine.statistics.damagedRecords == failing.count)
+        let first = ModelKey(space: .objects, number: failing[0]).bytes
+        #expect(try log.engine.getIfCached(.objects, token: UInt64(failing[0]) << 32, key: first) == .wouldBlock)
         #expect(log.engine.takeDamage().flatMap(\.tokens) == failing.map { UInt64($0) << 32 })
 
         try log.set(failing, to: 5)
@@ -33,8 +35,26 @@ struct BadSectorTests {
         #expect(keys.allSatisfy { again.read($0) == .success(5) } && again.engine.lossSequence == 0)
     }
 
-    @Test("a record that was given up is saved if it can be read after all")
-    func readableAgain() throws {
+    @Test("a start after a crash knows that a record was restored")
+    func crashWhileRestoring() throws {
+        var log = try SmallLog()
+        try log.set(keys, to: 5)
+        try log.engine.checkpoint()
+        let bad = try #require(try log.files("segment").first)
+        log.disk.setUnreadable(0..<512, in: bad)
+        for number in 0..<3 {
+            _ = log.read(number)
+            try log.compact()
+            try log.set([number], to: 5)
+            log.disk.endProcess()
+            log = try SmallLog(on: log.disk)
+        }
+        try log.compact()
+        #expect(try !log.files("segment").contains(bad) && keys.allSatisfy { log.read($0) == .success(5) })
+    }
+
+    @Test("a record that was given up is saved if it can be read after all", arguments: [false, true])
+    func readableAgain(isScanned: Bool) throws {
         let log = try SmallLog()
         try log.set(keys, to: 5)
         let bad = try #require(try log.files("segment").first)
@@ -43,7 +63,11 @@ struct BadSectorTests {
         try log.compact()
         #expect(log.read(0) == .failure(.damaged))
         log.disk.setFaults(nil)
-        #expect(log.read(0) == .success(5))
+        if isScanned {
+            _ = try log.engine.read(log.engine.scan(.objects, tokens: 0...0, after: nil, limit: 1), in: .objects)
+        } else {
+            #expect(log.read(0) == .success(5))
+        }
         try log.compact()
         #expect(try !log.files("segment").contains(bad) && log.engine.statistics.damagedRecords == 0)
         #expect(keys.allSatisfy { log.read($0) == .success(5) })
@@ -77,5 +101,44 @@ struct BadSectorTests {
         _ = log.read(0)
         try? log.compact()
         #expect(log.engine.statistics.damagedRecords == 0 && log.read(0) != .failure(.damaged))
+    }
+
+    @Test("a segment with too many bad records is tried only once")
+    func tooMany() throws {
+        let log = try SmallLog()
+        var batch = WriteBatch()
+        for number in 0..<1100 {
+            let key = ModelKey(space: .objects, number: number).bytes
+            batch.put(.objects, token: UInt64(number) << 32, key: key, value: ByteBuffer(), hash: 1)
+        }
+        try log.engine.append(batch, durability: .sync)
+        let reads = Mutex(0)
+        log.disk.setFaults { call in
+            guard call.operation == .read, call.path.hasSuffix(".log") else { return nil }
+            reads.withLock { $0 += 1 }
+            return .error(code: 5)
+        }
+        _ = log.read(0)
+        for _ in 0..<100 { try log.compact() }
+        #expect(log.engine.statistics.damagedRecords == 0 && reads.withLock { $0 } < 1100)
+    }
+
+    @Test("a hint that was given up stays beside that for another recipient")
+    func hints() throws {
+        let log = try SmallLog()
+        func hint(for recipient: UInt64) throws {
+            var batch = WriteBatch()
+            let key = ByteBuffer(string: "\(recipient)")
+            batch.put(.hints, token: 7, key: key, value: ByteBuffer(), hash: recipient, mayRepeat: true)
+            try log.engine.append(batch, durability: .sync)
+        }
+        try hint(for: 1)
+        log.disk.setUnreadable(0..<512, in: try #require(try log.files("segment").first))
+        _ = try? log.engine.get(.hints, token: 7, key: ByteBuffer(string: "1"))
+        try log.compact()
+        for recipient in [2, 2, 1] as [UInt64] {
+            try hint(for: recipient)
+            #expect(log.engine.usage(of: .hints, tokens: 7...7).records == 2)
+        }
     }
 }

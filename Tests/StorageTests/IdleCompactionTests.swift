@@ -40,4 +40,16 @@ struct IdleCompactionTests {
         try log.compact()
         #expect(try log.files("segment") != segments)
     }
+
+    @Test("damage in the last batch that compaction has written is not taken for a torn write")
+    func damagedCopy() throws {
+        var log = try SmallLog()
+        for _ in 0..<3 { try log.set(0..<10, to: 5) }
+        log.engine.noteIdle()
+        try log.compact()
+        try #require(log.disk.flipBits(1, in: try #require(try log.files("segment").last), at: 200))
+        log.disk.endProcess()
+        log = try SmallLog(on: log.disk)
+        #expect((0..<10).map(log.read) == [.failure(.damaged)] + Array(repeating: .success(5), count: 9))
+    }
 }

@@ -17,9 +17,9 @@ extension ControlPlane {
         switch ownRecord?.effectiveState {
         case .left where quarantinedKeys > 0, .removed where quarantinedKeys > 0:
             return "only it has \(quarantinedKeys) quarantined keys: restore or discard them with toystore quarantine"
-        case .removed: return nil
+        case .removed where hasHandedOver: return nil
         case .left where hasHandedOver: return isDepartureKnown ? nil : "too few members know yet that it has left"
-        case .left: return "it hands over the last copies and hints"
+        case .left, .removed: return "it hands over the last copies and hints"
         case .leaving: break
         case .waiting, .joining, .up, nil: return "it does not know yet that it should leave"
         }

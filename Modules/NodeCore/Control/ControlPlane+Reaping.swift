@@ -49,9 +49,10 @@ extension ControlPlane {
         return record == ownRecord || PlantedBug.cloneFollowsGenerations.isPlanted
     }
 
-    /// Delays reaping if the node that has connected, or has sent copies, has left or was removed.
+    /// Delays reaping if the node that offers or delivers copies has left or was removed.
     func noteHandover(by node: NodeID, at now: Instant) {
-        if membership[node]?.effectiveState.isInRing == false { handover.heard(node, at: now) }
+        guard membership[node]?.effectiveState.isInRing == false else { return }
+        handover.heard(node, at: now) { membership[$0] != nil }
     }
 
     /// Passes on the highest generation that a member has reported, once the membership that came with it is in effect.

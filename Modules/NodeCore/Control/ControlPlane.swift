@@ -165,7 +165,6 @@ public final class ControlPlane: StateMachine {
             review(node, at: now, into: &effects)
         case .contacted(let node):
             effects.emit(.reconnect(node))
-            noteHandover(by: node, at: now)
         case .exchangeNeeded(let node):
             exchange(with: node, at: now, into: &effects)
         case .viewAdopted(let epoch):

@@ -11,10 +11,9 @@ extension ControlPlane {
     }
 
     private var lateHandover: String? {
-        guard let record = handover.member.flatMap({ membership[$0] }), record.effectiveState == .removed else {
-            return nil
+        handover.member.flatMap { membership[$0] }.map {
+            "\($0.name) is not a member any more, but still hands over copies: reaping waits for it, for up to an hour"
         }
-        return "\(record.name) was removed, but is running: reaping waits while it hands over its copies"
     }
 
     /// Returns for how long this node has been unable to reach a member, or `nil` if it can, or has never tried.

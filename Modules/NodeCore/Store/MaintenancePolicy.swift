@@ -41,6 +41,11 @@ public struct MaintenancePolicy: Sendable {
         compactionDebt = min(compactionDebt + 3 * byteCount, 64 * compactionStep)
     }
 
+    /// Records that compaction has copied `byteCount` bytes, which a start would have to read too.
+    mutating func copied(_ byteCount: Int) {
+        bytesSinceCheckpoint += byteCount
+    }
+
     /// Returns whether to write a checkpoint of an index with this number of records.
     func isCheckpointDue(records: Int, isIdle: Bool, at now: Instant) -> Bool {
         let index = records * Self.entryByteCount

@@ -107,9 +107,10 @@ public struct StoreMaintenance {
     ) {
         var left = budget
         do throws(StorageFailure) {
-            while left >= policy.compactionStep,
-                try engine.compactStep(budget: policy.compactionStep, endedBy: endedBy).hasMore, isWanted()
-            {
+            while left >= policy.compactionStep {
+                let progress = try engine.compactStep(budget: policy.compactionStep, endedBy: endedBy)
+                policy.copied(progress.bytesCopied)
+                guard progress.hasMore, isWanted() else { break }
                 left -= policy.compactionStep
             }
         } catch {

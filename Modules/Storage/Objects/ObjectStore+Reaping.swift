@@ -108,8 +108,11 @@ extension ObjectStore {
     private func replace(
         token: UInt64, hash: UInt64, by others: [(key: ByteBuffer, object: Object)]
     ) throws(StorageFailure) -> PreparedOperation {
-        // A damaged record is never served, so it can stay until it is restored.
-        for case let record? in try engine.read(reader.entries(of: token).filter { $0.hash == hash }, in: .objects) {
+        let entries = reader.entries(of: token).filter { $0.hash == hash }
+        let records = try engine.read(entries, in: .objects)
+        // A record with a wrong checksum is never served, so it can stay. One in a bad sector may be served later.
+        if zip(entries, records).contains(where: { $1 == nil && engine.isGivenUp($0, in: .objects) }) { throw .damaged }
+        for case let record? in records {
             guard let own = ObjectReader.object(in: record) else { continue }
             let other = others.filter { $0.key == record.key }.reduce(into: Object()) { $0.merge($1.object) }
             let isUnknown = own.siblings.contains {

@@ -184,6 +184,8 @@ struct MessageGenerator {
         // With two extension fields, a message that is cut between them would be another one.
         if coin() {
             statistics.damagedRecords = number()
+        } else if coin() {
+            if coin() { statistics.readRepairs = number() } else { statistics.quarantinedKeys = number() }
         } else {
             statistics.partitionSizes = list(below: 8) { $0.number() }
         }
