@@ -99,6 +99,19 @@ import WireFormat
         #expect(try node(3).reader.generation == ReapGeneration(4) && node(3).reader.quarantinedCount == 0)
     }
 
+    @Test func `new members that reach only each other coordinate no write`() throws {
+        try deleteAndReap()
+        cluster.partition([3, 4], from: [0, 1, 2])
+        for _ in 0..<2 { try cluster.add(joiningThrough: 0) }
+        cluster.announce(try node(4).exchange, to: 3)
+        cluster.run(.seconds(20))
+        try #require(try node(4).exchange.membership[cluster.hosts[3].id] != nil)
+        for key in 0..<8 { #expect(try cluster.put("\(key)", "value", of: 3, RequestOptions(write: .one)).dot == nil) }
+        cluster.heal()
+        cluster.rest()
+        #expect(try cluster.put("late", "value", of: 3, RequestOptions(write: .all)).dot != nil)
+    }
+
     @Test(arguments: [false, true])
     func `a node does not follow a member that knows a clone in its place`(knowsClone: Bool) throws {
         var answer = try node(1).exchange

@@ -116,7 +116,7 @@ extension ControlPlane {
         }
         noteWitness(node, with: exchange.membership, into: &effects)
         merge(exchange, from: node, at: now, into: &effects)
-        guard exchange.membership[own] != nil else { return }
+        guard exchange.membership[own] != nil, exchange.membership[node]?.isEstablished == true else { return }
         startup.recognized()
         acceptWritesIfAdopted(into: &effects)
     }

@@ -29,6 +29,7 @@ extension ControlPlane {
     private func stateChanged(from before: MemberState?, into effects: inout Effects<ControlEffect>) {
         guard let state = ownRecord?.effectiveState, state != before else { return }
         noteDeparture()
+        if !isNew { startup.recognized() }
         switch state {
         case .waiting, .joining, .up:
             if before == .leaving {

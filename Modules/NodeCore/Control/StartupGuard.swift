@@ -23,20 +23,20 @@ struct StartupGuard {
     private var phase = Phase.notStarted
     /// The peers that have answered.
     private var answered: Set<NodeID> = []
-    /// Whether a peer has answered with a record of this node, and whether writes wait for that.
+    /// Whether an established peer has answered with a record of this node, and whether writes wait for that.
     private var isKnown = false
     private var mustBeKnown = false
 
     /// Whether writes wait until a peer shows that it knows this node.
     var awaitsRecognition: Bool { mustBeKnown && !isKnown }
 
-    /// Makes writes wait until a peer knows this node. Members that do not know a new node reap without it, so the
-    /// writes that it accepted alone would end up in its quarantine.
+    /// Makes writes wait until an established peer knows this node. Members that do not know a new node reap without
+    /// it, and other new nodes may not know the cluster's generation. So its writes could end up in its quarantine.
     mutating func requireRecognition() {
         mustBeKnown = true
     }
 
-    /// Notes that a peer has answered with a record of this node.
+    /// Notes that an established peer has answered with a record of this node, or that this node is one itself.
     mutating func recognized() {
         isKnown = true
     }
@@ -64,7 +64,12 @@ struct StartupGuard {
         let peers = membership.records.filter {
             $0.id != own && $0.effectiveState.isInRing && $0.effectiveState != .waiting
         }
-        return 2 * peers.count { answered.contains($0.id) } > peers.count
+        let heard = peers.filter { answered.contains($0.id) }
+        guard 2 * heard.count > peers.count else { return false }
+        if membership[own].map({ $0.state <= .joining }) == true, !heard.contains(where: \.isEstablished) {
+            requireRecognition()
+        }
+        return true
     }
 
     /// Stops waiting. Returns `false` if the node was not waiting.
@@ -82,4 +87,9 @@ struct StartupGuard {
         phase = .done
         return true
     }
+}
+
+extension Member {
+    /// Whether it is in the ring, and has had all of its partitions once.
+    var isEstablished: Bool { state > .joining && effectiveState.isInRing }
 }
