@@ -39,7 +39,8 @@ struct ReapReport {
             }
             if member.reaping.revalidating { return "\(name) (checking its store)" }
             if member.damagedRecords > 0 { return "\(name) (damaged records: see its log)" }
-            return "\(name) (in the last round it was away, lacked deletes, or had copies to hand over)"
+            return
+                "\(name) (in the last round it was away, lacked deletes, had copies to hand over, or waited for a former member)"
         }
         return "tombstones wait for \(reasons.joined(separator: ", "))"
     }

@@ -43,12 +43,14 @@ struct Reap: Verb {
 /// Lists, restores or discards the quarantined keys of one node.
 struct Quarantine: Verb {
     static let configuration = CommandConfiguration(
-        abstract: "List, restore or discard the values that one node has set aside after a restore or damage.",
+        abstract:
+            "List, restore or discard the values that one node has set aside after a restore, damage or its removal.",
         usage: "toystore quarantine [--restore | --discard] [<key> | --all] [<options>]",
         discussion: """
-            A node that starts from a backup has values that the others do not know of. Most were deleted since, so it \
-            neither serves nor spreads them, but keeps them for you. Each node has its own quarantine: toystore reap \
-            counts them all, and --node chooses one. With --json, each page of keys is one line.
+            A node that starts from a backup, or returns after its removal, has values that the others do not know of. \
+            Most were deleted since, so it neither serves nor spreads them, but keeps them for you. Each node has its \
+            own quarantine: toystore reap counts those of the members, and --node chooses one. With --json, each page \
+            of keys is one line.
             """)
 
     @Argument(help: "Only this key. Exits with 1 if the quarantine does not have it.") var key: String?
@@ -81,6 +83,9 @@ struct Quarantine: Verb {
         guard !cluster.json else { return }
         let result = restore ? "restored" : discard ? "discarded" : "in the quarantine of this node"
         try console.write("\(Quantity.count(UInt64(count))) \(count == 1 ? "key" : "keys") \(result)\n")
+        if request.action == nil, count > 0 {
+            console.complain("most of these values were deleted: --restore brings one back, --discard removes it\n")
+        }
     }
 
     /// Requests a page, and prints a line for each of its keys.

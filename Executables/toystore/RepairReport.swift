@@ -37,7 +37,7 @@ struct RepairReport {
         status.divergentKeys > 0 ? difference : damage ?? silence ?? (status.asOfSeconds == nil ? Self.uncompared : nil)
     }
 
-    private static let uncompared = "not all owners have been compared yet, as after a start or during a join"
+    private static let uncompared = "not all owners have been compared yet, as during a start, an outage or a join"
 
     private var difference: String {
         switch status.divergentKeys {

@@ -12,7 +12,7 @@ struct StatusReport {
     }
 
     var text: String {
-        header + "\n" + members + notes + quarantines + clocks + transfers
+        header + "\n" + members + notes + damage + quarantines + clocks + transfers
     }
 
     private var header: String {
@@ -47,6 +47,13 @@ struct StatusReport {
     }
 
     private var notes: String { (status.notes ?? []).map { $0 + "\n" }.joined() }
+
+    /// A line for each member with damaged records.
+    private var damage: String {
+        status.members.filter { $0.damagedRecords ?? 0 > 0 }.map {
+            "\($0.name) has damaged records: if other owners do not restore them soon, see its log\n"
+        }.joined()
+    }
 
     /// A line for each member with keys in its quarantine.
     private var quarantines: String {

@@ -43,12 +43,13 @@ extension ObservationLogger {
                 "reaped the tombstones of deleted or expired keys", metadata: ["keys": .stringConvertible(keys)])
         case .revalidating(let hasMissedGenerations):
             let cause =
-                hasMissedGenerations ? "has missed deletes, as after a restore from a backup" : "has lost records"
+                hasMissedGenerations
+                ? "has missed deletes, as after a restore from a backup or its removal" : "has lost records"
             logger.warning(
                 "this node's store \(cause): it serves nothing until other members have vouched for its copies")
         case .revalidated(let replaced, let unchecked):
             logger.notice(
-                "the store was checked, and serves again; `toystore quarantine` lists values that only it had",
+                "the store was checked, and serves again; `toystore quarantine` lists values that only it had, most of which were deleted",
                 metadata: ["outdatedKeys": .stringConvertible(replaced)])
             guard unchecked > 0 else { return }
             logger.warning(

@@ -85,5 +85,10 @@ extension ObservationLogger {
                     "isListLost": .stringConvertible(recovery.manifestLost),
                 ])
         }
+        if recovery.isPartial {
+            logger.error(
+                "the disk fails to read a part of the store's log, and no member reaps tombstones until a start can: see the system log, then replace the disk, and start this node with --replace"
+            )
+        }
     }
 }

@@ -49,6 +49,8 @@ for stop in TERM KILL; do
         says node 'records may be lost' 5
     fi
     curl -s "http://127.0.0.1:$((port + 1))/v1/cluster" | grep -qE '"damagedRecords":[1-9]' || fail "nothing in the status"
+    "${node_program%-node}" status --node "127.0.0.1:$port" >"$folder/status" 2>&1
+    grep -q '^node has damaged records' "$folder/status" || fail "the command line does not show the damage" "$folder/status"
     each PUT 1 200 --data again
     all 204 200 "puts over damaged keys"
     each GET 1 200

@@ -77,7 +77,9 @@ extension FaultInjector {
             remedy(.remove(member: member), in: world)
         } else {
             let wanted: Directive.Kind = isCancelled ? .none : .leave
-            let records = world.running.filter { $0 != lossyHost && $0 != host.index }
+            // In the end, the lossy host may be the only other one. Each repetition would end the rounds of reaping.
+            let isLast = isOver && world.running.count == 2
+            let records = world.running.filter { ($0 != lossyHost || isLast) && $0 != host.index }
                 .compactMap { world.hosts[$0].node?.exchange.membership[member] }
             if !records.contains(where: { $0.directive.kind == wanted || $0.state == .left }) {
                 if isCancelled { world.mayStay.insert(member) }

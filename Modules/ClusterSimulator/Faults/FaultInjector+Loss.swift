@@ -1,3 +1,4 @@
+import NodeCore
 import StateMachines
 import Storage
 import VirtualDisk
@@ -65,11 +66,20 @@ extension FaultInjector {
         giveUpDisk(of: host, in: world)
     }
 
+    /// Gives up the disk with unreadable sectors if its node says that it has to be replaced: a start could not read
+    /// the log, or a revalidation waits for a record.
+    mutating func superviseBadDisk(in world: World) {
+        guard hasUnreadableSectors, !isBadDiskGivenUp, !isLossyDiskReplaced, let node = world.hosts[lossyHost].node,
+            !node.reader.isComplete || node.reader.isSuspended && node.reader.damagedRecords > 0
+        else { return }
+        giveUpDisk(of: world.hosts[lossyHost], in: world)
+    }
+
     /// Has an operator replace the disk with unreadable sectors. It counts as failed from now on.
-    mutating func giveUpDisk(of host: SimulatedHost, in world: World) {
+    private mutating func giveUpDisk(of host: SimulatedHost, in world: World) {
         isBadDiskGivenUp = true
         host.failure = .inputOutput(code: FileSystemFault.inputOutputCode, "unreadable sectors")
-        world.after(draw(Self.second...20 * Self.second), .remedy(.replaceDisk))
+        world.after(isOver ? Self.second : draw(Self.second...20 * Self.second), .remedy(.replaceDisk))
     }
 
     /// Returns a random file of the host's store that is not empty, and its size.

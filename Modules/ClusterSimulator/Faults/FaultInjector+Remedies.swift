@@ -80,12 +80,7 @@ extension FaultInjector {
     private mutating func restart(_ host: SimulatedHost, in world: World) {
         do throws(StorageFailure) {
             try world.start(host)
-            if hasUnreadableSectors, host.index == lossyHost, !isLossyDiskReplaced,
-                host.node?.reader.isComplete == false
-            {
-                // The start could not read the log, which only another disk ends.
-                giveUpDisk(of: host, in: world)
-            }
+            superviseBadDisk(in: world)
             refuseIfRemoved(host, in: world)
         } catch {
             world.marks.count(.failedStart)

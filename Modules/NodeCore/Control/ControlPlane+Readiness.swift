@@ -53,8 +53,8 @@ extension ControlPlane {
     /// What to do with a node that has left or was removed.
     private var afterLeaving: String {
         guard hasHandedOver else { return "keep it running until it has handed over its copies" }
-        return "see whether toystore quarantine lists writes that only it has; then stop it, or let it join again with "
-            + "an empty data directory"
+        return "its quarantine may have late writes among deleted values, so look at toystore quarantine first; "
+            + "then stop it, or let it join again with an empty data directory"
     }
 
     /// How many partitions this node has, and what keeps it from getting the others.
