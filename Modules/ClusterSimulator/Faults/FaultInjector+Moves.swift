@@ -36,16 +36,20 @@ extension FaultInjector {
 
     /// Ends running nodes that are isolated for good: while they were paused or their connections were stalled, all
     /// other nodes have moved. Neither side knows an address of the other until an operator restarts the node with
-    /// current seeds.
+    /// current seeds. To be one of these seeds does not help it, unless another node still starts with them.
     func endIsolatedNodes(in world: World) {
-        let hosts = world.hosts.filter { !$0.isGone && !$0.isClone }
+        let membership = world.mergedMembership
+        // A removed node that is down will refuse to start.
+        let hosts = world.hosts.filter { host in
+            !host.isGone && !host.isClone && (host.node != nil || membership.map { isRemoved(host, in: $0) } != true)
+        }
         let seeds = world.currentSeeds
         func knows(_ host: SimulatedHost, _ other: SimulatedHost) -> Bool {
             guard let node = host.node else { return seeds.contains(other.address) }
             return host.seeds.contains(other.address) || node.view.addresses(of: other.id).contains(other.address)
         }
         var met: Set<Int> = []
-        var next = hosts.filter { seeds.contains($0.address) }
+        var next = Array(hosts.prefix(1))
         while let host = next.popLast() {
             guard met.insert(host.index).inserted else { continue }
             next += hosts.filter { !met.contains($0.index) && (knows(host, $0) || knows($0, host)) }

@@ -61,7 +61,8 @@ extension FaultInjector {
 
     private var mayRemoveRunningMembers: Bool { [.evict, .twoRemovals, .turnover].contains { options[$0] > 0 } }
 
-    private func isRemoved(_ host: SimulatedHost, in membership: Membership) -> Bool {
+    /// Whether a membership has removed the node of a host, or has already forgotten it.
+    func isRemoved(_ host: SimulatedHost, in membership: Membership) -> Bool {
         if let record = membership[host.id] { return record.effectiveState == .removed }
         return host.node?.exchange.membership[host.id].map(membership.hasForgotten) ?? false
     }
