@@ -43,18 +43,6 @@ public struct SealedSegment: Hashable, Sendable {
         fingerprint = Checksum.of(try file.read(end - tailStart, at: tailStart), seed: entry.nonce ^ UInt64(end))
     }
 
-    /// Returns whether these are the bytes of the segment, and every record in them matches its checks. O(bytes).
-    public func isIntact(_ bytes: ByteBuffer) -> Bool {
-        var start = bytes
-        guard bytes.readableBytes == byteCount,
-            (try? SegmentHeader(decoding: &start)) == SegmentHeader(number: number, nonce: nonce)
-        else { return false }
-        let image = SegmentImage(nonce: nonce, start: 0, bytes: bytes)
-        var position = SegmentHeader.byteCount
-        while let batch = image.batch(at: position) { position += batch.byteCount }
-        return position == byteCount
-    }
-
     /// Writes the number in 4 bytes, the nonce and the fingerprint in 8 each, and the length as a varint.
     public func encode(into buffer: inout ByteBuffer) {
         buffer.writeMultipleIntegers(number, nonce, fingerprint)

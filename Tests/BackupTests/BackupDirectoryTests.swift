@@ -110,4 +110,26 @@ import VirtualDisk
             disk.flipBits(1, in: directory.path(of: segment, at: member.id) + SegmentCopy.draftSuffix, at: 100))
         #expect(throws: BackupFailure.misread(BackupFile.name(of: segment, at: member.id))) { try copy.finish() }
     }
+
+    @Test(arguments: [true, false])
+    func `a large segment is read back while it is copied`(isChanged: Bool) throws {
+        let (member, directory) = (cluster.members[0], try BackupDirectory(on: disk))
+        try member.write("large", String(repeating: "x", count: 5 << 18))
+        let segment = try #require(try member.snapshot().segments.last)
+        var copy = try SegmentCopy(of: segment, at: member.id, in: directory)
+        let draft = directory.path(of: segment, at: member.id) + SegmentCopy.draftSuffix
+        for number in 1... {
+            guard let next = copy.nextChunk,
+                case .bytes(let chunk) = member.keeper.perform(next.action, on: 1, at: .zero)
+            else { break }
+            try copy.append(chunk)
+            // The first four chunks are read back together.
+            if number == 3, isChanged { try #require(disk.flipBits(1, in: draft, at: 100)) }
+        }
+        let calls = disk.callCount
+        let file = try? copy.finish()
+        #expect(disk.callCount - calls == 4, "a sync, a rename, and the reads of two chunks")
+        #expect(file == (isChanged ? nil : directory.existingFile(of: segment, at: member.id)))
+        #expect(isChanged || file?.isIntact == true)
+    }
 }

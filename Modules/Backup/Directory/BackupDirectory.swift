@@ -53,7 +53,10 @@ public struct BackupDirectory: Sendable {
     /// Returns the file of a segment if the directory has an intact copy, which an interrupted backup may have made.
     /// Reads all of it.
     public func existingFile(of segment: SealedSegment, at member: NodeID) -> BackupFile? {
-        (try? readBack(segment, at: member)).flatMap { $0.isIntact ? $0 : nil }
+        guard let file = try? fileSystem.openFile(path(of: segment, at: member)),
+            let found = try? SegmentReading(file, of: segment).finish(at: member)
+        else { return nil }
+        return found.isIntact ? found : nil
     }
 
     /// Returns whether the directory has a file for a segment, intact or not.
@@ -102,18 +105,5 @@ public struct BackupDirectory: Sendable {
 
     func path(of segment: SealedSegment, at member: NodeID) -> String {
         segmentsPath + "/" + BackupFile.name(of: segment, at: member)
-    }
-
-    /// Reads the file of a segment, and checks each record.
-    func readBack(_ segment: SealedSegment, at member: NodeID) throws(StorageFailure) -> BackupFile {
-        // One byte more shows whether the file is too long.
-        let bytes = try fileSystem.openFile(path(of: segment, at: member)).read(segment.byteCount + 1, at: 0)
-        var (rest, checksum) = (bytes, UInt64(0))
-        while rest.readableBytes > 0,
-            let chunk = rest.readSlice(length: min(rest.readableBytes, BackupRequest.chunkByteCount))
-        {
-            checksum = Checksum.of(chunk, seed: checksum)
-        }
-        return BackupFile(member: member, segment: segment, checksum: checksum, isIntact: segment.isIntact(bytes))
     }
 }

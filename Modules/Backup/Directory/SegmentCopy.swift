@@ -5,7 +5,8 @@ public import Storage
 /// A segment that is being copied into a backup. The file gets its name only when all of it is on disk.
 public struct SegmentCopy: Sendable {
     static let draftSuffix = ".part"
-    /// The number of bytes between two syncs. One large sync would stall a node that uses the same disk.
+    /// The number of bytes that are synced and read back together. If this were done once for the whole file, it
+    /// would stall a node that uses the same disk or processors.
     private static let syncInterval = 4 * BackupRequest.chunkByteCount
 
     private let directory: BackupDirectory
@@ -13,6 +14,7 @@ public struct SegmentCopy: Sendable {
     private let segment: SealedSegment
     private let path: String
     private let file: any StorageFile
+    private var reading: SegmentReading
     private var offset = 0
     private var checksum: UInt64 = 0
 
@@ -23,6 +25,7 @@ public struct SegmentCopy: Sendable {
         file = try BackupFailure.converting { () throws(StorageFailure) in
             try directory.fileSystem.createFile(path + Self.draftSuffix)
         }
+        reading = SegmentReading(file, of: segment)
         self.directory = directory
         self.member = member
         self.segment = segment
@@ -40,20 +43,23 @@ public struct SegmentCopy: Sendable {
 
     /// Writes the next chunk.
     public mutating func append(_ chunk: ByteBuffer) throws(BackupFailure) {
+        let end = offset + chunk.readableBytes
         try BackupFailure.converting { () throws(StorageFailure) in
             try file.write([chunk], at: offset)
-            if (offset + chunk.readableBytes).isMultiple(of: Self.syncInterval) { try file.dataSync() }
+            guard end.isMultiple(of: Self.syncInterval) else { return }
+            try file.dataSync()
+            try reading.read(upTo: end)
         }
-        offset += chunk.readableBytes
+        offset = end
         checksum = Checksum.of(chunk, seed: checksum)
     }
 
-    /// Syncs the file, gives it its name, and reads it back.
+    /// Syncs the file, gives it its name, and reads the rest of it back.
     public func finish() throws(BackupFailure) -> BackupFile {
         let copy = try BackupFailure.converting { () throws(StorageFailure) in
             try file.dataSync()
             try directory.fileSystem.rename(path + Self.draftSuffix, to: path)
-            return try directory.readBack(segment, at: member)
+            return try reading.finish(at: member)
         }
         guard copy.checksum == checksum else { throw .misread(copy.name) }
         return copy

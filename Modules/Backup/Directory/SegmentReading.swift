@@ -1,0 +1,36 @@
+import Hashing
+import StateMachines
+import Storage
+
+/// Reads the file of a segment in a backup, one chunk at a time, and checks each record.
+struct SegmentReading: Sendable {
+    private let file: any StorageFile
+    private let segment: SealedSegment
+    private var check: SegmentCheck
+    private var offset = 0
+    private var checksum: UInt64 = 0
+
+    init(_ file: any StorageFile, of segment: SealedSegment) {
+        self.file = file
+        self.segment = segment
+        check = SegmentCheck(of: segment)
+    }
+
+    /// Reads the chunks that start before `end`.
+    mutating func read(upTo end: Int) throws(StorageFailure) {
+        while offset < end {
+            let chunk = try file.read(BackupRequest.chunkByteCount, at: offset)
+            offset += BackupRequest.chunkByteCount
+            guard chunk.readableBytes > 0 else { continue }
+            checksum = Checksum.of(chunk, seed: checksum)
+            check.append(chunk)
+        }
+    }
+
+    /// Reads the rest, and returns what the file is.
+    consuming func finish(at member: NodeID) throws(StorageFailure) -> BackupFile {
+        // One byte more shows whether the file is too long.
+        try read(upTo: segment.byteCount + 1)
+        return BackupFile(member: member, segment: segment, checksum: checksum, isIntact: check.isIntact)
+    }
+}
