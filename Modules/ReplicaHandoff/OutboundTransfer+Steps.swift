@@ -29,9 +29,6 @@ extension OutboundTransfer {
         relinquished = relinquished.intersection(releasable).filtered { partition in
             before.map { Set(otherOwners(of: partition, $0)) == Set(otherOwners(of: partition, view)) } ?? false
         }
-        if !relinquished.isEmpty {
-            scheduleRelinquish(by: now.advanced(by: Self.relinquishDelay))
-        }
         for index in 0..<UInt32(pending.capacity) {
             let partition = PartitionID(index: index)
             if formerStrays.contains(partition) {
@@ -54,6 +51,7 @@ extension OutboundTransfer {
                 reconsider(partition, view, before: before, at: now)
             }
         }
+        if !relinquished.isEmpty { scheduleRelinquish(view, at: now) }
         emitRelinquish(at: now, into: &effects)
     }
 
@@ -81,16 +79,19 @@ extension OutboundTransfer {
     }
 
     /// The time to wait for further partitions before they are relinquished together, since each change of a member's
-    /// record creates a new membership in the whole cluster.
-    private static let relinquishDelay = Duration.milliseconds(500)
+    /// record creates a new membership, which every member writes to its disk. The longer time applies while further
+    /// partitions are still being compared with their owners.
+    private static let relinquishDelay = (short: Duration.milliseconds(500), long: Duration.seconds(4))
 
     /// Relinquishes a partition of which every owner has this node's entries, after ``relinquishDelay``.
-    private mutating func relinquish(_ partition: PartitionID, at now: Instant) {
+    private mutating func relinquish(_ partition: PartitionID, _ view: TransferView, at now: Instant) {
         relinquished.insert(partition)
-        scheduleRelinquish(by: now.advanced(by: Self.relinquishDelay))
+        scheduleRelinquish(view, at: now)
     }
 
-    private mutating func scheduleRelinquish(by deadline: Instant) {
+    private mutating func scheduleRelinquish(_ view: TransferView, at now: Instant) {
+        let isLast = pending.intersection(view.releasable).subtracting(parked).isEmpty
+        let deadline = now.advanced(by: isLast ? Self.relinquishDelay.short : Self.relinquishDelay.long)
         relinquishDeadline = min(relinquishDeadline ?? deadline, deadline)
     }
 
@@ -212,7 +213,7 @@ extension OutboundTransfer {
             view.releasable.contains(partition)
         {
             forget(partition)
-            relinquish(partition, at: now)
+            relinquish(partition, view, at: now)
             return
         }
         let owners = otherOwners(of: partition, view)
@@ -260,7 +261,7 @@ extension OutboundTransfer {
             && (!active.push.hasUnconfirmedEntries || active.push.hasUnreadable)
         if isFullyConfirmed, view.releasable.contains(partition) {
             forget(partition)
-            relinquish(partition, at: now)
+            relinquish(partition, view, at: now)
         } else if isFullyConfirmed, formerStrays.contains(partition) {
             forget(partition)
         } else if active.push.hasFailed || active.hasNewEntries

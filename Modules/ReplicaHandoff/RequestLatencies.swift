@@ -29,11 +29,11 @@ public struct RequestLatencies: Equatable, Sendable {
         buckets[(Self.bucket(of: nanoseconds) + 1)...].reduce(0, +)
     }
 
-    /// The lower bound of the bucket with the 99th percentile, in nanoseconds.
-    var p99: Int64 {
+    /// Returns the lower bound of the bucket with a percentile, from 1 to 99, in nanoseconds.
+    func percentile(_ percent: Int) -> Int64 {
         var index = buckets.count - 1
         var slowest = buckets[index]
-        while index > 0, slowest <= count / 100 {
+        while index > 0, slowest <= count * (100 - percent) / 100 {
             index -= 1
             slowest += buckets[index]
         }

@@ -8,9 +8,10 @@ public import StateMachines
 ///      ▲                                                │
 ///      └──────── after bytes ÷ rate, at most 1 s ───────┘
 /// ```
-/// The *baseline* is the 99th percentile of the last 5 to 10 seconds of requests without background work. A request is
-/// *late* if it takes an eighth longer than that, and more than 2 ms. After each ``window``, the rate rises if fewer
-/// than one in a hundred requests were late, and falls if more were.
+/// The *baseline* is the last 5 to 10 seconds of requests without background work. A request is *late* if it takes an
+/// eighth longer than their 99th percentile, and more than 2 ms. After each ``window``, the rate rises if fewer than
+/// one in a hundred requests were late, and falls if more were. It also falls if more than one in ten exceed the 90th
+/// percentile in the same way, because a single slow sync during the baseline would otherwise excuse almost anything.
 ///
 /// The rate never falls below ``minimumRate``. After three seconds near it, requests count for the baseline again. So
 /// if they have become slow for another reason, such as more clients, the baseline follows them and the rate rises.
@@ -43,7 +44,7 @@ public struct TransferPacer: StateMachine, Sendable {
     private static let pauses = Duration.milliseconds(1)...Duration.seconds(1)
     /// The latency in nanoseconds that is never late. On a nearly idle node, any work would exceed the baseline.
     private static let harmlessLatency: Int64 = 2_000_000
-    /// The relative change of the rate for each percent of requests by which a window misses the goal.
+    /// The relative change of the rate for each multiple of the allowed number of late requests.
     private static let gain = 0.05
     /// The number of windows in each half of the baseline.
     private static let baselineWindows = 50
@@ -128,9 +129,13 @@ public struct TransferPacer: StateMachine, Sendable {
         guard ended.hasPaused else { return }
         var usual = baseline.older
         usual.merge(baseline.newer)
-        let late = ended.latencies.count(above: max(usual.p99 / 8 * 9, Self.harmlessLatency))
-        let percent = 100 * Double(late) / Double(ended.latencies.count)
+        /// Returns the number of late requests, as a multiple of the number that a percentile allows.
+        func lateness(at percent: Int) -> Double {
+            let late = ended.latencies.count(above: max(usual.percentile(percent) / 8 * 9, Self.harmlessLatency))
+            return Double(100 * late) / Double(ended.latencies.count * (100 - percent))
+        }
         // One slow sync delays many requests, so a single window can at most halve the rate.
-        rate = min(max(rate / min(1 + Self.gain * (percent - 1), 2), Self.minimumRate), Self.maximumRate)
+        let divisor = min(1 + Self.gain * (max(lateness(at: 90), lateness(at: 99)) - 1), 2)
+        rate = min(max(rate / divisor, Self.minimumRate), Self.maximumRate)
     }
 }

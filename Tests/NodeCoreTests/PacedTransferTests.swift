@@ -54,10 +54,22 @@ import Testing
         #expect(control.pauseEnd == end.advanced(by: .milliseconds(125)))
     }
 
-    private static func control() -> ControlPlane {
+    @Test(arguments: [(true, 125), (false, 375)])
+    func `listed entries cause a longer pause if they will be dropped`(isHeld: Bool, milliseconds: Int) {
+        let control = Self.control(isHolder: isHeld)
+        var effects = Effects<ControlEffect>()
+        let entries = (0..<4096).map { OfferRequest.Entry(token: $0, hash: 0) }
+        control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
+        control.receive(
+            .stored(.transfer(.outbound, .ignored), .scanned(entries, next: nil)), at: .zero, into: &effects)
+        #expect(control.pauseEnd == Instant.zero.advanced(by: .milliseconds(milliseconds)))
+    }
+
+    private static func control(isHolder: Bool = true) -> ControlPlane {
         let (own, ring) = (NodeID(high: 1, low: 1), RingConfiguration.standard)
         let member = Member(
-            id: own, name: "n1", host: "10.0.0.1", port: 7400, state: .up, holdings: .all(of: ring.partitions))
+            id: own, name: "n1", host: "10.0.0.1", port: 7400, state: .up,
+            holdings: isHolder ? .all(of: ring.partitions) : .none(of: ring.partitions))
         return ControlPlane(
             own: own, membership: Membership([member]), restoredIncarnation: 1,
             configuration: ControlConfiguration(cluster: "virtual", ring: ring), seed: 1)

@@ -87,6 +87,23 @@ import Testing
                 == [.store(.loadEntries([listing[0]], byteLimit: HandoffLimits.batchBytes), ticket(6))])
     }
 
+    @Test("Partitions are relinquished together, but none waits for the others longer than four seconds")
+    func relinquishTogether() {
+        let bench = bench()
+        let view = TransferView(
+            own: node(1), epoch: epoch, partitionCount: 4, members: (1...2).map(node), isReachable: { _ in true }
+        ) { _ in ([node(2)], (1...2).map(node)) }
+        _ = bench.tell(.viewAdopted(epoch))
+        #expect(bench.tell(.viewChanged(view)).count == 4)
+        for number: UInt64 in [1, 2] { #expect(bench.tell(.stored(ticket(number), .scanned([], next: nil))).isEmpty) }
+        #expect(bench.tell(.viewChanged(view)).isEmpty)
+        #expect(bench.wait() == [.relinquish(partitions(0, 1))])
+        #expect(bench.now == .zero.advanced(by: .seconds(4)))
+        for number: UInt64 in [3, 4] { #expect(bench.tell(.stored(ticket(number), .scanned([], next: nil))).isEmpty) }
+        #expect(bench.wait() == [.relinquish(partitions(0, 1, 2, 3))])
+        #expect(bench.now == .zero.advanced(by: .milliseconds(4500)))
+    }
+
     @Test("A partition is relinquished only after all shards have adopted a view with its owners")
     func adoption() {
         let bench = bench()

@@ -53,6 +53,12 @@ import Testing
         #expect(run(windows: 130, milliseconds: 160) > 100)
     }
 
+    @Test func `a stall during the baseline does not excuse that all requests become slower`() {
+        run(windows: 19, isWorking: false)
+        run(windows: 1, milliseconds: 100, isWorking: false)
+        #expect(run(windows: 5, milliseconds: 8) == 2)
+    }
+
     @Test func `the baseline forgets a slow period`() {
         run(windows: 20, milliseconds: 100, isWorking: false)
         run(windows: 100, isWorking: false)
@@ -60,14 +66,17 @@ import Testing
     }
 
     @Test(arguments: 1...20 as ClosedRange<UInt64>)
-    func `the 99th percentile is within an eighth of the exact one`(seed: UInt64) {
+    func `a percentile is within an eighth of the exact one`(seed: UInt64) {
         var generator = SeededGenerator(seed: seed)
         let values = (0..<500).map { _ in 70_000 + Int64(generator.below(1 << (12 + seed))) } + [.min, .max]
         var latencies = RequestLatencies()
         for value in values {
             latencies.record(nanoseconds: value)
         }
-        #expect((latencies.p99...latencies.p99 / 8 * 9).contains(values.sorted(by: >)[5]))
+        for (percent, rank) in [(99, 5), (90, 50)] {
+            let found = latencies.percentile(percent)
+            #expect((found...found / 8 * 9).contains(values.sorted(by: >)[rank]))
+        }
     }
 
     @Test func `a transfer is measured until the former owners have relinquished it`() {

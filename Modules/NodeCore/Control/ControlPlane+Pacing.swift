@@ -101,6 +101,8 @@ extension ControlPlane {
             case (.loaded(_, let byteCount), .transfer(.outbound, _)): byteCount
             case (.loaded(_, let byteCount), .transfer(.hints, let ticket)) where transfers.hints.isPushing(ticket):
                 byteCount
+            case (.scanned(let entries, _), .transfer(.outbound, _)) where areStrays(entries):
+                entries.count * Self.droppedEntryCost
             case (.scanned(let entries, _), .transfer(let kind, _)) where kind == .outbound || kind == .hints:
                 entries.count * Self.offeredEntryCost
             case (.inspected(.cells(_, _, let entryCount)), _): entryCount * Self.knownEntryCost
@@ -112,8 +114,10 @@ extension ControlPlane {
         notifyPacer(.worked(byteCount: byteCount), at: now, into: &effects)
     }
 
-    /// The number of bytes that cost about as much to send as it costs to offer an entry to its owners and drop it.
+    /// The number of bytes that cost about as much to send as it costs to offer an entry to its owners.
     private static let offeredEntryCost = 256
+    /// The same if the entry is then dropped, which reads its record and writes another one.
+    private static let droppedEntryCost = 768
     /// The number of bytes that cost about as much to send as it costs to list and skip a known entry of a pull.
     static let knownEntryCost = 32
 }

@@ -93,10 +93,15 @@ extension ControlPlane {
     func preloadStrays(in answer: StorageAnswer, _ ticket: ControlTicket, into effects: inout Effects<ControlEffect>) {
         // A few reads cost less than another task.
         guard case .transfer(.outbound, _) = ticket, case .scanned(let entries, _) = answer, entries.count >= 8,
-            let first = entries.first?.token, let last = entries.last?.token,
-            !publisher.latestForTransfers.held.contains(configuration.ring.tokenSpace.partition(of: first))
+            areStrays(entries), let first = entries.first?.token, let last = entries.last?.token
         else { return }
         effects.emit(.storage(.preload(tokens: first...last), .transfer(.outbound, .ignored)))
+    }
+
+    /// Returns whether the listed entries of a partition will be dropped, because this node does not hold it.
+    func areStrays(_ entries: [OfferRequest.Entry]) -> Bool {
+        guard let token = entries.first?.token else { return false }
+        return !publisher.latestForTransfers.held.contains(configuration.ring.tokenSpace.partition(of: token))
     }
 
     /// Tells the shards of a new generation, and the store when its last damaged partition was restored, or has left
