@@ -80,6 +80,21 @@ send_batches() {
     done
 }
 
+# under_load COMMAND…: sets `p99` to the 99th percentile of puts in an open loop while the command runs, in ms.
+# The caller sets `puts`, the command of the load generator, and `rate`.
+under_load() {
+    # The nodes learn their usual latency during the warm-up.
+    "${puts[@]}" --rate "$rate" --warmup 5s --duration 3600s >"$folder/load.json" &
+    local generator=$!
+    started+=("$generator")
+    sleep 5
+    "$@"
+    kill -INT "$generator"
+    wait "$generator"
+    p99=$(jq '.operations[0].latency.p99 / 1000' "$folder/load.json")
+    jq -r '.operations[0].failures | to_entries[] | "\(.value) puts have failed: \(.key)"' "$folder/load.json" >&2
+}
+
 # cpu_milliseconds NODE…: prints the processor time that the nodes have used.
 cpu_milliseconds() {
     local index

@@ -135,12 +135,13 @@ final class LoadWorker {
 
     /// Stops sending new requests.
     func stop() {
+        let end = min(counted.upperBound, now)
+        // Requests that have become due since the last timer are not late.
+        pump()
         switch activity {
         case .open(let schedule):
             outcome.tally.unsent = max(
-                0,
-                schedule.remaining(before: min(counted.upperBound, now))
-                    - schedule.remaining(before: counted.lowerBound))
+                0, schedule.remaining(before: end) - schedule.remaining(before: counted.lowerBound))
         case .closed: break
         case .idle where finished != nil: break
         case .idle, .draining: return
