@@ -78,7 +78,8 @@ struct ClusterEvent: Equatable, Encodable {
 
     private init?(_ observation: GossipObservation, about name: String) {
         switch observation {
-        case .joined: self.init(.membership, "joined", "\(name) has joined")
+        // It may still wait to be admitted, or have been a member long before this node started.
+        case .joined: self.init(.membership, "joined", "\(name) was discovered")
         case .left: self.init(.membership, "left", "\(name) has left")
         case .alive: self.init(.reachability, "reachable", "\(name) is reachable again")
         case .suspected: self.init(.reachability, "suspected", "\(name) has not answered a probe")
