@@ -87,7 +87,8 @@ under_load() {
     "${puts[@]}" --rate "$rate" --warmup 5s --duration 3600s >"$folder/load.json" &
     local generator=$!
     started+=("$generator")
-    sleep 5
+    # The warm-up begins only when the generator has connected.
+    sleep 5.3
     "$@"
     kill -INT "$generator"
     wait "$generator"

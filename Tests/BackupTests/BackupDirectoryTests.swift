@@ -114,7 +114,10 @@ import VirtualDisk
     @Test(arguments: [true, false])
     func `a large segment is read back while it is copied`(isChanged: Bool) throws {
         let (member, directory) = (cluster.members[0], try BackupDirectory(on: disk))
-        try member.write("large", String(repeating: "x", count: 5 << 18))
+        var batch = WriteBatch()
+        batch.put(
+            .meta, token: 1, key: ByteBuffer(string: "large"), value: ByteBuffer(repeating: 1, count: 5 << 18), hash: 0)
+        try member.engine.append(batch, durability: .sync)
         let segment = try #require(try member.snapshot().segments.last)
         var copy = try SegmentCopy(of: segment, at: member.id, in: directory)
         let draft = directory.path(of: segment, at: member.id) + SegmentCopy.draftSuffix

@@ -27,7 +27,7 @@ struct SegmentReading: Sendable {
         }
     }
 
-    /// Reads the rest, and returns what the file is.
+    /// Reads the rest, and returns a description of the file.
     consuming func finish(at member: NodeID) throws(StorageFailure) -> BackupFile {
         // One byte more shows whether the file is too long.
         try read(upTo: segment.byteCount + 1)

@@ -36,10 +36,11 @@ extension FaultInjector {
 
     /// Ends running nodes that are isolated for good: while they were paused or their connections were stalled, all
     /// other nodes have moved. Neither side knows an address of the other until an operator restarts the node with
-    /// current seeds. To be one of these seeds does not help it, unless another node still starts with them.
+    /// current seeds. Being one of these seeds does not help it, unless another node still starts with them.
     func endIsolatedNodes(in world: World) {
+        guard world.hasMoved else { return }
         let membership = world.mergedMembership
-        // A removed node that is down will refuse to start.
+        // A removed node that is down connects nobody, because it may refuse to start.
         let hosts = world.hosts.filter { host in
             !host.isGone && !host.isClone && (host.node != nil || membership.map { isRemoved(host, in: $0) } != true)
         }
@@ -48,13 +49,16 @@ extension FaultInjector {
             guard let node = host.node else { return seeds.contains(other.address) }
             return host.seeds.contains(other.address) || node.view.addresses(of: other.id).contains(other.address)
         }
-        var met: Set<Int> = []
-        var next = Array(hosts.prefix(1))
-        while let host = next.popLast() {
-            guard met.insert(host.index).inserted else { continue }
-            next += hosts.filter { !met.contains($0.index) && (knows(host, $0) || knows($0, host)) }
+        func group(of first: SimulatedHost) -> Set<Int> {
+            var (met, next) = (Set<Int>(), [first])
+            while let host = next.popLast() {
+                guard met.insert(host.index).inserted else { continue }
+                next += hosts.filter { !met.contains($0.index) && (knows(host, $0) || knows($0, host)) }
+            }
+            return met
         }
-        for host in hosts where host.node != nil && !met.contains(host.index) {
+        let largest = hosts.filter { seeds.contains($0.address) }.map(group).max { $0.count < $1.count } ?? []
+        for host in hosts where host.node != nil && !largest.contains(host.index) {
             world.end(host, by: .kill)
         }
     }

@@ -98,7 +98,7 @@ extension ControlPlane {
         effects.emit(.storage(.preload(tokens: first...last), .transfer(.outbound, .ignored)))
     }
 
-    /// Returns whether the listed entries of a partition will be dropped, because this node does not hold it.
+    /// Returns whether this node does not hold the partition of listed entries. Then it usually drops them next.
     func areStrays(_ entries: [OfferRequest.Entry]) -> Bool {
         guard let token = entries.first?.token else { return false }
         return !publisher.latestForTransfers.held.contains(configuration.ring.tokenSpace.partition(of: token))
