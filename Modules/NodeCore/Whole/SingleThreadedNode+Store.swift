@@ -79,6 +79,7 @@ extension SingleThreadedNode {
         if isMaintenanceDue, pass == nil {
             isMaintenanceDue = false
             maintenance.tick(at: now, into: &storeObservations)
+            if queue.isEmpty { reclaim(at: now) }
         }
         guard !storeObservations.isEmpty else { return }
         for observation in storeObservations.takeAll() {
@@ -87,6 +88,17 @@ extension SingleThreadedNode {
                 inbox.emit(.control(.transfer(.damaged(partitions))))
             }
             effects.emit(.observe(.store(observation)))
+        }
+    }
+
+    /// Compacts the log, as a server does while no work waits. Here no work can arrive meanwhile, so a limit on the
+    /// number of steps interrupts it.
+    private func reclaim(at now: Instant) {
+        var stepsLeft = 16
+        maintenance.endedBy = endedBy(at: now)
+        maintenance.reclaim(into: &storeObservations) {
+            stepsLeft -= 1
+            return stepsLeft > 0
         }
     }
 
