@@ -26,6 +26,7 @@ new_port
 started+=("$!")
 says redis 'Ready to accept' 60
 check cases "$port" "$cases/like-redis.txt"
+for name in expiry scan; do check "$name" "$port"; done
 
 start_cluster 3 0
 redis_port=$((ports[1] + 2))
@@ -39,8 +40,7 @@ eventually has_keys 300
 prints '^300 strings with 1500 bytes' cli 3 --bigkeys
 prints '^300 +[0-9.]+M +[0-9]+ +0 +[0-9]+ ' statistics
 check cases "$redis_port" "$cases/like-redis.txt" "$cases/unlike-redis.txt"
-check library "$redis_port"
-check abuse "$redis_port"
+for name in expiry scan interfaces library abuse; do check "$name" "$redis_port"; done
 prints '^"MSET' timeout 120 redis-benchmark -p "$redis_port" -t set,get,mset -n 200 -c 4 -P 4 -r 1000 --csv
 
 prints '^OK$' cli 2 set greeting hello exat 4102444800

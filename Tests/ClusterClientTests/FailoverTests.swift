@@ -93,6 +93,19 @@ import WireFormat
         }
     }
 
+    @Test func `a write with a context is hedged if the configuration allows it`() async throws {
+        func configure(_ configuration: inout ClientConfiguration) {
+            (configuration.writeRetries, configuration.silenceLimit) = (.afterSilence, .milliseconds(200))
+            configuration.timeout = .seconds(20)
+        }
+        try await withMembers(configure: configure, fault: { _ in .silence }) { client, nodes in
+            // On a loaded machine, the first member may look silent beforehand, and is then not asked.
+            while nodes[0].requests.isEmpty { try await client.put(key, for: key, seeing: .seen(CausalContext())) }
+            let puts = nodes.flatMap(\.requests).compactMap { if case .put(let put) = $0 { put } else { nil } }
+            #expect(puts.count >= 2 && puts.allSatisfy { $0.seeing == .seen(CausalContext()) })
+        }
+    }
+
     @Test func `by default, neither an update nor a write with a context is applied twice`() async throws {
         for isUpdate in [true, false] {
             try await withMembers(fault: Self.endsPuts) { client, nodes in

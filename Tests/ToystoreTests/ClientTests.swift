@@ -1,6 +1,7 @@
 import Foundation
 import Hashing
 import NodeRuntime
+import ServiceLifecycle
 import Testing
 import Toystore
 
@@ -61,39 +62,57 @@ struct ClientTests {
         }
     }
 
-    @Test func `concurrent updates lose nothing, and an update merges siblings or deletes`() async throws {
+    /// Runs a test with an embedded node, or with a client of it that runs in a service group.
+    private func withStore(isClient: Bool, _ body: (any KeyValueStore) async throws -> Void) async throws {
         try await withNodes(1) { nodes in
-            let (node, options) = (nodes[0], RequestOptions(timeout: .seconds(60)))
-            try await withThrowingDiscardingTaskGroup { group in
-                for _ in 0..<20 {
-                    group.addTask {
-                        try await node.update("count", as: Int.self, options: options) { ($0.max() ?? 0) + 1 }
-                    }
-                }
-            }
-            #expect(try await node.get("count", as: Int.self) == 20)
-
-            for text in ["a", "b", "b"] { try await node.put(text, for: "text", seeing: .seen(CausalContext())) }
-            #expect(try await node.update("text") { $0.compactMap(\.text).sorted().joined() } == "ab")
-            #expect(try await node.get("text").values.map(\.text) == ["ab"])
-            await #expect(throws: DecodingError.self) { try await node.update("text", as: Int.self) { $0.first } }
-            try await node.update("text") { _ in nil }
-            #expect(try await node.get("text").values.isEmpty)
+            guard isClient else { return try await body(nodes[0]) }
+            let client = try ToystoreClient(addresses: [nodes[0].address])
+            let group = ServiceGroup(services: [client], logger: quiet)
+            async let running: Void = group.run()
+            while client.responsiveMemberCount == 0 { try await Task.sleep(for: .milliseconds(5)) }
+            try await body(client)
+            await group.triggerGracefulShutdown()
+            try await running
         }
     }
 
-    @Test func `a batch returns its results in order, and data and JSON come back as they were written`() async throws {
-        try await withNodes(1) { nodes in
-            let (node, keys) = (nodes[0], (0..<300).map { "key \($0)" })
-            let written = await node.put(Dictionary(uniqueKeysWithValues: zip(keys + [""], keys + ["no key"])))
-            #expect(written.filter { (try? $0.value.get()) == nil }.map(\.key) == [""])
-            #expect(try await node.get(keys: keys).map { $0.latest?.text } == keys)
+    @Test(arguments: [false, true])
+    func `concurrent updates lose nothing, and an update merges siblings or deletes`(isClient: Bool) async throws {
+        try await withStore(isClient: isClient) { store in
+            let options = RequestOptions(timeout: .seconds(60))
+            try await withThrowingDiscardingTaskGroup { group in
+                for _ in 0..<20 {
+                    group.addTask {
+                        try await store.update("count", as: Int.self, options: options) { ($0.max() ?? 0) + 1 }
+                    }
+                }
+            }
+            #expect(try await store.get("count", as: Int.self) == 20)
 
-            try await node.put(Data([0, 255]), for: "data")
-            #expect(try await node.get("data").latest?.data == Data([0, 255]))
-            try await node.put(json: ["milk": 2], for: "json")
-            #expect(try await node.get("json", as: [String: Int].self) == ["milk": 2])
-            #expect(try await node.get("json").latest?.contentType == "application/json")
+            for text in ["a", "b", "b"] { try await store.put(text, for: "text", seeing: .seen(CausalContext())) }
+            #expect(try await store.update("text") { $0.compactMap(\.text).sorted().joined() } == "ab")
+            #expect(try await store.get("text").values.map(\.text) == ["ab"])
+            await #expect(throws: DecodingError.self) { try await store.update("text", as: Int.self) { $0.first } }
+            try await store.update("text") { _ in nil }
+            #expect(try await store.get("text").values.isEmpty)
+        }
+    }
+
+    @Test(arguments: [false, true])
+    func `a batch returns its results in order, and data and JSON come back as they were written`(isClient: Bool)
+        async throws
+    {
+        try await withStore(isClient: isClient) { store in
+            let keys = (0..<300).map { "key \($0)" }
+            let written = await store.put(Dictionary(uniqueKeysWithValues: zip(keys + [""], keys + ["no key"])))
+            #expect(written.filter { (try? $0.value.get()) == nil }.map(\.key) == [""])
+            #expect(try await store.get(keys: keys).map { $0.latest?.text } == keys)
+
+            try await store.put(Data([0, 255]), for: "data")
+            #expect(try await store.get("data").latest?.data == Data([0, 255]))
+            try await store.put(json: ["milk": 2], for: "json")
+            #expect(try await store.get("json", as: [String: Int].self) == ["milk": 2])
+            #expect(try await store.get("json").latest?.contentType == "application/json")
         }
     }
 }

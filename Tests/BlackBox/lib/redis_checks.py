@@ -1,8 +1,9 @@
-"""The checks of redis.sh that need a socket or redis-py. Usage: redis_checks.py cases|library|abuse PORT [FILE…]"""
+"""The checks of redis.sh that need a socket or redis-py. Usage: redis_checks.py CHECK PORT [FILE…]"""
 
 import socket
 import sys
 import time
+import urllib.request
 
 import redis
 
@@ -31,6 +32,58 @@ def cases(*files):
             stream.flush()
             for part in reply.splitlines(keepends=True):
                 expect(stream.readline(), part, command)
+
+
+def expiry():
+    """Checks the times to live that the tables cannot, because they depend on the clock. Redis passes this too."""
+    client = redis.Redis("127.0.0.1", port, socket_timeout=60)
+    for command in (
+        "SET a 1 EX 1000", "SET a 1 PX 1000000", "SET a 1 GET EX 1000", "SETEX a 1000 1", "PSETEX a 1000000 1",
+        "GETEX a EX 1000", "GETEX a PX 1000000", "EXPIRE a 1000", "PEXPIRE a 1000000",
+    ):
+        client.set("a", 0, ex=10_000)
+        client.execute_command(*command.split())
+        expect((900 < client.ttl("a") <= 1000, 900_000 < client.pttl("a") <= 1_000_000), (True, True), command)
+    client.delete("a")
+
+    keys = [f"brief:{number}" for number in range(4)]
+    client.mset({key: 1 for key in keys})
+    client.psetex(keys[0], 300, 1)
+    client.pexpire(keys[1], 300)
+    client.pexpireat(keys[2], int(time.time() * 1000) + 300)
+    client.getex(keys[3], px=300)
+    # A sleep can only be too long, which does no harm here.
+    time.sleep(0.5)
+    expect(list(client.scan_iter("brief:*")), [], "a scan of expired keys")
+    expect(client.mget(keys), [None] * 4, "expired keys")
+    expect((client.expire(keys[0], 1000), client.persist(keys[1])), (False, False), "the revival of expired keys")
+    expect((client.delete(*keys), client.exists(*keys)), (0, 0), "the removal of expired keys")
+
+
+def scan():
+    """Checks that a scan returns the keys that exist throughout, while others come and go. Redis passes this too."""
+    client = redis.Redis("127.0.0.1", port, socket_timeout=60)
+    lasting = {b"scan:%d" % number for number in range(100)}
+    client.mset({key: 1 for key in lasting})
+    cursor, found = None, set()
+    while cursor != 0:
+        cursor, page = client.scan(cursor or 0, match="scan:*", count=20, _type="string")
+        found.update(page)
+        client.mset({f"scan:{cursor}:{number}": 1 for number in range(5)})
+        client.delete(*(f"scan:{cursor}:{number}" for number in range(3)))
+    expect(lasting - found, set(), "the keys that a scan has left out")
+    client.delete(*client.scan_iter("scan:*"))
+
+
+def interfaces():
+    """Passes every byte from the Redis protocol to HTTP, whose port is the one before, and back."""
+    client = redis.Redis("127.0.0.1", port, socket_timeout=60)
+    value, url = bytes(range(256)), f"http://127.0.0.1:{port - 1}/v1/kv/bytes"
+    http = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    client.set("bytes", value)
+    expect(http.open(url, timeout=60).read(), value, "a value from the Redis protocol")
+    http.open(urllib.request.Request(url, value[::-1], method="PUT"), timeout=60)
+    expect(client.getdel("bytes"), value[::-1], "a value from HTTP")
 
 
 def library():
@@ -63,6 +116,13 @@ def library():
         expect(cluster.get("key4"), b"49", "a client of Redis Cluster")
         expect(cluster.cluster_keyslot("{a}b"), cluster.keyslot("{a}b"), "a slot")
 
+    # redis-py parses these three replies only in its client of Redis Cluster.
+    cluster = redis.RedisCluster("127.0.0.1", port, protocol=2, socket_timeout=60)
+    expect(cluster.cluster_info()["cluster_state"], "ok", "CLUSTER INFO")
+    expect(cluster.cluster_nodes()[f"127.0.0.1:{port}"]["slots"], [["0", "16383"]], "CLUSTER NODES")
+    (shard,) = cluster.cluster_shards()
+    expect((shard["slots"], len(shard["nodes"])), ([(0, 16383)], 1), "CLUSTER SHARDS")
+
 
 def abuse():
     """Sends far ahead of reading, ends its input early, and leaves replies unread."""
@@ -86,4 +146,5 @@ def abuse():
         time.sleep(0.1)
 
 
-{"cases": cases, "library": library, "abuse": abuse}[sys.argv[1]](*sys.argv[3:])
+checks = cases, expiry, scan, interfaces, library, abuse
+{check.__name__: check for check in checks}[sys.argv[1]](*sys.argv[3:])
