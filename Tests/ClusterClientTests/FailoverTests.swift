@@ -14,14 +14,20 @@ import WireFormat
     /// What the fake members share: their table, and which of them misbehaves.
     private final class Cluster: Sendable {
         let state = Mutex((table: ByteBuffer(), first: -1))
+        /// Whether the first member has left a put unanswered. From then on, it does not answer probes either.
+        private let hangs = Atomic(false)
 
         func answer(
             _ kind: FrameKind, _ payload: ByteBuffer, at index: Int, fault: (Request) -> FakeNode.Answer?
         ) -> FakeNode.Answer {
             var payload = payload
             let (table, first) = state.withLock { $0 }
+            if index == first, hangs.load(ordering: .relaxed) { return .silence }
             guard kind == .request, let request = try? Request(decoding: &payload) else { return .bytes(table) }
-            if index == first, let answer = fault(request) { return answer }
+            if index == first, let answer = fault(request) {
+                if case (.put, .silence) = (request, answer) { hangs.store(true, ordering: .relaxed) }
+                return answer
+            }
             guard case .put = request else { return .response(.absent) }
             return .response(.written(dot: FailoverTests.dot, object: nil))
         }
@@ -93,7 +99,7 @@ import WireFormat
         }
     }
 
-    @Test func `a write with a context is hedged if the configuration allows it`() async throws {
+    @Test func `a write with a context is hedged if its node hangs and the configuration allows it`() async throws {
         func configure(_ configuration: inout ClientConfiguration) {
             (configuration.writeRetries, configuration.silenceLimit) = (.afterSilence, .milliseconds(200))
             configuration.timeout = .seconds(20)
