@@ -25,6 +25,7 @@ extension BulkClient {
                 }
                 keys = try await listed(among: absent, from: request, before: page.next)
                 guard let key = keys.first else { break }
+                // The pause lets a fallback deliver the key. It fails only on cancellation, which ends the attempts.
                 guard let pause = pauses.popFirst(), (try? await Task.sleep(for: pause)) != nil else {
                     throw CommandFailure(
                         .cannotServe,
