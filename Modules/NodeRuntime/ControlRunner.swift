@@ -20,35 +20,35 @@ import WireFormat
 final class ControlRunner: @unchecked Sendable {
     let eventLoop: any EventLoop
     let storage: StorageRunner
-    private let observers: NodeObservers
+    let observers: NodeObservers
     let metrics: MetricsRecorder
     /// The latest view, for any thread. It changes before any shard gets the new one.
     let publishedView: Mutex<ClusterView>
 
     let machine: ControlPlane
-    private var effects = Effects<ControlEffect>(capacity: 64)
+    var effects = Effects<ControlEffect>(capacity: 64)
     private var timer = DeadlineTimer()
-    private var pendingEvents: [ControlEvent] = []
-    private var shards: [ShardRunner] = []
-    private var peers: PeerConnections?
-    private var peerEndpoints = PeerEndpoints()
-    private var calls = ControlCalls()
+    var pendingEvents: [ControlEvent] = []
+    var shards: [ShardRunner] = []
+    var peers: PeerConnections?
+    var peerEndpoints = PeerEndpoints()
+    var calls = ControlCalls()
     /// The callers that wait for the statistics of another node, by the number of their request.
-    private var statisticsRequests: [UInt64: @Sendable (NodeStatistics?) -> Void] = [:]
+    var statisticsRequests: [UInt64: @Sendable (NodeStatistics?) -> Void] = [:]
     /// The same for reports about copies.
-    private var reportRequests: [UInt64: @Sendable (CopyReport?) -> Void] = [:]
-    private var lastRequest: UInt64 = 0
+    var reportRequests: [UInt64: @Sendable (CopyReport?) -> Void] = [:]
+    var lastRequest: UInt64 = 0
     /// The operators that wait for the outcome of a commit, by the number of their request.
-    private var commits: [UInt64: @Sendable (CommitOutcome) -> Void] = [:]
+    var commits: [UInt64: @Sendable (CommitOutcome) -> Void] = [:]
     private var lastCommit: UInt64 = 0
     /// The clients that wait for a page of keys, by the number of their request.
-    private var listings: [UInt64: @Sendable (ListResponse) -> Void] = [:]
-    private var datagrams: GossipSocket?
-    private var pushPullClient: PushPullClient?
+    var listings: [UInt64: @Sendable (ListResponse) -> Void] = [:]
+    var datagrams: GossipSocket?
+    var pushPullClient: PushPullClient?
     private var servingCallbacks: [@Sendable () -> Void] = []
     private var isStopped = false
     /// Whether the store coordinates writes. This is set only after the store was told to.
-    private(set) var acceptsWrites = false
+    var acceptsWrites = false
 
     init(
         machine: ControlPlane, eventLoop: any EventLoop, storage: StorageRunner,
@@ -129,14 +129,14 @@ final class ControlRunner: @unchecked Sendable {
     /// Whether the node has its share of the data, and coordinates writes.
     var isServing: Bool { machine.isServing(acceptsWrites: acceptsWrites) }
 
-    private func notifyIfServing() {
+    func notifyIfServing() {
         guard isServing else { return }
         let waiting = servingCallbacks
         servingCallbacks = []
         waiting.forEach { $0() }
     }
 
-    private func answer(_ answer: ControlResponse, to caller: ControlCaller) {
+    func answer(_ answer: ControlResponse, to caller: ControlCaller) {
         self.answer(caller, kind: answer.kind) { answer.encode(into: &$0, isExtended: $1) }
     }
 
@@ -180,7 +180,7 @@ final class ControlRunner: @unchecked Sendable {
         carryOutEffects(at: now)
     }
 
-    private func readClock() -> Instant {
+    func readClock() -> Instant {
         let now = Clock.now()
         machine.set(wall: Clock.wallMilliseconds(), at: now)
         return now
@@ -191,9 +191,8 @@ final class ControlRunner: @unchecked Sendable {
         if !servingCallbacks.isEmpty, isServing { eventLoop.execute { self.notifyIfServing() } }
         storage.time.update(from: machine.clock)
         peers?.flush()
-        let now = Clock.now()
-        timer.arm(at: machine.nextDeadline, now: now, on: eventLoop) { self.expire() }
-        timer.arm(at: calls.nextDeadline, now: now, on: eventLoop) { self.expire() }
+        let deadline = machine.nextDeadline.orEarlier(calls.nextDeadline)
+        timer.arm(at: deadline, now: Clock.now(), on: eventLoop) { self.expire() }
     }
 
     /// Returns the statistics of this node.
@@ -203,37 +202,6 @@ final class ControlRunner: @unchecked Sendable {
         statistics.load = metrics.load
         statistics.diskBytes = storage.diskBytes.map { UInt64($0) }
         return statistics
-    }
-
-    /// Requests the statistics of another node. The completion gets `nil` if that node does not answer in time.
-    func ask(
-        _ node: NodeID, for request: StatisticsRequest, _ completion: @escaping @Sendable (NodeStatistics?) -> Void
-    ) {
-        lastRequest += 1
-        statisticsRequests[lastRequest] = completion
-        ask(.statistics(request), of: node, for: .statistics(lastRequest))
-        carryOutEffects(at: Clock.now())
-        finishBatch()
-    }
-
-    /// Puts a query to any member, which may be this one. The completion gets `nil` if it does not answer in time.
-    func ask(_ node: NodeID, _ query: CopyQuery, _ completion: @escaping @Sendable (CopyReport?) -> Void) {
-        lastRequest += 1
-        let number = lastRequest
-        reportRequests[number] = completion
-        guard node == machine.view.own else {
-            ask(.handoff(.inspect(query, epoch: machine.view.ring.epoch)), of: node, for: .report(number))
-            carryOutEffects(at: Clock.now())
-            return finishBatch()
-        }
-        let timeout = eventLoop.scheduleTask(in: TimeAmount(ControlCalls.Purpose.report(number).timeout)) {
-            self.apply(.report(number, nil))
-        }
-        storage.submit(.inspect(query)) { answer in
-            guard case .inspected(let report) = answer else { return }
-            timeout.cancel()
-            self.eventLoop.execute { self.apply(.report(number, report)) }
-        }
     }
 
     /// Applies an operator's plan.
@@ -255,149 +223,11 @@ final class ControlRunner: @unchecked Sendable {
     }
 
     private func expire() {
-        timer.fired()
+        timer.cancel()
         let now = readClock()
         calls.expire(at: now).forEach { apply($0) }
         machine.expire(at: now, into: &effects)
         carryOutEffects(at: now)
-        finishBatch()
-    }
-
-    private func carryOutEffects(at now: Instant) {
-        while true {
-            effects.drain { carryOut($0) }
-            guard !pendingEvents.isEmpty else { return }
-            let events = pendingEvents
-            pendingEvents = []
-            for event in events {
-                machine.receive(event, at: now, into: &effects)
-            }
-        }
-    }
-
-    private func carryOut(_ effect: ControlEffect) {
-        switch effect {
-        case .send(let datagram, let address):
-            datagrams?.send(datagram, to: address)
-        case .pushPull(let state, let address):
-            pushPullClient?.exchange(state, with: address) { self.receive(.pushPullAnswered($0)) }
-        case .answerPushPull(let id, let state):
-            if let caller = calls.caller(of: id) { answer(.pushPull(.state(state)), to: caller) }
-        case .refusePushPull(let id, let refusal):
-            if let caller = calls.caller(of: id) { answer(.pushPull(.refused(refusal)), to: caller) }
-        case .persistIncarnation(let incarnation):
-            storage.change { _, identity in
-                do throws(StorageFailure) {
-                    try identity.update { $0.incarnation = max($0.incarnation, incarnation) }
-                    self.receive(.incarnationPersisted(incarnation))
-                } catch {
-                    self.observers.observe(.notWritten("\(error)"))
-                    self.receive(.incarnationNotPersisted(incarnation))
-                }
-            }
-        case .persistMembership(let membership, let isPublished):
-            storage.persist(membership, isPublished: isPublished) { isOnDisk in
-                self.receive(isOnDisk ? .membershipPersisted : .membershipNotPersisted)
-            }
-        case .adoptActor(let actor):
-            storage.change { store, _ in store.take(actor: actor) }
-        case .acceptWrites:
-            storage.change { store, _ in
-                store.acceptWrites()
-                self.eventLoop.execute {
-                    self.acceptsWrites = true
-                    self.notifyIfServing()
-                }
-            }
-        case .forgetLoss:
-            storage.change { store, _ in
-                do throws(StorageFailure) {
-                    try store.forgetLoss()
-                } catch {
-                    self.observers.observe(.notWritten("\(error)"))
-                }
-            }
-        case .exchange(let exchange, let node):
-            ask(.exchange(exchange), of: node, for: .exchange)
-        case .reconnect(let node):
-            peers?.retry(node)
-            for shard in shards {
-                shard.reconnect(to: node)
-            }
-        case .answerExchange(let exchange, let caller):
-            answer(.exchange(exchange), to: caller)
-        case .answerCommit(let outcome, let request):
-            commits.removeValue(forKey: request)?(outcome)
-        case .answerListing(let response, let request):
-            listings.removeValue(forKey: request)?(response)
-        case .publish(let view):
-            publish(view)
-        case .handoff(let request, let node, let ticket):
-            ask(.handoff(request), of: node, for: .handoff(ticket))
-        case .answerHandoff(let response, let caller):
-            answer(.handoff(response), to: caller)
-        case .storage(let task, let ticket):
-            storage.submit(task) { self.receive(.stored(ticket, $0)) }
-        case .observe(let observation):
-            observers.observe(.control(observation))
-        }
-    }
-
-    private func publish(_ view: ClusterView) {
-        publishedView.withLock { $0 = view }
-        peerEndpoints.update(from: view, on: peers)
-        let epoch = view.ring.epoch
-        let adoptions = CountdownLatch(shards.count) { self.receive(.viewAdopted(epoch)) }
-        for shard in shards {
-            shard.adopt(view) { adoptions.countDown() }
-        }
-    }
-
-    // MARK: - Requests to other nodes
-
-    private func ask(_ question: ControlRequest, of node: NodeID, for purpose: ControlCalls.Purpose) {
-        guard let number = calls.begin(purpose, to: node, at: Clock.now()) else {
-            apply(ControlCalls.failure(of: purpose, to: node))
-            return
-        }
-        let outcome = peers?.send(to: node, kind: question.kind, requestID: number) { question.encode(into: &$0) }
-        if outcome != .queued, let outcome = calls.notSent(number) {
-            apply(outcome)
-        }
-    }
-
-    private func apply(_ outcome: ControlCalls.Outcome) {
-        switch outcome {
-        case .event(let event): pendingEvents.append(event)
-        case .statistics(let number, let statistics): statisticsRequests.removeValue(forKey: number)?(statistics)
-        case .report(let number, let report): reportRequests.removeValue(forKey: number)?(report)
-        }
-    }
-}
-
-extension ControlRunner: PeerConnectionsDelegate {
-    func peers(_ peers: PeerConnections, received frame: Frame, from peer: NodeID) {
-        guard frame.flags.contains(.reply) else { return }
-        var flaw: String?
-        let outcome = calls.answered(frame, by: peer, knowing: machine.membership, flaw: &flaw)
-        if let flaw { observers.observe(.unreadable("\(peer): \(flaw)")) }
-        guard let outcome else { return }
-        apply(outcome)
-        carryOutEffects(at: readClock())
-    }
-
-    func peersReadComplete(_ peers: PeerConnections, from peer: NodeID) {
-        finishBatch()
-    }
-
-    func peers(_ peers: PeerConnections, reached peer: NodeID) {
-        handle(.reached(peer))
-        finishBatch()
-    }
-
-    func peers(_ peers: PeerConnections, lost peer: NodeID, reason: ConnectionCloseReason) {
-        calls.lost(peer).forEach { apply($0) }
-        handle(.lost(peer))
         finishBatch()
     }
 }

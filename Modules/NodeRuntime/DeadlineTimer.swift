@@ -17,19 +17,16 @@ struct DeadlineTimer {
         // The event loop's clock stands still while the host is suspended, so the timer may be overdue.
         guard let deadline, deadline < due || due < now else { return }
         scheduled?.cancel()
-        due = deadline
-        scheduled = eventLoop.scheduleTask(deadline: deadline.deadline, fire)
+        // An overdue timer must not be postponed, since an earlier call may have set it for another deadline.
+        due = min(due, deadline)
+        scheduled = eventLoop.scheduleTask(deadline: due.deadline, fire)
     }
 
-    /// Records that the timer has fired. Call this first when it does.
-    mutating func fired() {
-        scheduled = nil
-        due = .distantFuture
-    }
-
-    /// Cancels the timer.
+    /// Cancels the timer. Call this first when it fires, too: a task that the event loop has already taken runs even if
+    /// it was replaced, and its replacement would then start a second series of timers.
     mutating func cancel() {
         scheduled?.cancel()
-        fired()
+        scheduled = nil
+        due = .distantFuture
     }
 }

@@ -145,7 +145,7 @@ final class ShardRunner: @unchecked Sendable {
     }
 
     private func expire() {
-        timer.fired()
+        timer.cancel()
         now = Clock.now()
         machine.expire(at: now, into: &effects)
         carryOutEffects()

@@ -1,0 +1,87 @@
+import NIOCore
+import NodeCore
+import RPC
+import ReplicaHandoff
+import Ring
+import StateMachines
+import WireFormat
+
+/// Requests to other nodes, on the control plane's event loop.
+extension ControlRunner {
+    /// Requests the statistics of another node. The completion gets `nil` if that node does not answer in time.
+    func ask(
+        _ node: NodeID, for request: StatisticsRequest, _ completion: @escaping @Sendable (NodeStatistics?) -> Void
+    ) {
+        lastRequest += 1
+        statisticsRequests[lastRequest] = completion
+        ask(.statistics(request), of: node, for: .statistics(lastRequest))
+        carryOutEffects(at: Clock.now())
+        finishBatch()
+    }
+
+    /// Puts a query to any member, which may be this one. The completion gets `nil` if it does not answer in time.
+    func ask(_ node: NodeID, _ query: CopyQuery, _ completion: @escaping @Sendable (CopyReport?) -> Void) {
+        lastRequest += 1
+        let number = lastRequest
+        reportRequests[number] = completion
+        guard node == machine.view.own else {
+            ask(.handoff(.inspect(query, epoch: machine.view.ring.epoch)), of: node, for: .report(number))
+            carryOutEffects(at: Clock.now())
+            return finishBatch()
+        }
+        let timeout = eventLoop.scheduleTask(in: TimeAmount(ControlCalls.Purpose.report(number).timeout)) {
+            self.apply(.report(number, nil))
+        }
+        storage.submit(.inspect(query)) { answer in
+            guard case .inspected(let report) = answer else { return }
+            timeout.cancel()
+            self.eventLoop.execute { self.apply(.report(number, report)) }
+        }
+    }
+
+    func ask(_ question: ControlRequest, of node: NodeID, for purpose: ControlCalls.Purpose) {
+        guard let number = calls.begin(purpose, to: node, at: Clock.now()) else {
+            apply(ControlCalls.failure(of: purpose, to: node))
+            return
+        }
+        let outcome = peers?.send(to: node, kind: question.kind, requestID: number) { question.encode(into: &$0) }
+        if outcome != .queued, let outcome = calls.notSent(number) {
+            apply(outcome)
+        }
+    }
+
+    func apply(_ outcome: ControlCalls.Outcome) {
+        switch outcome {
+        case .event(let event): pendingEvents.append(event)
+        case .statistics(let number, let statistics): statisticsRequests.removeValue(forKey: number)?(statistics)
+        case .report(let number, let report): reportRequests.removeValue(forKey: number)?(report)
+        }
+    }
+}
+
+extension ControlRunner: PeerConnectionsDelegate {
+    func peers(_ peers: PeerConnections, received frame: Frame, from peer: NodeID) {
+        guard frame.flags.contains(.reply) else { return }
+        var flaw: String?
+        let outcome = calls.answered(frame, by: peer, knowing: machine.membership, flaw: &flaw)
+        if let flaw { observers.observe(.unreadable("\(peer): \(flaw)")) }
+        guard let outcome else { return }
+        apply(outcome)
+        carryOutEffects(at: readClock())
+    }
+
+    func peersReadComplete(_ peers: PeerConnections, from peer: NodeID) {
+        finishBatch()
+    }
+
+    func peers(_ peers: PeerConnections, reached peer: NodeID) {
+        handle(.reached(peer))
+        finishBatch()
+    }
+
+    func peers(_ peers: PeerConnections, lost peer: NodeID, reason: ConnectionCloseReason) {
+        calls.lost(peer).forEach { apply($0) }
+        handle(.lost(peer))
+        finishBatch()
+    }
+}
