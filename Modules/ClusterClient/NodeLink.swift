@@ -72,12 +72,14 @@ package final class NodeLink: Sendable {
             }
         }
         if let ready { return ready }
-        let timer = eventLoop.scheduleTask(in: TimeAmount(limit)) { self.resume(id, .failure(.notConnected(nil))) }
-        defer { timer.cancel() }
         return await withTaskCancellationHandler {
-            await withCheckedContinuation { waiter in
+            var timer: Scheduled<Void>?
+            defer { timer?.cancel() }
+            return await withCheckedContinuation { waiter in
                 wait(waiter, as: id)
-                // A cancellation before this point found no waiter to resume.
+                // A timer that fires before this point would find no waiter to resume.
+                timer = eventLoop.scheduleTask(in: TimeAmount(limit)) { self.resume(id, .failure(.notConnected(nil))) }
+                // An earlier cancellation found none either.
                 if Task.isCancelled {
                     resume(id, .failure(.cancelled))
                 }
