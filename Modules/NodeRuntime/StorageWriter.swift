@@ -55,7 +55,7 @@ final class StorageWriter: @unchecked Sendable {
     /// Reclaims space until `isInterrupted` returns `true`, or there is nothing to reclaim.
     func idle(isInterrupted: () -> Bool) {
         maintenance.endedBy = time.certainSeconds()
-        maintenance.reclaim(into: &observations) { !isInterrupted() }
+        maintenance.reclaim(into: &observations, clock: Clock.now) { !isInterrupted() }
         report()
     }
 

@@ -124,6 +124,9 @@ struct Catalog: ~Copyable {
     /// The oldest segment that may hold records that recovery did not see.
     var oldestDamaged: UInt32? { segments.first { $0.isDamaged }?.number }
 
+    /// Whether compaction has yet to save the intact records of a segment.
+    var awaitsRescue: Bool { segments.contains { $0.needsRescue && !$0.keepsDamage && !$0.isUnreadable } }
+
     /// Returns the segment that a drop has to wait for: the first remaining one that may hold a record that it hides.
     /// Its own does not count, since the two are deleted together. Returns `nil` if the drop is no longer needed.
     func barrier(oldest: UInt32, written: UInt32, own: UInt32) -> UInt32? {

@@ -11,7 +11,8 @@ extension LogEngine {
             catalog.withLock { $0.endedBy = configuration.shrink == nil ? 0 : time }
             try rewriteUnsyncedTails(&writer)
             try sealDamagedSegment(&writer)
-            let progress = try compactStep(budget: min(max(budget, 4 << 10), 64 << 20), &writer)
+            var progress = try compactStep(budget: min(max(budget, 4 << 10), 64 << 20), &writer)
+            progress.isUrgent = progress.hasMore && (writer.isShort || catalog.withLock { $0.awaitsRescue })
             if writer.isIdle, !progress.hasMore { try shrinkCheckpoint(&writer) }
             return progress
         }

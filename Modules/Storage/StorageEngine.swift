@@ -206,6 +206,8 @@ public struct CompactionProgress: Hashable, Sendable {
     public var bytesFreed: Int
     /// Whether there is more to do now.
     public var hasMore: Bool
+    /// Whether that should not wait, because the disk runs short of space or a damaged segment has intact records.
+    public var isUrgent = false
 
     /// Creates a progress with these numbers.
     public init(bytesCopied: Int = 0, bytesFreed: Int = 0, hasMore: Bool = false) {

@@ -80,7 +80,7 @@ import VirtualDisk
         var sizes: [Int] = []
         for seconds in [5, 10] {
             bench.maintenance.tick(at: Self.start.advanced(by: .seconds(seconds)), into: &bench.observations)
-            bench.maintenance.reclaim(into: &bench.observations) { true }
+            bench.maintenance.reclaim(into: &bench.observations, clock: { Self.start }, while: { true })
             let segments = try bench.disk.list("data/store").filter { $0.hasPrefix("segment") }
             sizes.append(segments.reduce(0) { $0 + (bench.disk.contents(of: "data/store/" + $1)?.readableBytes ?? 0) })
         }

@@ -12,7 +12,7 @@ public struct MaintenancePolicy: Sendable {
     public var idleByteCount = 1 << 20
     /// The minimum time between two checkpoints of an idle node.
     public var idleInterval: Duration = .seconds(180)
-    /// The number of bytes that compaction reads in one step.
+    /// The number of bytes that compaction reads in one step. Between the writes of a busy node, it may read fewer.
     public var compactionStep = 1 << 20
     /// How often to probe a disk that has failed, and to check whether the node is idle.
     public var checkInterval: Duration = .seconds(5)
@@ -29,6 +29,9 @@ public struct MaintenancePolicy: Sendable {
 
     /// Creates the policy that production uses.
     public init() {}
+
+    /// The least number of bytes in a step. Shorter steps delay writes less, but each takes a sync.
+    var shortCompactionStep: Int { min(compactionStep, 128 << 10) }
 
     /// Starts the interval to the first checkpoint.
     mutating func begin(at now: Instant) {
@@ -62,9 +65,9 @@ public struct MaintenancePolicy: Sendable {
 
     /// Returns the number of bytes that compaction should read now, and resets it. Three bytes for each byte written
     /// free more than one, so compaction keeps pace with writes that never pause. Returns 0 until there is enough for a
-    /// step.
+    /// short step.
     mutating func takeCompactionBudget() -> Int {
-        guard compactionDebt >= compactionStep else { return 0 }
+        guard compactionDebt >= shortCompactionStep else { return 0 }
         defer { compactionDebt = 0 }
         return compactionDebt
     }

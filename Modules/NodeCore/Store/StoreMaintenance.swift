@@ -5,12 +5,13 @@ public import Storage
 /// that has failed.
 ///
 /// Only the thread that writes uses it. It calls ``commit(into:)`` for each batch, ``maintainBetweenWrites(at:into:)``
-/// after the last one, ``reclaim(into:while:)`` when nothing waits, and ``tick(at:into:)`` once a second.
+/// after the last one, ``reclaim(into:clock:while:)`` when nothing waits, and ``tick(at:into:)`` once a second.
 public struct StoreMaintenance {
     /// The store.
     public let store: ObjectStore
     private let engine: any StorageEngine
     private var policy: MaintenancePolicy
+    private var throttle = CompactionThrottle()
     /// The time up to which values have certainly expired, in seconds since 1970, or 0 if it is not known. Compaction
     /// drops the bytes of these values.
     public var endedBy: UInt32 = 0 {
@@ -44,6 +45,7 @@ public struct StoreMaintenance {
             return error
         }
         policy.wrote(byteCount)
+        if hasBatch { throttle.countCommit() }
         hasWrittenSinceCheck = hasWrittenSinceCheck || hasBatch
         return nil
     }
@@ -51,20 +53,34 @@ public struct StoreMaintenance {
     /// Performs the maintenance that cannot wait until the node is idle.
     public mutating func maintainBetweenWrites(at now: Instant, into observations: inout Effects<StoreObservation>) {
         checkpointIfDue(isIdle: false, at: now, into: &observations)
-        let budget = policy.takeCompactionBudget()
+        var budget = policy.takeCompactionBudget()
         // On a full disk, reclaim the space of deleted values at once.
-        compact(budget: store.isOutOfRoom ? max(budget, 8 * policy.compactionStep) : budget, into: &observations) {
-            true
+        if store.isOutOfRoom { budget = max(budget, 8 * policy.compactionStep) }
+        while budget >= policy.shortCompactionStep {
+            let step = min(budget, policy.compactionStep)
+            guard compact(step, into: &observations).hasMore else { break }
+            budget -= step
         }
+        reportDamage(into: &observations)
     }
 
-    /// Compacts the log until there is nothing to reclaim, or `isIdle` returns `false`.
-    public mutating func reclaim(into observations: inout Effects<StoreObservation>, while isIdle: () -> Bool) {
-        compact(budget: .max, into: &observations, while: isIdle)
+    /// Compacts the log until there is nothing to reclaim, or `isIdle` returns `false`. A busy store takes short
+    /// steps, and stops earlier unless they are urgent: it spends at most a fiftieth of its time on them.
+    public mutating func reclaim(
+        into observations: inout Effects<StoreObservation>, clock: () -> Instant, while isIdle: () -> Bool
+    ) {
+        while case let began = clock(), throttle.allowsStep(at: began) {
+            let step = throttle.isBusy ? policy.shortCompactionStep : policy.compactionStep
+            let progress = compact(step, into: &observations)
+            if !progress.isUrgent { throttle.charge(from: began, to: clock()) }
+            guard progress.hasMore, isIdle() else { break }
+        }
+        reportDamage(into: &observations)
     }
 
     /// Performs the periodic maintenance that is due.
     public mutating func tick(at now: Instant, into observations: inout Effects<StoreObservation>) {
+        throttle.tick()
         if let interval = policy.syncInterval, syncsAt <= now {
             syncsAt = now.advanced(by: interval)
             do throws(StorageFailure) {
@@ -101,24 +117,20 @@ public struct StoreMaintenance {
         policy.checkpointed(at: now)
     }
 
-    /// Compacts the log by reading about `budget` bytes.
+    /// Performs a step of compaction that reads about `byteCount` bytes.
     private mutating func compact(
-        budget: Int, into observations: inout Effects<StoreObservation>, while isWanted: () -> Bool
-    ) {
-        var left = budget
+        _ byteCount: Int, into observations: inout Effects<StoreObservation>
+    ) -> CompactionProgress {
         do throws(StorageFailure) {
-            while left >= policy.compactionStep {
-                let progress = try engine.compactStep(budget: policy.compactionStep, endedBy: endedBy)
-                policy.copied(progress.bytesCopied)
-                if progress.bytesCopied > 0 || progress.bytesFreed > 0 { observations.emit(.compacted(progress)) }
-                guard progress.hasMore, isWanted() else { break }
-                left -= policy.compactionStep
-            }
+            let progress = try engine.compactStep(budget: byteCount, endedBy: endedBy)
+            policy.copied(progress.bytesCopied)
+            if progress.bytesCopied > 0 || progress.bytesFreed > 0 { observations.emit(.compacted(progress)) }
+            return progress
         } catch {
             // If writes fail too, their failure has been reported.
             if failing == nil { observations.emit(.notCompacted(error)) }
+            return CompactionProgress()
         }
-        reportDamage(into: &observations)
     }
 
     private mutating func reportDamage(into observations: inout Effects<StoreObservation>) {

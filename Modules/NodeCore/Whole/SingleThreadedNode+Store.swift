@@ -94,9 +94,13 @@ extension SingleThreadedNode {
     /// Compacts the log, as a server does while no work waits. Here no work can arrive meanwhile, so a limit on the
     /// number of steps interrupts it.
     private func reclaim(at now: Instant) {
-        var stepsLeft = 16
+        var (stepsLeft, time) = (16, now)
         maintenance.endedBy = endedBy(at: now)
         maintenance.reclaim(into: &storeObservations) {
+            // Steps have to take time, or a busy store would never rest.
+            time = time.advanced(by: .milliseconds(1))
+            return time
+        } while: {
             stepsLeft -= 1
             return stepsLeft > 0
         }
