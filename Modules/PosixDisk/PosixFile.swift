@@ -90,6 +90,11 @@ final class PosixFile: StorageFile {
         posix_fadvise(descriptor, off_t(offset), off_t(byteCount), POSIX_FADV_WILLNEED)
     }
 
+    func evict(_ byteCount: Int, at offset: Int) {
+        // A length of zero would mean the rest of the file.
+        if byteCount > 0 { posix_fadvise(descriptor, off_t(offset), off_t(byteCount), POSIX_FADV_DONTNEED) }
+    }
+
     func dataSync() throws(StorageFailure) {
         // Never retried, whatever the reason: see LogEngine.
         if fdatasync(descriptor) != 0 { throw failure("sync") }

@@ -13,6 +13,8 @@ public import StateMachines
 /// one in a hundred requests were late, and falls if more were. It also falls if more than one in ten exceed the 90th
 /// percentile in the same way, because a single slow sync during the baseline would otherwise excuse almost anything.
 ///
+/// A backup restores no missing copy, so it gives way earlier: without the margin of an eighth, and for the median too.
+///
 /// The rate never falls below ``minimumRate``. After three seconds near it, requests count for the baseline again. So
 /// if they have become slow for another reason, such as more clients, the baseline follows them and the rate rises.
 public struct TransferPacer: StateMachine, Sendable {
@@ -22,6 +24,8 @@ public struct TransferPacer: StateMachine, Sendable {
         case measured(RequestLatencies)
         /// Background work was done that costs as much as sending this number of bytes.
         case worked(byteCount: Int)
+        /// This number of bytes was read for a backup.
+        case backedUp(byteCount: Int)
     }
 
     /// What the pacer wants done.
@@ -59,6 +63,8 @@ public struct TransferPacer: StateMachine, Sendable {
     private var idleAt = Instant.zero
     /// The time from which requests count as undisturbed. A slow batch can take several windows without a pause.
     private var quietAt = Instant.zero
+    /// The time until which a backup counts as running.
+    private var backupEndsAt = Instant.zero
     /// The number of consecutive windows near the lowest rate.
     private var slowWindows = 0
     private var current = Window(began: .zero)
@@ -95,15 +101,10 @@ public struct TransferPacer: StateMachine, Sendable {
             }
             idleAt = now.advanced(by: Self.idleTime)
         case .worked(let byteCount):
-            guard now < idleAt, byteCount > 0 else { return }
-            let cost = min(Double(byteCount) / rate * 1e9, Double(Self.pauses.upperBound.nanoseconds))
-            readyAt = min(
-                max(readyAt, now).advanced(byNanoseconds: Int64(cost)), now.advanced(by: Self.pauses.upperBound))
-            guard !isPaused, now.advanced(by: Self.pauses.lowerBound) <= readyAt else { return }
-            isPaused = true
-            current.hasPaused = true
-            quietAt = readyAt.advanced(by: Self.idleTime)
-            effects.emit(.pause)
+            charge(byteCount, at: now, into: &effects)
+        case .backedUp(let byteCount):
+            backupEndsAt = now.advanced(by: Self.idleTime)
+            charge(byteCount, at: now, into: &effects)
         }
     }
 
@@ -112,6 +113,18 @@ public struct TransferPacer: StateMachine, Sendable {
         guard isPaused, readyAt <= now else { return }
         isPaused = false
         effects.emit(.resume)
+    }
+
+    private mutating func charge(_ byteCount: Int, at now: Instant, into effects: inout Effects<Effect>) {
+        guard now < idleAt, byteCount > 0 else { return }
+        let cost = min(Double(byteCount) / rate * 1e9, Double(Self.pauses.upperBound.nanoseconds))
+        readyAt = min(
+            max(readyAt, now).advanced(byNanoseconds: Int64(cost)), now.advanced(by: Self.pauses.upperBound))
+        guard !isPaused, now.advanced(by: Self.pauses.lowerBound) <= readyAt else { return }
+        isPaused = true
+        current.hasPaused = true
+        quietAt = readyAt.advanced(by: Self.idleTime)
+        effects.emit(.pause)
     }
 
     private mutating func endWindow(at now: Instant) {
@@ -129,13 +142,16 @@ public struct TransferPacer: StateMachine, Sendable {
         guard ended.hasPaused else { return }
         var usual = baseline.older
         usual.merge(baseline.newer)
+        let isBackup = now < backupEndsAt
         /// Returns the number of late requests, as a multiple of the number that a percentile allows.
         func lateness(at percent: Int) -> Double {
-            let late = ended.latencies.count(above: max(usual.percentile(percent) / 8 * 9, Self.harmlessLatency))
+            let limit = usual.percentile(percent) / 8 * (isBackup ? 8 : 9)
+            let late = ended.latencies.count(above: max(limit, Self.harmlessLatency))
             return Double(100 * late) / Double(ended.latencies.count * (100 - percent))
         }
+        let worst = max(isBackup ? lateness(at: 50) : 0, lateness(at: 90), lateness(at: 99))
         // One slow sync delays many requests, so a single window can at most halve the rate.
-        let divisor = min(1 + Self.gain * (max(lateness(at: 90), lateness(at: 99)) - 1), 2)
+        let divisor = min(1 + Self.gain * (worst - 1), 2)
         rate = min(max(rate / divisor, Self.minimumRate), Self.maximumRate)
     }
 }

@@ -76,6 +76,10 @@ public protocol StorageFile: AnyObject, Sendable {
     /// Starts to load bytes into memory that will be read soon, and does not wait for them. Failures are ignored.
     func prefetch(_ byteCount: Int, at offset: Int)
 
+    /// Removes bytes from the page cache if they are on disk, so that the next read gets them from there. Failures are
+    /// ignored.
+    func evict(_ byteCount: Int, at offset: Int)
+
     /// Waits until everything written is on disk, with the metadata that is needed to read it. After a failure, all
     /// writes since the last success may be lost. A second call may succeed without them, since the kernel forgets
     /// them.
@@ -88,4 +92,7 @@ public protocol DirectoryLock: AnyObject, Sendable {}
 extension StorageFile {
     /// Does nothing.
     public func prefetch(_ byteCount: Int, at offset: Int) {}
+
+    /// Does nothing.
+    public func evict(_ byteCount: Int, at offset: Int) {}
 }

@@ -34,6 +34,8 @@ struct PosixFileSystemTests {
             #expect(try file.read(whole.readableBytes, at: 1000) == whole)
             let cached = try file.readIfCached(whole.readableBytes, at: 1000)
             #expect(cached == nil || cached == whole)
+            file.evict(3_000_000, at: 0)
+            #expect(try file.read(whole.readableBytes, at: 1000) == whole)
             #expect(try file.read(100, at: 2_999_990) == ByteBuffer(repeating: 0, count: 10))
             #expect(try file.read(100, at: 5_000_000).readableBytes == 0)
         }

@@ -59,6 +59,29 @@ import Testing
         #expect(run(windows: 5, milliseconds: 8) == 2)
     }
 
+    /// Four fifths of the requests take 4 ms in the baseline, and the others 8 ms.
+    @Test(arguments: [(most: 4000, rest: 8000, slows: false), (4300, 8000, true), (4000, 8600, true)])
+    func `a backup gives way earlier than a transfer`(microseconds: (most: Int64, rest: Int64, slows: Bool)) {
+        for isBackup in [true, false] {
+            let bench = Bench(machine: TransferPacer())
+            let initial = bench.machine.rate
+            for window in 0..<24 {
+                let end = bench.now.advanced(by: TransferPacer.window)
+                let (most, rest) = window < 20 ? (4000, 8000) : (microseconds.most, microseconds.rest)
+                if window >= 20 {
+                    #expect(
+                        bench.tell(isBackup ? .backedUp(byteCount: 1 << 16) : .worked(byteCount: 1 << 16)) == [.pause])
+                    #expect(bench.wait() == [.resume])
+                }
+                var latencies = RequestLatencies()
+                for index in 0..<100 { latencies.record(nanoseconds: 1000 * (index < 80 ? most : rest)) }
+                bench.now = end
+                _ = bench.tell(.measured(latencies))
+            }
+            #expect((bench.machine.rate < initial) == (isBackup && microseconds.slows))
+        }
+    }
+
     @Test func `the baseline forgets a slow period`() {
         run(windows: 20, milliseconds: 100, isWorking: false)
         run(windows: 100, isWorking: false)

@@ -16,8 +16,13 @@ struct SegmentReading: Sendable {
         check = SegmentCheck(of: segment)
     }
 
-    /// Reads the chunks that start before `end`.
+    /// Reads the chunks that start before `end`. They come from the disk and not from the page cache, which would hide
+    /// a bad write. They do not stay in the cache either, where they would displace the data of a node on this host.
     mutating func read(upTo end: Int) throws(StorageFailure) {
+        let start = offset
+        guard start < end else { return }
+        file.evict(end - start, at: start)
+        defer { file.evict(offset - start, at: start) }
         while offset < end {
             let chunk = try file.read(BackupRequest.chunkByteCount, at: offset)
             offset += BackupRequest.chunkByteCount

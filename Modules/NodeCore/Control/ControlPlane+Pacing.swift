@@ -85,7 +85,7 @@ extension ControlPlane {
         guard pacer.nextDeadline ?? now <= now else { return }
         pacer.expire(at: now, into: &pacerEffects)
         carryOutPacing(at: now, into: &effects)
-        notifyPacer(.worked(byteCount: byteCount), at: now, into: &effects)
+        notifyPacer(.backedUp(byteCount: byteCount), at: now, into: &effects)
     }
 
     /// Tells the pacer what the store has read for a transfer. Only work that stops during a pause counts, because
