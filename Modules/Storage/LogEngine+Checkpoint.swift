@@ -124,16 +124,17 @@ extension LogEngine {
 
     private func block(_ block: Int, of space: Space, number: UInt32, after cursor: inout ScanCursor?) -> ByteBuffer? {
         var entries = ByteBuffer()
-        entries.reserveCapacity(CheckpointFormat.blockEntryLimit * CheckpointFormat.entryByteCount)
         var count = 0
         var last = cursor
-        catalog.withLock { catalog in
-            catalog[space].walk(from: 0, after: cursor, through: .max) { token, slot in
-                entries.writeInteger(token)
-                slot.encode(into: &entries)
-                last = ScanCursor(token: token, sequence: slot.sequence)
-                count += 1
-                return count < CheckpointFormat.blockEntryLimit
+        entries.writeFields(byteLimit: CheckpointFormat.blockEntryLimit * CheckpointFormat.entryByteCount) { writer in
+            catalog.withLock { catalog in
+                catalog[space].walk(from: 0, after: cursor, through: .max) { token, slot in
+                    writer.writeInteger(token)
+                    slot.encode(into: &writer)
+                    last = ScanCursor(token: token, sequence: slot.sequence)
+                    count += 1
+                    return count < CheckpointFormat.blockEntryLimit
+                }
             }
         }
         guard count > 0 else { return nil }

@@ -130,8 +130,11 @@ extension LogEngine {
         catalog.withLock { catalog in
             // A damaged segment may hold an older record of any key.
             floor = min(floor, catalog.oldestDamaged ?? active)
+            let hasDrops = catalog[.objects].dropCount > 0
             for index in batch.operations.indices {
                 plans.append(Plan(replaced: nil, oldest: floor))
+                // A key without a record may still have a drop, which a new record replaces.
+                if batch.operations[index].isNew, !hasDrops { continue }
                 var candidates: [Candidate] = []
                 catalog.forEachSlot(of: batch.operations[index].token, in: batch.operations[index].space) { slot in
                     if slot.sequence == batch.operations[index].replacing {

@@ -107,9 +107,14 @@ extension Slot {
     /// The size of a slot in a checkpoint, in bytes.
     static let encodedByteCount = 28
 
-    func encode(into buffer: inout ByteBuffer) {
-        buffer.writeMultipleIntegers(
-            hashHigh, hashLow, sequenceLow, sequenceHigh, oldestDistance, segment, offsetUnits, sizeUnits)
+    func encode(into writer: inout FieldWriter) {
+        writer.writeInteger(hash)
+        writer.writeInteger(sequenceLow)
+        writer.writeInteger(sequenceHigh)
+        writer.writeInteger(oldestDistance)
+        writer.writeInteger(segment)
+        writer.writeInteger(offsetUnits)
+        writer.writeInteger(sizeUnits)
     }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {

@@ -1,18 +1,46 @@
 /// The records of one space in the order of (token, sequence): a B+tree with three flat levels.
 ///
-/// A leaf has separate arrays for tokens and slots, so that a search only touches tokens. Leaves grow by 16 entries, to
-/// save memory. They are split at 128, or left full if entries are inserted in order, as at a start from a checkpoint.
-/// Entries with equal tokens are next to each other in the order of their sequence numbers, and may extend over several
-/// leaves.
+/// In a large index, a search mostly waits for cache misses. Tokens are hashes, so each level is searched from where
+/// the token should be (``InterpolationSearch``), and what the search needs next lies beside the token.
+///
+/// Leaves grow by 8 entries, to save memory. They are split at 64, or left full if entries are inserted in order, as at
+/// a start from a checkpoint. Entries with equal tokens are next to each other in the order of their sequence numbers,
+/// and may extend over several leaves.
 struct TokenIndex: ~Copyable {
+    struct Entry {
+        // In two halves, since a field of 64 bits would pad the entry from 36 to 40 bytes.
+        private let tokenHigh: UInt32
+        private let tokenLow: UInt32
+        var slot: Slot
+
+        init(_ token: UInt64, _ slot: Slot) {
+            tokenHigh = UInt32(truncatingIfNeeded: token >> 32)
+            tokenLow = UInt32(truncatingIfNeeded: token)
+            self.slot = slot
+        }
+
+        var token: UInt64 { UInt64(tokenHigh) << 32 | UInt64(tokenLow) }
+    }
+
     struct Leaf {
-        var tokens: [UInt64]
-        var slots: [Slot]
+        /// A token that is not above its first one, and not below the last one of the previous leaf.
+        var first: UInt64
+        var entries: [Entry] {
+            didSet { count = entries.count }
+        }
+        /// The number of entries. With this copy, a search need not wait for the start of the array to be loaded.
+        private(set) var count: Int
+
+        init(first: UInt64, entries: [Entry]) {
+            self.first = first
+            self.entries = entries
+            count = entries.count
+        }
     }
 
     struct Branch {
-        /// For each leaf, a token that is not above its first one, and not below the last one of the previous leaf.
-        var firsts: [UInt64]
+        /// The same as that of its first leaf.
+        var first: UInt64
         var leaves: [Leaf]
     }
 
@@ -23,14 +51,7 @@ struct TokenIndex: ~Copyable {
         var entry: Int
     }
 
-    static let leafCapacity = 128
-    static let branchCapacity = 256
-    private static let growth = 16
-    /// The number of tokens in a cache line.
-    private static let tokensPerLine = 8
-
-    private(set) var firsts: [UInt64] = [0]
-    private(set) var branches = [Branch(firsts: [0], leaves: [Leaf(tokens: [], slots: [])])]
+    var branches = [Branch(first: 0, leaves: [Leaf(first: 0, entries: [])])]
     /// The number and size of the records with a value.
     private(set) var usage = SpaceUsage()
     /// The number of drops that are still needed.
@@ -40,22 +61,14 @@ struct TokenIndex: ~Copyable {
 
     /// Returns the position of the first entry whose token is not below this one. O(log n).
     func lowerBound(_ token: UInt64) -> Position {
-        // Start in the last leaf that begins below the token, because equal tokens may begin at its end.
-        let branch = max(0, Self.countBelow(token, in: firsts) - 1)
-        let leaf = max(0, Self.countBelow(token, in: branches[branch].firsts) - 1)
-        let entry = Self.countBelow(token, in: branches[branch].leaves[leaf].tokens)
-        return normalized(Position(branch: branch, leaf: leaf, entry: entry))
+        normalized(search(token))
     }
 
     /// Returns the entry at a position, or `nil` at the end.
-    func entry(at position: Position) -> (token: UInt64, slot: Slot)? {
-        guard position.branch < branches.count else { return nil }
+    func entry(at position: Position) -> Entry? {
         // Access the arrays in place: a local copy of the leaf would retain it.
-        guard position.entry < branches[position.branch].leaves[position.leaf].tokens.count else { return nil }
-        return (
-            branches[position.branch].leaves[position.leaf].tokens[position.entry],
-            branches[position.branch].leaves[position.leaf].slots[position.entry]
-        )
+        guard position.entry < branches[position.branch].leaves[position.leaf].count else { return nil }
+        return branches[position.branch].leaves[position.leaf].entries[position.entry]
     }
 
     /// Returns the position after this one.
@@ -93,40 +106,37 @@ struct TokenIndex: ~Copyable {
         _ body: (_ token: UInt64, _ slot: Slot) -> Bool
     ) {
         var position = lowerBound(max(token, cursor?.token ?? 0))
-        while let entry = entry(at: position), entry.token <= last {
-            let isSeen = cursor.map { entry.token == $0.token && entry.slot.sequence <= $0.sequence } ?? false
-            if !isSeen, !body(entry.token, entry.slot) { return }
-            position = self.position(after: position)
+        while entry(at: position) != nil {
+            let entries = branches[position.branch].leaves[position.leaf].entries
+            for entry in entries[position.entry...] {
+                guard entry.token <= last else { return }
+                let isSeen = cursor.map { entry.token == $0.token && entry.slot.sequence <= $0.sequence } ?? false
+                if !isSeen, !body(entry.token, entry.slot) { return }
+            }
+            position.entry = entries.count
+            position = normalized(position)
         }
     }
 
     /// Adds a record. There must not be one with this token and sequence number. O(log n).
     mutating func insert(_ token: UInt64, _ slot: Slot) {
-        var position = insertionPoint(token, sequence: slot.sequence)
-        if branches[position.branch].leaves[position.leaf].tokens.count == Self.leafCapacity {
-            split(&position)
-        }
-        Self.insert(token, slot, at: position.entry, in: &branches[position.branch].leaves[position.leaf])
-        if position.entry == 0 {
-            lowerFirst(of: position, to: token)
-        }
+        insert(Entry(token, slot), at: insertionPoint(token, sequence: slot.sequence))
         account(for: slot, of: token, sign: 1)
     }
 
     /// Replaces a slot by one with the same sequence number.
     mutating func replace(at position: Position, with slot: Slot) {
-        let token = branches[position.branch].leaves[position.leaf].tokens[position.entry]
-        account(for: branches[position.branch].leaves[position.leaf].slots[position.entry], of: token, sign: -1)
-        branches[position.branch].leaves[position.leaf].slots[position.entry] = slot
-        account(for: slot, of: token, sign: 1)
+        let old = branches[position.branch].leaves[position.leaf].entries[position.entry]
+        account(for: old.slot, of: old.token, sign: -1)
+        branches[position.branch].leaves[position.leaf].entries[position.entry].slot = slot
+        account(for: slot, of: old.token, sign: 1)
     }
 
     /// Removes a record and returns its slot, or `nil` if there is none. O(log n).
     @discardableResult
     mutating func remove(_ token: UInt64, sequence: UInt64) -> Slot? {
         guard let position = position(of: token, sequence: sequence) else { return nil }
-        let slot = branches[position.branch].leaves[position.leaf].slots.remove(at: position.entry)
-        branches[position.branch].leaves[position.leaf].tokens.remove(at: position.entry)
+        let slot = branches[position.branch].leaves[position.leaf].entries.remove(at: position.entry).slot
         account(for: slot, of: token, sign: -1)
         rebalance(at: position)
         return slot
@@ -145,34 +155,22 @@ struct TokenIndex: ~Copyable {
 // MARK: - Positions
 
 extension TokenIndex {
-    /// Returns how many of the sorted tokens are below `token`.
-    ///
-    /// In a large index, each step of a binary search waits for a cache miss. So short ranges are searched by comparing
-    /// one token of each cache line: these loads do not depend on each other, and their misses overlap.
-    private static func countBelow(_ token: UInt64, in words: [UInt64]) -> Int {
-        words.withUnsafeBufferPointer { words in
-            var (low, high) = (0, words.count)
-            while high - low > branchCapacity {
-                let middle = (low + high) / 2
-                if words[middle] < token { low = middle + 1 } else { high = middle }
-            }
-            func count(from start: Int, to end: Int, step: Int) -> Int {
-                var (count, index) = (0, start)
-                while index < end {
-                    count &+= words[index] < token ? 1 : 0
-                    index &+= step
-                }
-                return count
-            }
-            low += tokensPerLine * count(from: low + tokensPerLine - 1, to: high, step: tokensPerLine)
-            return low + count(from: low, to: min(low + tokensPerLine - 1, high), step: 1)
+    /// Returns the position after all entries with lower tokens. It may be the end of a leaf.
+    private func search(_ token: UInt64) -> Position {
+        // Take the last leaf that begins below the token, because equal tokens may begin at its end.
+        var search = InterpolationSearch(for: token)
+        let branch = search.descend(among: branches.count) { branches[$0].first }
+        let leaf = search.descend(among: branches[branch].leaves.count) { branches[branch].leaves[$0].first }
+        let entry = search.countBelow(among: branches[branch].leaves[leaf].count) {
+            branches[branch].leaves[leaf].entries[$0].token
         }
+        return Position(branch: branch, leaf: leaf, entry: entry)
     }
 
     /// Returns the same position, but the start of the next leaf instead of the end of one.
     private func normalized(_ position: Position) -> Position {
         var position = position
-        while position.entry == branches[position.branch].leaves[position.leaf].tokens.count {
+        while position.entry == branches[position.branch].leaves[position.leaf].count {
             if position.leaf + 1 < branches[position.branch].leaves.count {
                 position = Position(branch: position.branch, leaf: position.leaf + 1, entry: 0)
             } else if position.branch + 1 < branches.count {
@@ -187,104 +185,11 @@ extension TokenIndex {
     /// Returns the position for a new entry: after the entries of its token with lower sequence numbers. Prefers the
     /// end of a leaf to the start of the next one.
     private func insertionPoint(_ token: UInt64, sequence: UInt64) -> Position {
-        let branch = max(0, Self.countBelow(token, in: firsts) - 1)
-        let leaf = max(0, Self.countBelow(token, in: branches[branch].firsts) - 1)
-        let entry = Self.countBelow(token, in: branches[branch].leaves[leaf].tokens)
-        var position = Position(branch: branch, leaf: leaf, entry: entry)
-        while let next = self.entry(at: normalized(position)), next.token == token, next.slot.sequence < sequence {
+        var position = search(token)
+        while let next = entry(at: normalized(position)), next.token == token, next.slot.sequence < sequence {
             position = normalized(position)
             position.entry += 1
         }
         return position
-    }
-}
-
-// MARK: - Shape
-
-extension TokenIndex {
-    private static func insert(_ token: UInt64, _ slot: Slot, at index: Int, in leaf: inout Leaf) {
-        if leaf.tokens.count == leaf.tokens.capacity {
-            // Grow explicitly: arrays double their capacity, which would leave half of the index empty.
-            leaf.tokens.reserveCapacity(leaf.tokens.count + growth)
-        }
-        if leaf.slots.count == leaf.slots.capacity {
-            leaf.slots.reserveCapacity(leaf.slots.count + growth)
-        }
-        leaf.tokens.insert(token, at: index)
-        leaf.slots.insert(slot, at: index)
-    }
-
-    /// Splits a full leaf, and updates the position.
-    private mutating func split(_ position: inout Position) {
-        let isLast =
-            position.branch == branches.count - 1
-            && position.leaf == branches[position.branch].leaves.count - 1
-        let cut = isLast && position.entry == Self.leafCapacity ? Self.leafCapacity : Self.leafCapacity / 2
-        let leaf = branches[position.branch].leaves[position.leaf]
-        let upper = Leaf(tokens: Array(leaf.tokens[cut...]), slots: Array(leaf.slots[cut...]))
-        let first = upper.tokens.first ?? leaf.tokens[cut - 1]
-        if cut < Self.leafCapacity {
-            branches[position.branch].leaves[position.leaf] = Leaf(
-                tokens: Array(leaf.tokens[..<cut]), slots: Array(leaf.slots[..<cut]))
-        }
-        branches[position.branch].leaves.insert(upper, at: position.leaf + 1)
-        branches[position.branch].firsts.insert(first, at: position.leaf + 1)
-        if position.entry > cut || cut == Self.leafCapacity {
-            position.leaf += 1
-            position.entry -= cut
-        }
-        if branches[position.branch].leaves.count > Self.branchCapacity {
-            splitBranch(&position)
-        }
-    }
-
-    private mutating func splitBranch(_ position: inout Position) {
-        let branch = branches[position.branch]
-        let isLast = position.branch == branches.count - 1 && position.leaf == branch.leaves.count - 1
-        let cut = isLast ? branch.leaves.count - 1 : branch.leaves.count / 2
-        let upper = Branch(firsts: Array(branch.firsts[cut...]), leaves: Array(branch.leaves[cut...]))
-        branches[position.branch] = Branch(
-            firsts: Array(branch.firsts[..<cut]), leaves: Array(branch.leaves[..<cut]))
-        firsts.insert(upper.firsts[0], at: position.branch + 1)
-        branches.insert(upper, at: position.branch + 1)
-        if position.leaf >= cut {
-            position.branch += 1
-            position.leaf -= cut
-        }
-    }
-
-    /// Updates the levels above when an entry becomes the first of its leaf.
-    private mutating func lowerFirst(of position: Position, to token: UInt64) {
-        branches[position.branch].firsts[position.leaf] = token
-        if position.leaf == 0 {
-            firsts[position.branch] = token
-        }
-    }
-
-    /// Removes a leaf that is empty, or joins it with the next one if both together fill at most half a leaf.
-    private mutating func rebalance(at position: Position) {
-        let count = branches[position.branch].leaves[position.leaf].tokens.count
-        if count == 0 {
-            removeLeaf(position.leaf, of: position.branch)
-            return
-        }
-        let next = position.leaf + 1
-        guard count < Self.leafCapacity / 4, next < branches[position.branch].leaves.count else { return }
-        let neighbor = branches[position.branch].leaves[next]
-        guard count + neighbor.tokens.count <= Self.leafCapacity / 2 else { return }
-        branches[position.branch].leaves[position.leaf].tokens.append(contentsOf: neighbor.tokens)
-        branches[position.branch].leaves[position.leaf].slots.append(contentsOf: neighbor.slots)
-        removeLeaf(next, of: position.branch)
-    }
-
-    private mutating func removeLeaf(_ leaf: Int, of branch: Int) {
-        if branches[branch].leaves.count > 1 {
-            branches[branch].leaves.remove(at: leaf)
-            branches[branch].firsts.remove(at: leaf)
-            firsts[branch] = branches[branch].firsts[0]
-        } else if branches.count > 1 {
-            branches.remove(at: branch)
-            firsts.remove(at: branch)
-        }
     }
 }

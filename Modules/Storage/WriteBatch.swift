@@ -21,6 +21,8 @@ public struct WriteBatch: Sendable {
         var state = ValueState.lasting
         var replacing: UInt64?
         var mayRepeat: Bool
+        /// Whether this is an object whose key the writer has just looked up in vain. That saves a second search.
+        var isNew = false
 
         var isDrop: Bool { if case nil = value { true } else { false } }
         var byteCounts: (key: Int, value: Int) { (key.readableBytes, value?.readableBytes ?? 0) }

@@ -1,4 +1,5 @@
 import StateMachines
+import Synchronization
 import Testing
 import VirtualDisk
 
@@ -19,5 +20,17 @@ import VirtualDisk
         #expect(catalog.barrier(oldest: 3, written: 3, own: 5) == nil)
         #expect(catalog.barrier(oldest: 4, written: 4, own: 4) == nil)
         #expect(catalog.barrier(oldest: 2, written: 4, own: 2) == 4)
+    }
+
+    @Test func `a record that is known to be new still replaces the drop of its key`() throws {
+        let log = try SmallLog()
+        try log.set(0..<100, to: 1)
+        try log.set([0], to: nil)
+        #expect(log.engine.catalog.withLock { $0[.objects].dropCount } == 1)
+        var batch = WriteBatch()
+        batch.put(.objects, token: 0, key: ModelKey(space: .objects, number: 0).bytes, value: ByteBuffer(), hash: 1)
+        batch.operations[0].isNew = true
+        try log.engine.append(batch, durability: .sync)
+        #expect(log.engine.catalog.withLock { $0[.objects].dropCount } == 0)
     }
 }

@@ -51,6 +51,26 @@ struct TokenIndexTests {
         #expect(index.usage == SpaceUsage())
     }
 
+    @Test(arguments: [false, true])
+    func `branches split and vanish without losing entries`(isSkewed: Bool) {
+        var generator = SeededGenerator(seed: 5)
+        let tokens = (0..<30_000).map { _ in generator.next() >> (isSkewed ? generator.below(50) : 0) }
+        let cursors = tokens.enumerated().map { ScanCursor(token: $1, sequence: UInt64($0)) }
+        let sorted = cursors.sorted { ($0.token, $0.sequence) < ($1.token, $1.sequence) }
+        var index = TokenIndex()
+        for cursor in cursors { index.insert(cursor.token, slot(cursor.sequence)) }
+        #expect(index.branches.count > 2)
+        #expect(entries(of: index) == sorted)
+
+        // This empties the first branch. Afterwards, entries arrive below the first one that is left.
+        let lower = sorted.prefix(20_000)
+        #expect(lower.allSatisfy { index.remove($0.token, sequence: $0.sequence) != nil })
+        #expect(entries(of: index) == Array(sorted.dropFirst(lower.count)))
+        for cursor in lower.reversed() { index.insert(cursor.token, slot(cursor.sequence)) }
+        #expect(entries(of: index) == sorted)
+        #expect(cursors.allSatisfy { index.slot(of: $0.token, sequence: $0.sequence) != nil })
+    }
+
     @Test("entries in order fill the leaves, and random ones waste little memory")
     func memory() {
         var generator = SeededGenerator(seed: 4)
@@ -64,12 +84,14 @@ struct TokenIndexTests {
             var bytes = 0
             for branch in index.branches {
                 for leaf in branch.leaves {
-                    bytes += leaf.tokens.capacity * 8 + leaf.slots.capacity * MemoryLayout<Slot>.stride + 64
+                    // An array has a header of 32 bytes.
+                    bytes += leaf.entries.capacity * MemoryLayout<TokenIndex.Entry>.stride + 32
+                    bytes += MemoryLayout<TokenIndex.Leaf>.stride
                 }
             }
             return Double(bytes) / 20_000
         }
-        #expect(MemoryLayout<Slot>.stride == 28)
+        #expect(MemoryLayout<TokenIndex.Entry>.stride == 36)
         #expect(bytes(random) < 42)
         #expect(bytes(sorted) < 38)
     }

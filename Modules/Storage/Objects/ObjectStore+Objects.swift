@@ -17,7 +17,9 @@ extension ObjectStore {
         } catch .damaged {
             return LocalCopy(object: nil, epoch: 0, sequence: nil, isKnown: false)
         }
-        guard let record = found else { return LocalCopy(object: nil, epoch: 0, sequence: nil, isKnown: loss == 0) }
+        guard let record = found else {
+            return LocalCopy(object: nil, epoch: 0, sequence: nil, isKnown: loss == 0, isNew: true)
+        }
         var value = record.value
         guard let stored = try? ObjectRecord(decoding: &value) else {
             return LocalCopy(object: nil, epoch: 0, sequence: record.sequence, isKnown: false)
@@ -64,7 +66,7 @@ extension ObjectStore {
             timestamp: clock.now(wall: wall),
             seeing: write.seeing, as: ActorID(node: identity.identity.actor, epoch: epoch))
         if !copy.isKnown { rebuiltCopies += 1 }
-        put(object, epoch: epoch, token: write.token, key: write.key, replacing: copy.sequence)
+        put(object, epoch: epoch, token: write.token, key: write.key, replacing: copy.sequence, isNew: copy.isNew)
         return .written(object: object, dot: dot)
     }
 
@@ -87,16 +89,20 @@ extension ObjectStore {
         var object = copy.object ?? Object()
         object.merge(incoming)
         if !copy.isKnown { rebuiltCopies += 1 }
-        put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence)
+        put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence, isNew: copy.isNew)
         return .accepted
     }
 
     /// Adds an object to the batch.
-    func put(_ object: Object, epoch: UInt64, token: UInt64, key: ByteBuffer, replacing sequence: UInt64?) {
+    func put(
+        _ object: Object, epoch: UInt64, token: UInt64, key: ByteBuffer, replacing sequence: UInt64?,
+        isNew: Bool = false
+    ) {
         let record = ObjectRecord(epoch: epoch, object: object)
         batch.put(
             .objects, token: token, key: key, value: ByteBuffer(), hash: object.hash(key: key, using: &scratch),
             state: Self.state(of: object), replacing: sequence)
+        batch.operations[batch.count - 1].isNew = isNew
         batchByteCount += key.readableBytes + batch.encodeLastValue(byteLimit: record.encodedByteLimit, record.encode)
         pending[key] = LocalCopy(object: object, epoch: epoch, sequence: nil)
         if PlantedBug.deleteForgetsTheKey.isPlanted, object.siblings.allSatisfy({ $0.content == .tombstone }) {

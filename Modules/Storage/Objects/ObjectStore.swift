@@ -124,6 +124,8 @@ public final class ObjectStore {
         var sequence: UInt64?
         /// Whether this counts as all that was stored here. It does not if the copy is damaged or may be lost.
         var isKnown = true
+        /// Whether neither the engine nor the batch has a record of the key.
+        var isNew = false
     }
 
     /// Opens the store of a node, on an open engine and with the identity of its data directory.
