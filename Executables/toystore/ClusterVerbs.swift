@@ -10,7 +10,7 @@ struct Status: Verb {
         usage: "toystore status [--wide] [--check] [<options>]")
 
     @Flag(help: "Include zones, IDs, former members and the epoch, however narrow the terminal is.") var wide = false
-    @Flag(help: "Exit with 1 if a member cannot be reached, or lacks data.") var check = false
+    @Flag(help: "Exit with 1 if a member does not answer, or lacks data.") var check = false
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
@@ -27,7 +27,7 @@ struct Status: Verb {
         if !cluster.json {
             try console.write(StatusReport(status, isWide: wide).text(for: console.screen))
         }
-        if check, let problem = status.unfinishedWork ?? status.silentMembers {
+        if check, let problem = status.unfinishedWork ?? status.silentMembers ?? status.absentMembers {
             throw CommandFailure(.no, problem)
         }
     }

@@ -63,6 +63,15 @@ import Testing
         }
     }
 
+    @Test func `the check fails for a member that has just stopped answering`() async throws {
+        var status = status()
+        status.members[1].reachable = true
+        try await StoringNode.run(json: status.json) { node in
+            let checked = await node.toystore("status", "--check")
+            #expect(checked.status == .no && checked.complaint == "toystore: no answer from bo\n")
+        }
+    }
+
     @Test func `ring shows how evenly the partitions are distributed`() {
         let ring = RingStatus(
             epoch: 9, partitions: 4, replicas: 2, owners: [["a", "b"], ["a", "b"], ["b", "a"], ["a"]])

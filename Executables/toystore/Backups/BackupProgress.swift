@@ -21,8 +21,7 @@ final class BackupProgress: Sendable {
         state = Mutex(State(display: ProgressDisplay(on: console), nextShowing: ContinuousClock.now + .seconds(1)))
     }
 
-    func advance(by byteCount: Int) {
-        let now = ContinuousClock.now
+    func advance(by byteCount: Int, at now: ContinuousClock.Instant = .now) {
         state.withLock { state in
             state.done += byteCount
             guard now >= state.nextShowing, state.done > 0 else { return }

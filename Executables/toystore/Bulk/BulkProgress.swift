@@ -17,8 +17,7 @@ struct BulkProgress {
 
     /// Shows what has been done, and which part of the whole that is, if it is known. Work that takes less than a
     /// second is not shown.
-    mutating func show(_ done: String, part: Double?) {
-        let now = ContinuousClock.now
+    mutating func show(_ done: String, part: Double?, at now: ContinuousClock.Instant = .now) {
         let elapsed = began.duration(to: now) / .seconds(1)
         guard elapsed >= 1 else { return }
         var text = done
