@@ -147,6 +147,24 @@ def every_view_fits_a_phone(page):
         assert page.evaluate("document.documentElement.scrollWidth") <= 390, view
 
 
+def luminance(element, style):
+    """Returns the relative luminance of a color, as WCAG 2 defines it."""
+    color = element.evaluate("(element, style) => getComputedStyle(element)[style]", style)
+    channels = [int(channel) / 255 for channel in re.findall(r"\d+", color)[:3]]
+    linear = [value / 12.92 if value <= 0.04045 else ((value + 0.055) / 1.055) ** 2.4 for value in channels]
+    return sum(weight * value for weight, value in zip((0.2126, 0.7152, 0.0722), linear))
+
+
+def text_is_legible_in_dark_and_light_mode(page):
+    for scheme in ("dark", "light"):
+        page.emulate_media(color_scheme=scheme)
+        background = luminance(page.locator("body"), "backgroundColor")
+        assert (background < 0.5) == (scheme == "dark"), scheme
+        for selector in ("body", "footer"):
+            darker, lighter = sorted((background, luminance(page.locator(selector), "color")))
+            assert (lighter + 0.05) / (darker + 0.05) >= 4.5, (scheme, selector)
+
+
 def a_hundred_members_are_shown(page):
     expect(page.locator("#members tbody tr")).to_have_count(100)
     expect(page.locator("#members tbody tr").first).to_contain_text("n42")
@@ -176,7 +194,11 @@ def run(browser, url, *checks):
 
 with chromium() as browser:
     made_up_url = made_up.serve(made_up.a_hundred_members(), history_seconds=10)
-    run(browser, made_up_url, a_hundred_members_are_shown, every_view_fits_a_phone).close()
+    run(
+        browser, made_up_url,
+        a_hundred_members_are_shown,
+        text_is_legible_in_dark_and_light_mode,
+        every_view_fits_a_phone).close()
     page = run(
         browser, URL,
         the_overview_shows_the_cluster,
