@@ -21,6 +21,20 @@ for index in 1 2 3; do
     seeds+=(--seed "127.0.0.1:${ports[index]}")
 done
 
+# With APART, the last core is kept for a joining node or a backup, as if that had a machine of its own.
+all_cores=$(nproc)
+use_cores() { [[ -z ${APART-} ]] || taskset -pc "$1" "$BASHPID" >/dev/null || fail "APART needs two cores and taskset"; }
+use_cores "0-$((all_cores - 2))"
+
+# apart COMMAND…: runs a command, and what it starts, on that core.
+apart() {
+    local status=0
+    use_cores "$((all_cores - 1))"
+    "$@" || status=$?
+    use_cores "0-$((all_cores - 2))"
+    return "$status"
+}
+
 toystore() { TOYSTORE_NODE=127.0.0.1:${ports[1]} "$PROGRAMS/toystore" "$@" </dev/null; }
 cluster_status() { curl -sf -m 5 "http://127.0.0.1:$((ports[1] + 1))/v1/cluster"; }
 # member NODE FILTER: prints a part of a member's status.
@@ -33,8 +47,10 @@ keep_waiting() {
         kill -0 "${pids[index]}" 2>/dev/null || fail "n$index has ended" "$folder/n$index.log"
     done
     ((SECONDS < 1800)) || fail "the run has not ended after half an hour" "$folder/n1.log"
-    sleep "$1"
+    read -rt "$1" -u "$silence" || true
 }
+# A pipe that nobody writes to. Waiting for it takes less processor time than to start `sleep`.
+exec {silence}<> <(:)
 
 # await CONDITION: waits until a condition of jq holds for the cluster's status.
 await() {
