@@ -96,7 +96,7 @@ send_batches() {
     done
 }
 
-# under_load COMMAND…: sets `p99` to the 99th percentile of puts in an open loop while the command runs, in ms.
+# under_load COMMAND…: sets `p50` and `p99` to these percentiles of puts in an open loop while the command runs, in ms.
 # The caller sets `puts`, the command of the load generator, and `rate`.
 under_load() {
     # The nodes learn their usual latency during the warm-up.
@@ -108,6 +108,7 @@ under_load() {
     "$@"
     kill -INT "$generator"
     wait "$generator"
+    p50=$(jq '.operations[0].latency.p50 / 1000' "$folder/load.json")
     p99=$(jq '.operations[0].latency.p99 / 1000' "$folder/load.json")
     jq -r '.operations[0].failures | to_entries[] | "\(.value) puts have failed: \(.key)"' "$folder/load.json" >&2
 }
