@@ -14,9 +14,11 @@ struct ChangeOptions: ParsableArguments {
 
     /// Plans changes, and applies them if `commits` is set or a person agrees. Prints the plan. Returns the changes
     /// with the members' IDs, and the members.
+    ///
+    /// With `guardsRunningMembers`, a person at a terminal is asked anyway before a member that answers is removed.
     @discardableResult
     func run(
-        _ changes: [RequestedChange], commits: Bool, on console: Console
+        _ changes: [RequestedChange], commits: Bool, guardsRunningMembers: Bool = false, on console: Console
     ) async throws(CommandFailure) -> (changes: [RequestedChange], members: [MemberStatus]) {
         let purpose = commits ? "change the membership" : "plan changes"
         let request = ByteBuffer(string: PlanRequest(changes: changes).json)
@@ -26,7 +28,11 @@ struct ChangeOptions: ParsableArguments {
         }
         var (json, answer) = (planned, try Plan.decode(MembershipAnswer.self, from: planned))
         let members = try Plan.decode(ClusterStatus.self, from: status).members
-        if commits {
+        let removesRunningMember = members.contains {
+            $0.reachable && $0.answered && answer.plan?.changes.contains(.remove($0.id)) == true
+        }
+        let canAsk = !cluster.json && console.isTerminal && console.readAnswer != nil
+        if commits, !(guardsRunningMembers && removesRunningMember && canAsk) {
             var attempts = 3
             while attempts > 0, let plan = answer.plan?.plan, [.planned, .outdated].contains(answer.outcome) {
                 (json, answer) = try await commit(plan, on: console)

@@ -102,7 +102,8 @@ struct Remove: Verb {
         usage: "toystore remove [<options>] <member> …",
         discussion: """
             The others restore their copies. Members are given by name, by ID, or by the first digits of the ID. If a \
-            new member has the same name, the one that cannot be reached is removed.
+            new member has the same name, the one that cannot be reached is removed. On a terminal, it asks before it \
+            removes a member that is running.
             """)
 
     @Argument(help: "The members to remove.") var member: [String]
@@ -110,7 +111,7 @@ struct Remove: Verb {
     @OptionGroup var changing: ChangeOptions
 
     func run(on console: Console) async throws(CommandFailure) {
-        try await changing.run(member.map { .remove($0) }, commits: true, on: console)
+        try await changing.run(member.map { .remove($0) }, commits: true, guardsRunningMembers: true, on: console)
     }
 }
 

@@ -13,7 +13,7 @@ struct ConnectionOptions: ParsableArguments {
     var node: [String] = []
 
     @Option(
-        help: ArgumentHelp("How long to wait: 500ms, 5s, 1m. (default: 5s)", valueName: "duration"),
+        help: ArgumentHelp("How long to wait for each answer: 500ms, 1m. (default: 5s)", valueName: "duration"),
         transform: Parse.timeout)
     var timeout: Duration?
 
@@ -50,9 +50,10 @@ struct ConnectionOptions: ParsableArguments {
 
     /// Returns the nodes to contact, in the order in which they are tried.
     func endpoints(on console: Console) throws(CommandFailure) -> [Endpoint] {
-        let named = node.isEmpty ? console.environment["TOYSTORE_NODE"].map(Self.list) ?? [] : node
+        let named = node.isEmpty ? console.environment["TOYSTORE_NODE"].map(Self.list) ?? [] : node.flatMap(Self.list)
         var endpoints: [Endpoint] = []
-        for text in named.isEmpty ? [Endpoint.standardHost] : named {
+        // An empty --node is an error, so that an unset variable in a script does not stand for this host.
+        for text in !named.isEmpty ? named : node.isEmpty ? [Endpoint.standardHost] : node {
             guard !text.contains("://") else {
                 throw CommandFailure(
                     .usage,

@@ -10,7 +10,8 @@ struct Wait: Verb {
         usage: "toystore wait [--at-most <duration>] [<options>]",
         discussion: """
             If a member is down, this waits until it is back or removed. The standard error shows the progress, and \
-            for whom it waits. Ends with 3 if it takes too long.
+            for whom it waits. With --at-most, it also waits for a node that has yet to start, and ends with 3 if it \
+            takes too long.
             """)
 
     @Option(
@@ -63,8 +64,8 @@ extension ConnectionOptions {
                     return json
                 }
             } catch {
-                // A node that has answered before may be restarting.
-                guard work != nil, error.status == .cannotServe else { throw error }
+                // A node that has answered before may be restarting. Without a limit, a wrong address would never end.
+                guard work != nil || limit != nil, error.status == .cannotServe else { throw error }
                 work = error.message
                 display.show("waiting: \(error.message)", line: "waiting: \(error.message)", at: .now)
             }

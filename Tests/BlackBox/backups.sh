@@ -132,6 +132,7 @@ each DELETE b9
 each PUT a6 newer
 exits 0 '^5 keys written again, 55 keys left alone' restore "$backup" --as-writes a
 exits 0 '^0 keys written again' restore "$backup" --as-writes a
+exits 0 'no value with this prefix' restore "$backup" --as-writes mistyped
 for key in a1 a5; do exits 0 '^0+1$' get "$key"; done
 exits 0 '^newer$' get a6
 exits 1 '' get b9

@@ -259,6 +259,25 @@ import WireFormat
         }
     }
 
+    @Test func `with a limit, wait waits for a node that has yet to start`() async {
+        let late = await toystoreProgram(["wait", "--at-most", "1ms", "--node", "127.0.0.1:1"])
+        #expect(late.status == .cannotServe && late.complaint.contains("toystore: still waiting: cannot get"))
+    }
+
+    @Test(arguments: [true, false])
+    func `a person is asked before a member is removed only if it is running`(isRunning: Bool) async throws {
+        try await StoringNode.run(answering: { request in
+            switch request {
+            case .plan: Self.answer("planned", Self.plan("first"))
+            case .commit: Self.answer("applied", Self.plan("first"))
+            default: Self.status(down: isRunning ? [] : ["bo"])
+            }
+        }) { node in
+            let shown = await node.toystore("remove", "bo", terminal: true, answers: ["n"])
+            #expect(shown.complaint.contains("[y/N]") == isRunning && shown.status == (isRunning ? .no : .success))
+        }
+    }
+
     @Test func `wait waits for members that are down, and names them`() async throws {
         let down = Self.status(down: ["bo", "cleo"])
         let advice = "bo, cleo cannot be reached: start or remove them\n"

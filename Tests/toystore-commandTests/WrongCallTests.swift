@@ -25,6 +25,10 @@ import Testing
         (["wait", "--at-most", "soon"], "“soon” is not a time to wait"),
         (["get", "k", "--timeout", "2m"], "give 1ms to 1m"),
         (["get", "k", "--node", "http://127.0.0.1:7401"], "is a URL"),
+        (["get", "k", "--node", "127.0.0.1,h:x"], "“h:x” is not the address"),
+        (["get", "k", "--node", ""], "“” is not the address"),
+        (["restore", "/dev/null"], "use toystore import"),
+        (["import", "/"], "use toystore restore"),
     ]
 
     @Test(arguments: calls)

@@ -45,12 +45,14 @@ struct Restore: Verb {
 
     func run(on console: Console) async throws(CommandFailure) {
         guard !directory.isEmpty else { throw CommandFailure(.usage, "the name of the directory is empty.") }
+        try ExpectedPath.backup.check(directory)
         guard asWrites == nil || revive == nil else {
             throw CommandFailure(.usage, "give only one of --as-writes, --revive and --no-revive.")
         }
         var prefix: ByteBuffer?
         if let asWrites { prefix = try keyEncoding.decode(asWrites).bytes }
         Self.raiseDescriptorLimit()
+        var isMergedIntoItsCluster = false
         let report = try await cluster.withMembers(on: console, to: "restore \(directory)") { links in
             let backup = try CheckedBackup(at: directory, on: console)
             try checkDamage(of: backup)
@@ -65,10 +67,14 @@ struct Restore: Verb {
                     isSameCluster: backup.manifest.isOf(links.cluster))
                 try await forEachBatch(of: backup, on: console) { try await run.restore($0) }
                 report.add(run)
+                isMergedIntoItsCluster = backup.manifest.isOf(links.cluster) && run.tally.merged > 0
             }
             return report
         }
         try console.write(cluster.json ? report.json : report.text, effect: " The restore is finished.")
+        if isMergedIntoItsCluster {
+            console.remark("keys that were deleted since the backup stay deleted: --as-writes brings them back\n")
+        }
         guard let large = report.tooLarge else { return }
         let names = large.prefix(3).joined(separator: ", ") + (large.count > 3 ? " and \(large.count - 3) more" : "")
         throw CommandFailure(

@@ -43,6 +43,7 @@ struct RestoreReport: Encodable {
         if let written, let present {
             lines.append(
                 "\(Quantity.keys(written)) written again, \(Quantity.keys(present)) left alone for having a value")
+            if written + present == 0 { lines.append("the backup has no value with this prefix") }
         }
         if let merged, merged > 0 || known == 0 && quarantined == 0 {
             lines.append("\(Quantity.keys(merged)) merged at the owners, including deleted ones")

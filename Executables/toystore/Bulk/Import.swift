@@ -32,6 +32,7 @@ struct Import: Verb {
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
     func run(on console: Console) async throws(CommandFailure) {
+        try ExpectedPath.export.check(file)
         var reader = ExportReader(
             file: try LineFile(file, flags: O_RDONLY), prefix: try keyEncoding.decode(prefix).bytes, skippedLines: skip)
         var report = ImportReport()
