@@ -16,8 +16,9 @@ public final class LogEngine: StorageEngine {
         /// its own segment.
         public var segmentByteCount = 64 << 20
         /// The number of bytes that are filled with zeros ahead of the log's end, so that most syncs change no
-        /// metadata.
-        public var preallocationByteCount = 4 << 20
+        /// metadata. Writes wait for these bytes, and replicas need them at nearly the same time, so a quorum does not
+        /// hide a long wait.
+        public var preallocationByteCount = 512 << 10
         /// The size in bytes from which a batch gets no zeros ahead of it: it costs more to write its blocks twice than
         /// to sync the length of the file.
         public var largeBatchByteCount = 192 << 10
