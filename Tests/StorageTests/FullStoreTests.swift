@@ -17,6 +17,7 @@ struct FullStoreTests {
             disk = VirtualFileSystem(capacity: capacity)
             var configuration = LogEngine.Configuration()
             configuration.segmentByteCount = segment
+            configuration.preallocationByteCount = 4 << 20
             configuration.reservedByteCount = reserved
             engine = try LogEngine(disk, directory: "node", configuration: configuration)
         }
