@@ -101,7 +101,7 @@ extension Workload {
         // The client has now seen its own write, and nothing else that it was not shown.
         var known = clients[client].knowledge[key]
         if let context = known.context, clients[client].generator.chance(1, in: 3) {
-            known.stale = (context, known.past)
+            known.stale = (context, known.past, known.unnamed)
         }
         known.context = WriteContext.seen(clients[client].sent).following(dot)
         known.past = write.past
@@ -148,7 +148,7 @@ extension Workload {
         guard history.keys[key].model != .singleWriter else { return }
         var known = clients[client].knowledge[key]
         if let context = known.context, clients[client].generator.chance(1, in: 3) {
-            known.stale = (context, known.past)
+            known.stale = (context, known.past, known.unnamed)
         }
         known.context = object.context
         known.past = past

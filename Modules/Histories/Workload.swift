@@ -17,7 +17,7 @@ package struct Workload {
         /// If the key is a set: the elements that it has seen.
         var elements = WriteSet()
         /// What it knew some time ago.
-        var stale: (context: CausalContext, past: WriteSet)?
+        var stale: (context: CausalContext, past: WriteSet, unnamed: CausalContext)?
         /// All that it has read and written of the key.
         var session = Session()
         /// What it has read and written with strict majorities.
@@ -205,7 +205,9 @@ package struct Workload {
         case 6:
             if let stale = known.stale {
                 count(.staleWrite)
-                write(client, key, node, .seen(stale.context), past: stale.past, strict: isStrict, cluster)
+                write(
+                    client, key, node, .seen(stale.context), past: stale.past, unnamed: stale.unnamed, strict: isStrict,
+                    cluster)
             } else {
                 write(client, key, node, .seen(CausalContext()), past: WriteSet(), strict: isStrict, cluster)
             }
