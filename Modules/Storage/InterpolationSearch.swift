@@ -1,8 +1,8 @@
 /// The search for a token through the levels of a tree.
 ///
-/// At each level, it begins where the token would be if the tokens were evenly spaced, and doubles its steps from
-/// there. This takes O(log d) comparisons if the estimate is off by d: a few neighbors for hashes, and about twice as
-/// many as a binary search for tokens that were chosen to mislead it.
+/// At each level, the search estimates the token's position by linear interpolation, and continues with an exponential
+/// search. If the estimate is off by d, this takes O(log d) comparisons. Hashes need only a few. The worst case needs
+/// about twice as many as a binary search.
 struct InterpolationSearch {
     private let token: UInt64
     /// The approximate range of the tokens at this level. It affects only the speed.

@@ -21,7 +21,7 @@ public struct WriteBatch: Sendable {
         var state = ValueState.lasting
         var replacing: UInt64?
         var mayRepeat: Bool
-        /// Whether this is an object whose key the writer has just looked up in vain. That saves a second search.
+        /// Whether the writer has just found that this object has no record. The engine can then skip a search.
         var isNew = false
 
         var isDrop: Bool { if case nil = value { true } else { false } }

@@ -17,7 +17,7 @@ struct ByteRate: Sendable {
         return ByteRate(bytesPerSecond: Int(number) * unit)
     }
 
-    /// Waits until the time for some bytes has passed since their transfer began.
+    /// Waits until the time for some bytes has passed since their transfer began, which enforces the rate.
     func pause(after byteCount: Int, since began: ContinuousClock.Instant) async throws {
         try await Task.sleep(until: began + .seconds(byteCount) / bytesPerSecond)
     }

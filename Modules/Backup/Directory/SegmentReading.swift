@@ -16,8 +16,8 @@ struct SegmentReading: Sendable {
         check = SegmentCheck(of: segment)
     }
 
-    /// Reads the chunks that start before `end`. They come from the disk and not from the page cache, which would hide
-    /// a bad write. They do not stay in the cache either, where they would displace the data of a node on this host.
+    /// Reads the chunks that start before `end`. It evicts them from the page cache first, because the cache would
+    /// hide a bad write. It evicts them again afterwards, to leave the cache to any node on this host.
     mutating func read(upTo end: Int) throws(StorageFailure) {
         let start = offset
         guard start < end else { return }
