@@ -113,7 +113,7 @@ let package = Package(
         module("Coordinator", ["PlantedBugs", "StateMachines", "Ring", "Causality"]),
         tests("Coordinator", ["StateMachines", "Ring", "Causality"]),
         module("ReplicaHandoff", ["PlantedBugs", "StateMachines", "Ring", "Causality", "Reconciliation"]),
-        tests("ReplicaHandoff", ["StateMachines", "VirtualTime", "Ring", "Causality"]),
+        tests("ReplicaHandoff", ["StateMachines", "VirtualTime", "Ring", "Causality", "WireFormat"]),
         module(
             "AntiEntropy",
             ["PlantedBugs", "StateMachines", "Hashing", "Ring", "Causality", "Reconciliation", "ReplicaHandoff"]),
@@ -129,7 +129,7 @@ let package = Package(
         // Layer 3
         module("Histories", ["StateMachines", "Hashing", "Causality", "Coordinator"]),
         tests("Histories", ["StateMachines", "Causality", "Coordinator"]),
-        module("Storage", ["PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring"]),
+        module("Storage", ["CSystemMemory", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring"]),
         tests("Storage", ["StateMachines", "Hashing", "Ring", "VirtualDisk", "PosixDisk"]),
         module("VirtualDisk", ["StateMachines", "Storage"]),
         tests("VirtualDisk", ["StateMachines", "Storage"]),
@@ -306,7 +306,7 @@ let package = Package(
                 "NodeCore",
             ]),
         tests("ModelChecker"),
-        // A call of the C library that Swift does not show.
+        // Functions for memory that Swift does not show.
         .target(name: "CSystemMemory", path: "Modules/CSystemMemory"),
         module(
             "NodeDaemon",

@@ -74,6 +74,8 @@
     case commitDoesNotSync
     /// A failed sync is retried once, and its success is believed (PostgreSQL's fsync bug, 2018).
     case failedSyncIsRetried
+    /// A checkpoint claims to include what was written between its steps, so that a start does not read that.
+    case checkpointCoversLaterWrites
     /// Data from the disk is served without verifying its checksum.
     case valueIsNotChecked
     /// A failed disk read counts as "not found".

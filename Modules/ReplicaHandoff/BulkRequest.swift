@@ -38,5 +38,5 @@ public enum BulkResponse: Equatable, Sendable {
     /// The ranges to read, and the size of the partitions in bytes. Without ranges, the holder declines.
     case ranges([Range<UInt64>], byteCount: UInt64)
     /// Entries, and the position at which the rest of the range starts.
-    case batch([TransferEntry], next: UInt64)
+    case batch(EncodedEntries, next: UInt64)
 }

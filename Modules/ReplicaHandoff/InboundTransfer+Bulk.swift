@@ -61,11 +61,11 @@ extension InboundTransfer {
                 bulk.giveUp()
                 return true
             }
-            guard case .batch(let entries, _) = response, !entries.isEmpty else { return true }
+            guard case .batch(let entries, _) = response, entries.count > 0 else { return true }
             let merge = tickets.next()
             bulk.merges.append((merge, byteCount))
             throttle.charge(byteCount, at: now)
-            effects.emit(.store(.merge(entries), merge))
+            effects.emit(.store(.mergeBulk(entries, of: bulk.partitions), merge))
         case .answered(_, .differentView, _):
             effects.emit(.exchangeNeeded(with: sources[index].node))
             fallthrough

@@ -249,7 +249,7 @@ extension OutboundTransfer {
                 effects.emit(.store(.dropEntries(pushes[index].push.partition, confirmed), ticket))
             }
         }
-        guard pushes[index].push.phase == .ready, !isPaused, throttle.readyAt <= now else { return }
+        guard pushes[index].push.phase == .ready, mayRead, throttle.readyAt <= now else { return }
         pushes[index].push.proceed(environment(view, now), &tickets, into: &effects)
     }
 

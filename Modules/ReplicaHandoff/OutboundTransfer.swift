@@ -137,7 +137,7 @@ public struct OutboundTransfer: TransferMachine, Sendable {
         // Iterates over the indices because copying a push is expensive.
         for index in pushes.indices {
             consider(pushes[index].push.nextDeadline)
-            if pushes[index].push.phase == .ready, !isPaused {
+            if pushes[index].push.phase == .ready, mayRead {
                 consider(throttle.readyAt)
             }
         }
@@ -145,5 +145,11 @@ public struct OutboundTransfer: TransferMachine, Sendable {
             consider(due.earliest)
         }
         return earliest
+    }
+
+    /// Whether a push may read the store. None does while another lists entries, because the listing may cause a pause.
+    /// So paced work comes as one listing at a time, which takes fewer messages than several shorter ones.
+    var mayRead: Bool {
+        !isPaused && !pushes.indices.contains { if case .scanning = pushes[$0].push.phase { true } else { false } }
     }
 }

@@ -14,6 +14,8 @@ public enum StorageTask: Equatable, Sendable {
     case compareDigest(OfferDigest)
     /// Merge these entries, and answer when they are on disk.
     case merge([TransferEntry])
+    /// The same for a batch of a bulk copy. Entries that are malformed or of other partitions are left out.
+    case mergeBulk(EncodedEntries, of: PartitionSet)
     /// List the tokens and hashes of some partitions, from a token on.
     case scan(PartitionSet, from: UInt64, limit: Int)
     /// Read the objects of these entries: as many, from the first one on, as fit into `byteLimit`, but at least one.

@@ -1,27 +1,31 @@
 public import StateMachines
 
-/// Pauses a node's background work, so that the 99th percentile of its requests' latency stays near its usual value.
+/// Pauses a node's background work, so that the latency of its requests stays near its usual value.
 ///
 /// ```
 ///              work was done, and there are requests
 ///   running ────────────────────────────────────────► paused
 ///      ▲                                                │
-///      └──────── after bytes ÷ rate, at most 1 s ───────┘
+///      └──────── after bytes ÷ rate, and any rest ──────┘
 /// ```
-/// The *baseline* is the last 5 to 10 seconds of requests without background work. A request is *late* if it takes an
-/// eighth longer than their 99th percentile, and more than 2 ms. After each ``window``, the rate rises if fewer than
-/// one in a hundred requests were late, and falls if more were. It also falls if more than one in ten exceed the 90th
-/// percentile in the same way, because a single slow sync during the baseline would otherwise excuse almost anything.
+/// All members that have requests rest at the same time, for half a second in every 1.9. The requests of the last few
+/// rests are the *baseline*. So it follows the load, the speed of the machine and the cost of an extra copy of each
+/// write, but does not include paced work, not even that of other members.
 ///
-/// A backup restores no missing copy, so it gives way earlier: without the margin of an eighth, and for the median too.
+/// After each ``window``, the rate falls if the median, the 90th or the 99th percentile is more than a margin above
+/// that of the baseline and above 2 ms. Otherwise it rises. It starts at its floor, and returns there while there is
+/// too little work to test it.
 ///
-/// The rate never falls below ``minimumRate``. After three seconds near it, requests count for the baseline again. So
-/// if they have become slow for another reason, such as more clients, the baseline follows them and the rate rises.
+/// | work | margin | floor |
+/// |---|---|---|
+/// | transfers and repair | 10 % | 2 MiB/s |
+/// | backups, which restore no missing copy | 5 % | 512 KiB/s |
 public struct TransferPacer: StateMachine, Sendable {
     /// What the pacer is told.
     public enum Event: Sendable {
-        /// Requests were answered with these latencies.
-        case measured(RequestLatencies)
+        /// Requests were answered with these latencies, within one ``TransferPacer/window``. The members' common time
+        /// is in milliseconds since 1970.
+        case measured(RequestLatencies, clusterTime: UInt64)
         /// Background work was done that costs as much as sending this number of bytes.
         case worked(byteCount: Int)
         /// This number of bytes was read for a backup.
@@ -40,41 +44,23 @@ public struct TransferPacer: StateMachine, Sendable {
     public static let window = Duration.milliseconds(100)
     /// The time without reports of latencies after which work runs at full speed.
     public static let idleTime = Duration.seconds(1)
-    /// The lowest rate, in bytes per second.
-    public static let minimumRate = Double(2 << 20)
-    /// The highest rate, at which a full batch still causes a pause.
-    private static let maximumRate = Double(200 << 20)
-    /// Shorter pauses are added up, to save timers. Longer ones would let the requests of other nodes time out.
+    /// Shorter pauses are added up, to save timers. Longer ones would let the requests of other nodes time out. A rest
+    /// may follow.
     private static let pauses = Duration.milliseconds(1)...Duration.seconds(1)
-    /// The latency in nanoseconds that is never late. On a nearly idle node, any work would exceed the baseline.
-    private static let harmlessLatency: Int64 = 2_000_000
-    /// The relative change of the rate for each multiple of the allowed number of late requests.
-    private static let gain = 0.05
-    /// The number of windows in each half of the baseline.
-    private static let baselineWindows = 50
-    /// The number of windows near the lowest rate after which the queues that faster work has caused are gone.
-    private static let settlingWindows = 30
+    /// The time in which each half of the baseline is collected.
+    private static let baselineTime = Duration.seconds(5)
 
-    /// The rate in bytes per second that applies while there are requests.
-    public private(set) var rate = 4 * minimumRate
     /// Whether background work has to wait.
     public private(set) var isPaused = false
+    private(set) var transfers = RateController(minimum: Double(2 << 20), margin: 0.1)
+    private(set) var backups = RateController(minimum: Double(512 << 10), margin: 0.05)
     private var readyAt = Instant.zero
     private var idleAt = Instant.zero
-    /// The time from which requests count as undisturbed. A slow batch can take several windows without a pause.
-    private var quietAt = Instant.zero
-    /// The time until which a backup counts as running.
-    private var backupEndsAt = Instant.zero
-    /// The number of consecutive windows near the lowest rate.
-    private var slowWindows = 0
-    private var current = Window(began: .zero)
-    private var baseline = (older: RequestLatencies(), newer: RequestLatencies(), windows: 0)
-
-    private struct Window {
-        let began: Instant
-        var latencies = RequestLatencies()
-        var hasPaused = false
-    }
+    /// The last time at which requests were reported that lay within a rest.
+    private var undisturbedAt = Instant.zero
+    private var rests = RestSchedule()
+    private var current = (began: Instant.zero, latencies: RequestLatencies())
+    private var baseline = (older: RequestLatencies(), newer: RequestLatencies())
 
     /// Creates a pacer that has seen no requests.
     public init() {}
@@ -85,26 +71,29 @@ public struct TransferPacer: StateMachine, Sendable {
     /// Returns how many bytes a batch should have at most. A request may have to wait for a whole batch, so batches
     /// shrink with the rate.
     public func batchByteLimit(at now: Instant) -> Int {
-        now < idleAt ? max(Int(rate) / 128, 64 << 10) : .max
+        now < idleAt ? max(Int(transfers.rate) / 128, 64 << 10) : .max
     }
 
     /// Handles an event in O(1).
     public mutating func receive(_ event: consuming Event, at now: Instant, into effects: inout Effects<Effect>) {
         switch consume event {
-        case .measured(let latencies):
+        case .measured(let latencies, let clusterTime):
+            rests.align(with: clusterTime, at: now)
             if now < idleAt {
-                current.latencies.merge(latencies)
-                if current.began.advanced(by: Self.window) <= now { endWindow(at: now) }
+                count(latencies, at: now)
             } else {
                 // These requests may have met work at full speed, so they do not count.
-                current = Window(began: now)
+                current = (now, RequestLatencies())
+                transfers.restart(at: 0)
+                backups.restart(at: 0)
             }
             idleAt = now.advanced(by: Self.idleTime)
         case .worked(let byteCount):
-            charge(byteCount, at: now, into: &effects)
+            if pause(for: byteCount, rate: transfers.rate, at: now, into: &effects) { transfers.pauseEnd = readyAt }
         case .backedUp(let byteCount):
-            backupEndsAt = now.advanced(by: Self.idleTime)
-            charge(byteCount, at: now, into: &effects)
+            // A pause stops all work, so the long ones of a slow backup would hold up a transfer.
+            let rate = max(backups.rate, transfers.isWorking(at: now) ? transfers.rate : 0)
+            if pause(for: byteCount, rate: rate, at: now, into: &effects) { backups.pauseEnd = readyAt }
         }
     }
 
@@ -115,43 +104,42 @@ public struct TransferPacer: StateMachine, Sendable {
         effects.emit(.resume)
     }
 
-    private mutating func charge(_ byteCount: Int, at now: Instant, into effects: inout Effects<Effect>) {
-        guard now < idleAt, byteCount > 0 else { return }
+    /// Delays further work by the time that these bytes take. Returns whether that has begun or extended a pause.
+    private mutating func pause(
+        for byteCount: Int, rate: Double, at now: Instant, into effects: inout Effects<Effect>
+    ) -> Bool {
+        guard now < idleAt, byteCount > 0 else { return false }
         let cost = min(Double(byteCount) / rate * 1e9, Double(Self.pauses.upperBound.nanoseconds))
-        readyAt = min(
-            max(readyAt, now).advanced(byNanoseconds: Int64(cost)), now.advanced(by: Self.pauses.upperBound))
-        guard !isPaused, now.advanced(by: Self.pauses.lowerBound) <= readyAt else { return }
-        isPaused = true
-        current.hasPaused = true
-        quietAt = readyAt.advanced(by: Self.idleTime)
-        effects.emit(.pause)
+        let end = max(readyAt, now).advanced(byNanoseconds: Int64(cost))
+        readyAt = rests.workingTime(from: min(end, now.advanced(by: Self.pauses.upperBound)))
+        if !isPaused, now.advanced(by: Self.pauses.lowerBound) <= readyAt {
+            isPaused = true
+            effects.emit(.pause)
+        }
+        return isPaused
     }
 
-    private mutating func endWindow(at now: Instant) {
-        let ended = current
-        current = Window(began: now, hasPaused: isPaused)
-        guard ended.latencies.count > 0 else { return }
-        slowWindows = rate < 2 * Self.minimumRate ? slowWindows + 1 : 0
-        if quietAt <= now || slowWindows > Self.settlingWindows {
-            if baseline.windows == Self.baselineWindows {
-                baseline = (baseline.newer, RequestLatencies(), 0)
+    private mutating func count(_ latencies: RequestLatencies, at now: Instant) {
+        guard latencies.count > 0 else { return }
+        let isUndisturbed = rests.isQuiet(from: latencies.began, to: latencies.ended)
+        if isUndisturbed { undisturbedAt = now }
+        // Requests that outlast a rest may have waited behind background work, but not if that has long been minimal.
+        let acceptsSlowRequests =
+            max(transfers.rate, backups.rate) < 2 * transfers.minimum
+            && undisturbedAt.advanced(by: Self.baselineTime * 2) <= now
+        if isUndisturbed || acceptsSlowRequests && rests.isQuiet(from: latencies.ended, to: latencies.ended) {
+            if baseline.newer.count > 0, baseline.newer.began.advanced(by: Self.baselineTime) <= now {
+                baseline = (baseline.newer, RequestLatencies())
             }
-            baseline.newer.merge(ended.latencies)
-            baseline.windows += 1
+            baseline.newer.merge(latencies)
+            return
         }
-        guard ended.hasPaused else { return }
+        current.latencies.merge(latencies)
+        guard current.began.advanced(by: Self.window) <= now else { return }
         var usual = baseline.older
         usual.merge(baseline.newer)
-        let isBackup = now < backupEndsAt
-        /// Returns the number of late requests, as a multiple of the number that a percentile allows.
-        func lateness(at percent: Int) -> Double {
-            let limit = usual.percentile(percent) / 8 * (isBackup ? 8 : 9)
-            let late = ended.latencies.count(above: max(limit, Self.harmlessLatency))
-            return Double(100 * late) / Double(ended.latencies.count * (100 - percent))
-        }
-        let worst = max(isBackup ? lateness(at: 50) : 0, lateness(at: 90), lateness(at: 99))
-        // One slow sync delays many requests, so a single window can at most halve the rate.
-        let divisor = min(1 + Self.gain * (worst - 1), 2)
-        rate = min(max(rate / divisor, Self.minimumRate), Self.maximumRate)
+        transfers.endWindow(current.latencies, since: current.began, usual: usual, at: now)
+        backups.endWindow(current.latencies, since: current.began, usual: usual, at: now)
+        current = (now, RequestLatencies())
     }
 }

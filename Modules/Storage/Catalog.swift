@@ -98,6 +98,13 @@ struct Catalog: ~Copyable {
         indexes.slot(of: token, sequence: sequence, in: space)
     }
 
+    /// Prefetches the objects' index in a loop over `count` items. Call it with each index before its item is used.
+    @inline(__always)
+    func prefetch(at index: Int, of count: Int, token: (_ index: Int) -> UInt64?) {
+        guard index.isMultiple(of: TokenIndex.prefetchCount), count - index > 1 else { return }
+        self[.objects].prefetch((index..<count).prefix(TokenIndex.prefetchCount).compactMap(token))
+    }
+
     /// Returns the index in ``segments`` of the first segment with at least this number.
     func lowerBound(of number: UInt32) -> Int {
         var low = 0

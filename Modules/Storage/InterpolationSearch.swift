@@ -47,8 +47,9 @@ struct InterpolationSearch {
         return above
     }
 
+    /// Returns where the token should be among `count` others, of which there is at least one.
     @inline(__always)
-    private func estimate(among count: Int) -> Int {
+    func estimate(among count: Int) -> Int {
         guard token > low else { return 0 }
         guard token < high else { return count - 1 }
         // Signed integers convert faster. The divisor is at least 1.

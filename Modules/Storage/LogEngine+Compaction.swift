@@ -193,7 +193,8 @@ extension LogEngine {
     ) -> [(item: SegmentImage.Item, slot: Slot)] {
         catalog.withLock { catalog in
             var live: [(item: SegmentImage.Item, slot: Slot)] = []
-            for item in items {
+            for (index, item) in items.enumerated() {
+                catalog.prefetch(at: index, of: items.count) { items[$0].head.token }
                 let (space, token) = (item.head.space, item.head.token)
                 guard
                     let slot = catalog.slot(of: token, sequence: item.head.sequence, in: space),

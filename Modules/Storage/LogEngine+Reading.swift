@@ -143,6 +143,11 @@ extension LogEngine {
         for (_, candidate) in (try? locate(entries, in: space)) ?? [] { candidate.prefetch() }
     }
 
+    /// Loads parts of the index into the processor's caches (``StorageEngine/prefetchIndex(_:)``).
+    public func prefetchIndex(_ tokens: [UInt64]) {
+        catalog.withLock { $0[.objects].prefetch(tokens) }
+    }
+
     /// Returns where the entries are now, sorted by their place on disk.
     private func locate(
         _ entries: [IndexEntry], in space: Space

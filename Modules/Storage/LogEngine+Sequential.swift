@@ -44,7 +44,15 @@ extension LogEngine {
             segment.number, stop > image.start ? min(stop, offsets.upperBound) : offsets.upperBound)
         if !PlantedBug.bulkCopyHasReplacedRecords.isPlanted {
             catalog.withLock { catalog in
-                records.removeAll { catalog.slot(of: $0.token, sequence: $0.sequence, in: .objects) == nil }
+                var liveCount = 0
+                for index in records.indices {
+                    catalog.prefetch(at: index, of: records.count) { records[$0].token }
+                    guard catalog.slot(of: records[index].token, sequence: records[index].sequence, in: .objects) != nil
+                    else { continue }
+                    records.swapAt(liveCount, index)
+                    liveCount += 1
+                }
+                records.removeLast(records.count - liveCount)
             }
         }
         return (records, next..<range.upperBound)

@@ -133,6 +133,9 @@ extension LogEngine {
             let hasDrops = catalog[.objects].dropCount > 0
             for index in batch.operations.indices {
                 plans.append(Plan(replaced: nil, oldest: floor))
+                catalog.prefetch(at: index, of: batch.count) {
+                    batch.operations[$0].isNew && !hasDrops ? nil : batch.operations[$0].token
+                }
                 // A key without a record may still have a drop, which a new record replaces.
                 if batch.operations[index].isNew, !hasDrops { continue }
                 var candidates: [Candidate] = []
@@ -219,7 +222,10 @@ extension LogEngine {
     ) {
         var waiting: [(barrier: UInt32, name: Writer.DropName)] = []
         catalog.withLock { catalog in
-            for (index, operation) in batch.operations.enumerated() where !plans[index].isSkipped {
+            for (index, operation) in batch.operations.enumerated() {
+                // The wait for the disk has displaced what the plan has read.
+                catalog.prefetch(at: index, of: batch.count) { batch.operations[$0].token }
+                if plans[index].isSkipped { continue }
                 let sequence = first + UInt64(index)
                 let (space, token) = (operation.space, operation.token)
                 var isReplaced = false
@@ -229,7 +235,7 @@ extension LogEngine {
                 for other in plans[index].others {
                     catalog.remove(token, sequence: other.sequence, in: space)
                 }
-                if !isReplaced, index > 0 {
+                if !isReplaced, !operation.isNew, index > 0 {
                     // An earlier operation of this batch may have put the same key.
                     var earlier: UInt64?
                     catalog.forEachSlot(of: token, in: space) { slot in

@@ -132,6 +132,7 @@ public final class LogEngine: StorageEngine {
     public func close() throws(StorageFailure) {
         try writer.withLock { (writer: inout sending Writer) throws(StorageFailure) in
             guard !writer.isClosed else { return }
+            discardDraft(&writer)
             defer {
                 writer.isClosed = true
                 writer.active = nil
@@ -145,9 +146,11 @@ public final class LogEngine: StorageEngine {
             try rewriteUnsyncedTails(&writer)
             try syncActive(&writer)
             do throws(StorageFailure) {
-                try writeCheckpoint(&writer)
-            } catch .full {
+                try writeCheckpoint(budget: .max, &writer)
+            } catch {
+                discardDraft(&writer)
                 // The previous checkpoint and the log after it have the same content. The next start only takes longer.
+                guard error == .full else { throw error }
             }
             guard !writer.hasRefused else { return }
             try saveManifest(&writer, isClean: true)
@@ -198,6 +201,8 @@ struct Writer: Sendable {
     var checkpoint: Manifest.Checkpoint?
     /// The number of index entries in the checkpoint.
     var checkpointEntryCount = 0
+    /// The next checkpoint, while it is being written.
+    var draft: CheckpointDraft?
     /// The drops that wait for a segment to be deleted. Only looked up, never iterated.
     var waiting: [UInt32: [DropName]] = [:]
     var compaction: Compaction?

@@ -50,6 +50,10 @@ public protocol StorageEngine: AnyObject, Sendable {
     /// Starts to load the records of these entries into memory, and does not wait for them.
     func prefetch(_ entries: [IndexEntry], in space: Space)
 
+    /// Loads the parts of the objects' index that have these tokens into the processor's caches. In a large index, this
+    /// is several times as fast as one miss after another. Call it with a few dozen, just before they are used.
+    func prefetchIndex(_ tokens: [UInt64])
+
     /// Divides the log as it is now into at most `count` ranges of positions, of about the same size. Returns none if
     /// the engine has no log.
     func logRanges(count: Int) -> [Range<UInt64>]
@@ -86,6 +90,12 @@ public protocol StorageEngine: AnyObject, Sendable {
     /// Writes the index to disk, so that the next start does not have to read the log before this point. O(keys).
     func checkpoint() throws(StorageFailure)
 
+    /// Writes about `budget` bytes of a checkpoint, and returns whether it is complete. The first step fixes its
+    /// content, and batches may be appended between the steps. After a failure, the next step begins again.
+    ///
+    /// Until the end, each batch may copy about 2 KiB of the index for each of its operations.
+    func checkpointStep(budget: Int) throws(StorageFailure) -> Bool
+
     /// The sequence number below which records may have been lost without a trace, or 0 if none were. A key that is not
     /// found, or is found in an older state, may have been among them. This is remembered over restarts.
     var lossSequence: UInt64 { get }
@@ -121,6 +131,15 @@ public protocol StorageEngine: AnyObject, Sendable {
 extension StorageEngine {
     /// Does nothing.
     public func prefetch(_ entries: [IndexEntry], in space: Space) {}
+
+    /// Does nothing.
+    public func prefetchIndex(_ tokens: [UInt64]) {}
+
+    /// Writes the whole checkpoint.
+    public func checkpointStep(budget: Int) throws(StorageFailure) -> Bool {
+        try checkpoint()
+        return true
+    }
 
     /// Returns no ranges.
     public func logRanges(count: Int) -> [Range<UInt64>] { [] }

@@ -41,7 +41,17 @@ struct TokenIndex: ~Copyable {
     struct Branch {
         /// The same as that of its first leaf.
         var first: UInt64
-        var leaves: [Leaf]
+        var leaves: [Leaf] {
+            didSet { count = leaves.count }
+        }
+        /// The number of leaves, for the same reason as in a leaf.
+        private(set) var count: Int
+
+        init(first: UInt64, leaves: [Leaf]) {
+            self.first = first
+            self.leaves = leaves
+            count = leaves.count
+        }
     }
 
     /// A position in the index. It is valid until the next change.
@@ -160,7 +170,7 @@ extension TokenIndex {
         // Take the last leaf that begins below the token, because equal tokens may begin at its end.
         var search = InterpolationSearch(for: token)
         let branch = search.descend(among: branches.count) { branches[$0].first }
-        let leaf = search.descend(among: branches[branch].leaves.count) { branches[branch].leaves[$0].first }
+        let leaf = search.descend(among: branches[branch].count) { branches[branch].leaves[$0].first }
         let entry = search.countBelow(among: branches[branch].leaves[leaf].count) {
             branches[branch].leaves[leaf].entries[$0].token
         }

@@ -23,6 +23,8 @@ public struct WriteBatch: Sendable {
         var mayRepeat: Bool
         /// Whether the writer has just found that this object has no record. The engine can then skip a search.
         var isNew = false
+        /// Where the value is in the shared buffer, until it is attached.
+        var place: Range<Int>?
 
         var isDrop: Bool { if case nil = value { true } else { false } }
         var byteCounts: (key: Int, value: Int) { (key.readableBytes, value?.readableBytes ?? 0) }
@@ -32,9 +34,8 @@ public struct WriteBatch: Sendable {
     /// What the bytes are written for; if `nil`, this follows from the operations.
     var use: SpaceUse?
 
-    /// The values that were encoded in place, one after the other, and the operations to which they belong.
+    /// The values that were encoded in place, one after the other.
     private var values = ByteBuffer()
-    private var unattached: [(operation: Int, offset: Int, byteCount: Int)] = []
     /// The size up to which ``values`` grows, in bytes.
     private static let valuesByteLimit = 8 << 20
 
@@ -80,7 +81,6 @@ public struct WriteBatch: Sendable {
     /// Removes all operations, and keeps the memory for further ones.
     public mutating func removeAll() {
         operations.removeAll(keepingCapacity: true)
-        unattached.removeAll(keepingCapacity: true)
         values.clear()
     }
 }
@@ -97,16 +97,23 @@ extension WriteBatch {
             return value.readableBytes
         }
         values.writeFields(byteLimit: byteLimit, body)
-        unattached.append((operations.count - 1, offset, values.writerIndex - offset))
+        operations[operations.count - 1].place = offset..<values.writerIndex
         return values.writerIndex - offset
+    }
+
+    /// Returns the value of an operation, or `nil` for a drop. Copies it if it is not attached yet.
+    func value(ofOperation index: Int) -> ByteBuffer? {
+        guard let place = operations[index].place else { return operations[index].value }
+        // A slice would make the next value copy the whole buffer.
+        return values.viewBytes(at: place.lowerBound, length: place.count).map { ByteBuffer(bytes: $0) }
     }
 
     /// Gives the operations their slices of the shared buffer. Before this, each further value would copy that buffer.
     mutating func attachValues() {
-        for (operation, offset, byteCount) in unattached {
-            operations[operation].value = values.getSlice(at: offset, length: byteCount)
+        for index in operations.indices {
+            guard let place = operations[index].place.take() else { continue }
+            operations[index].value = values.getSlice(at: place.lowerBound, length: place.count)
         }
-        unattached.removeAll(keepingCapacity: true)
     }
 
     /// Which part of the reserve the batch may use. A batch that only drops frees space, so it may use more.

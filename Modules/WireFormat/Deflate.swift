@@ -13,7 +13,7 @@ enum Deflate {
     /// Returns the CRC-32 of RFC 1952.
     static func checksum(of bytes: ByteBuffer) -> UInt32 {
         bytes.withUnsafeReadableBytes { bytes in
-            UInt32(truncatingIfNeeded: crc32_z(0, bytes.bindMemory(to: UInt8.self).baseAddress, bytes.count))
+            toystore_crc32(bytes.bindMemory(to: UInt8.self).baseAddress, bytes.count)
         }
     }
 
@@ -41,7 +41,20 @@ enum Deflate {
         guard plain.readableBytes >= 4 * sampleByteCount,
             let sample = plain.getSlice(at: middle, length: sampleByteCount)
         else { return true }
-        return compress(sample).readableBytes <= sampleByteCount / 8 * 7
+        return hasRepetitions(sample) && compress(sample).readableBytes <= sampleByteCount / 8 * 7
+    }
+
+    /// Returns whether more than a tenth of the pairs of adjacent bytes in a sample have occurred before. In random
+    /// bytes, 3 % have. Both matches and an uneven distribution raise that, and this is far cheaper than zlib.
+    private static func hasRepetitions(_ sample: ByteBuffer) -> Bool {
+        var seen = [UInt64](repeating: 0, count: 1 << 10)
+        sample.withUnsafeReadableBytes { bytes in
+            for offset in 0..<bytes.count - 1 {
+                let pair = Int(bytes.loadUnaligned(fromByteOffset: offset, as: UInt16.self))
+                seen[pair >> 6] |= 1 &<< UInt64(pair & 63)
+            }
+        }
+        return seen.reduce(0) { $0 + $1.nonzeroBitCount } < sample.readableBytes / 10 * 9
     }
 
     private static func compress(_ plain: ByteBuffer) -> ByteBuffer {

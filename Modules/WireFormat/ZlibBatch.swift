@@ -72,6 +72,18 @@ public struct ZlibBatch: Hashable, Sendable {
         decoding buffer: inout ByteBuffer, byteLimit: Int = Self.defaultByteLimit,
         entryLimit: Int = Self.defaultEntryLimit
     ) throws(DecodingFailure) {
+        var plain = try Self.decodePrefixed(from: &buffer, byteLimit: byteLimit)
+        let plainCount = plain.readableBytes
+        entries = []
+        while plain.readableBytes > 0 {
+            // An empty entry takes one byte here, but a whole buffer in memory.
+            guard entries.count < entryLimit else { throw .tooLarge("batch entries", limit: entryLimit) }
+            entries.append(try plain.decodePrefixed(limit: plainCount, "batch entry"))
+        }
+    }
+
+    /// Decodes a container, and returns its entries with their length prefixes.
+    static func decodePrefixed(from buffer: inout ByteBuffer, byteLimit: Int) throws(DecodingFailure) -> ByteBuffer {
         guard try buffer.decodeInteger(as: UInt32.self, "batch magic") == Self.magic else {
             throw .invalid("batch magic")
         }
@@ -87,15 +99,10 @@ public struct ZlibBatch: Hashable, Sendable {
         guard plainCount <= compressedCount * Self.mostExpansion + Self.expansionSlack else {
             throw .invalid("batch length")
         }
-        guard var plain = Deflate.decompress(compressed, byteCount: plainCount) else {
+        guard let plain = Deflate.decompress(compressed, byteCount: plainCount) else {
             throw .invalid("compressed bytes")
         }
         guard Deflate.checksum(of: plain) == checksum else { throw .invalid("batch checksum") }
-        entries = []
-        while plain.readableBytes > 0 {
-            // An empty entry takes one byte here, but a whole buffer in memory.
-            guard entries.count < entryLimit else { throw .tooLarge("batch entries", limit: entryLimit) }
-            entries.append(try plain.decodePrefixed(limit: plainCount, "batch entry"))
-        }
+        return plain
     }
 }

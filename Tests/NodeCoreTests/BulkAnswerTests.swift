@@ -7,6 +7,7 @@ import StateMachines
 import Storage
 import Testing
 import VirtualDisk
+import WireFormat
 
 /// When a holder agrees to a bulk copy, and what it sends.
 @Suite struct BulkAnswerTests {
@@ -68,7 +69,27 @@ import VirtualDisk
         let answer = ask(store, .read(0..<UInt64.max, byteLimit: .max), partitions: 16)
         guard case .bulk(.batch(let entries, _)) = answer else { throw StorageFailure.damaged }
         #expect((30...HandoffLimits.batchBytes / 2000).contains(entries.count))
-        #expect(
-            entries.allSatisfy { ring.tokenSpace.partition(of: ring.tokenSpace.token(of: $0.key).value).index < 16 })
+        var partitions: [UInt32] = []
+        entries.forEach { partitions.append(partition(of: $0.key).index) }
+        #expect(partitions.count == entries.count && partitions.allSatisfy { $0 < 16 })
+        let bytes = store.reader.usage(of: 0...UInt64.max).bytes / 640 * entries.count
+        #expect(abs(entries.storedByteCount - bytes) < bytes / 100)
+    }
+
+    @Test func `a receiver stores only the entries of its partitions, and leaves out malformed ones`() throws {
+        var entries = EncodedEntries()
+        entries.append(key: ByteBuffer(integer: -1), encodedObject: ByteBuffer(string: "no object"), generation: .first)
+        var object = ByteBuffer()
+        Object().encode(into: &object)
+        let keys = (0..<64).map { ByteBuffer(integer: $0) }
+        for key in keys { entries.append(key: key, encodedObject: object, generation: .first) }
+        let wanted = PartitionSet.all(of: 32).filtered { $0.index < 16 || $0 == partition(of: ByteBuffer(integer: -1)) }
+        let operations = try #require(StorageTask.mergeBulk(entries, of: wanted).operations(in: ring.tokenSpace))
+        let merged = operations.map { if case .merge(_, let key, _, _) = $0 { key } else { ByteBuffer() } }
+        #expect(merged == keys.filter { wanted.contains(partition(of: $0)) })
+    }
+
+    private func partition(of key: ByteBuffer) -> PartitionID {
+        ring.tokenSpace.partition(of: ring.tokenSpace.token(of: key).value)
     }
 }

@@ -171,7 +171,7 @@ extension KeyTrace {
             batch.refused.contains(partition)
                 ? "refused" : (batch.entries.map { text(of: $0.object) } + ["that is all"]).joined(separator: "; ")
         case .bulk(.ranges(let ranges, _)): ranges.isEmpty ? "not worth it" : "the ranges of my log"
-        case .bulk(.batch(let entries, _)): entries.map { text(of: $0.object) }.joined(separator: "; ")
+        case .bulk(.batch(let entries, _)): entries.decoded.map { text(of: $0.object) }.joined(separator: "; ")
         case .wanted(let places): places.isEmpty ? "the same, on disk" : "different: send me yours"
         case .inspected(.loaded(let entries, _)): entries.map { text(of: $0.object) }.joined(separator: ", ")
         case .inspected(.cells): "my cells"
@@ -183,5 +183,13 @@ extension KeyTrace {
         case .busy: "busy"
         case .failed: "failed"
         }
+    }
+}
+
+extension EncodedEntries {
+    fileprivate var decoded: [TransferEntry] {
+        var entries: [TransferEntry] = []
+        forEach { entries.append($0) }
+        return entries
     }
 }

@@ -36,11 +36,13 @@ import VirtualDisk
     /// A store that syncs once a second instead of at each commit.
     private struct Bench: ~Copyable {
         let disk = VirtualFileSystem()
+        let engine: any StorageEngine
         var maintenance: StoreMaintenance
         var observations = Effects<StoreObservation>()
 
         init() throws {
             let node = try StoreFixture(on: disk, durability: .none)
+            engine = node.engine
             var policy = MaintenancePolicy()
             policy.syncInterval = .seconds(1)
             maintenance = StoreMaintenance(of: node.store, on: node.engine, policy: policy, at: MaintenanceTests.start)
@@ -72,6 +74,30 @@ import VirtualDisk
         #expect(try bench.keysAfterPowerCut() == 1)
         bench.maintenance.tick(at: Self.start.advanced(by: .seconds(2)), into: &bench.observations)
         #expect(try bench.keysAfterPowerCut() == 2)
+    }
+
+    @Test(arguments: [true, false])
+    func `a checkpoint takes one step between two commits, and the rest when nothing waits`(isIdle: Bool) throws {
+        var bench = try Bench()
+        for number in 0..<200 as Range<UInt64> { bench.put(number) }
+        var policy = MaintenancePolicy()
+        (policy.idleByteCount, policy.idleInterval, policy.checkpointStep) = (0, .zero, 1)
+        policy.wrote(1 << 20)
+        var maintenance = StoreMaintenance(of: bench.maintenance.store, on: bench.engine, policy: policy, at: .zero)
+        var observations = Effects<StoreObservation>()
+        var (steps, isComplete) = (0, false)
+        maintenance.tick(at: Self.start.advanced(by: policy.checkInterval), into: &observations)
+        while !isComplete, steps < 100 {
+            steps += 1
+            maintenance.maintainBetweenWrites(at: Self.start, into: &observations)
+            maintenance.reclaim(into: &observations, clock: { Self.start }, while: { isIdle })
+            isComplete = observations.takeAll().contains { if case .checkpointed = $0 { true } else { false } }
+        }
+        #expect((isIdle ? 1...1 : 4...9).contains(steps))
+    }
+
+    @Test func `a large commit is followed by a large step of the checkpoint, to limit the copies of the index`() {
+        #expect([0, 32, 320].map(MaintenancePolicy().checkpointBudget) == [256 << 10, 256 << 10, 2560 << 10])
     }
 
     @Test func `a store is idle after a whole interval without a write, and then gives garbage back`() throws {

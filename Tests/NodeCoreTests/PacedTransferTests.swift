@@ -9,7 +9,7 @@ import Testing
 
 /// How latencies reach the pacer, and what its pauses stop.
 @Suite struct PacedTransferTests {
-    @Test(arguments: [(10, [11, 10, 10]), (500, [])])
+    @Test(arguments: [(10, [10, 10, 10]), (500, [])])
     func `a shard reports latencies once per window, unless it is nearly idle`(milliseconds: Int, counts: [Int]) throws
     {
         var run = try RequestShardTests.Run()
@@ -32,7 +32,7 @@ import Testing
         let control = Self.control()
         var effects = Effects<ControlEffect>()
         if hasRequests { control.receive(.measured(RequestLatencies()), at: .zero, into: &effects) }
-        control.receive(.backupRead(byteCount: 1 << 20), at: .zero, into: &effects)
+        control.receive(.backupRead(byteCount: 1 << 16), at: .zero, into: &effects)
         #expect(control.pauseEnd == (hasRequests ? Instant.zero.advanced(by: .milliseconds(125)) : nil))
     }
 
@@ -41,7 +41,7 @@ import Testing
         var effects = Effects<ControlEffect>()
         let end = Instant.zero.advanced(by: .milliseconds(125))
         control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
-        for _ in 0..<2 { control.receive(.backupRead(byteCount: 1 << 20), at: .zero, into: &effects) }
+        for _ in 0..<2 { control.receive(.backupRead(byteCount: 1 << 16), at: .zero, into: &effects) }
         #expect(control.pauseEnd == end)
         let pull = PullRequest(
             partitions: .all(of: control.view.ring.configuration.partitions), from: 0, byteLimit: 1, epoch: .zero)
@@ -49,16 +49,16 @@ import Testing
         control.receive(
             .handoffRequested(.pull(pull), from: NodeID(high: 2, low: 2), caller), at: .zero, into: &effects)
         _ = effects.takeAll()
-        control.receive(.backupRead(byteCount: 1 << 20), at: end, into: &effects)
+        control.receive(.backupRead(byteCount: 1 << 16), at: end, into: &effects)
         #expect(effects.takeAll().contains { if case .storage(.pull, _) = $0 { true } else { false } })
         #expect(control.pauseEnd == end.advanced(by: .milliseconds(125)))
     }
 
-    @Test(arguments: [(true, 125), (false, 375)])
+    @Test(arguments: [(true, 125), (false, 750)])
     func `listed entries cause a longer pause if they will be dropped`(isHeld: Bool, milliseconds: Int) {
         let control = Self.control(isHolder: isHeld)
         var effects = Effects<ControlEffect>()
-        let entries = (0..<4096).map { OfferRequest.Entry(token: $0, hash: 0) }
+        let entries = (0..<1024).map { OfferRequest.Entry(token: $0, hash: 0) }
         control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
         control.receive(
             .stored(.transfer(.outbound, .ignored), .scanned(entries, next: nil)), at: .zero, into: &effects)

@@ -2,6 +2,7 @@ import ReplicaHandoff
 import Ring
 import StateMachines
 import Testing
+import WireFormat
 
 /// The copies in the order of a holder's log that come before the pulls.
 @Suite struct BulkCopyTests {
@@ -47,7 +48,7 @@ import Testing
         func answer(_ response: HandoffResponse) {
             tell(.answered(requests.removeFirst().ticket, response, byteCount: 500))
         }
-        func send(_ token: UInt64, next: UInt64) { answer(.bulk(.batch([entry(token)], next: next))) }
+        func send(_ token: UInt64, next: UInt64) { answer(.bulk(.batch(EncodedEntries([entry(token)]), next: next))) }
         func store(_ answer: StorageAnswer = .done) { tell(.stored(merges.removeFirst(), answer)) }
 
         private func take(_ effects: [TransferEffect]) {
@@ -57,7 +58,7 @@ import Testing
                     let answer = listing
                     listing = .scanned([], next: nil)
                     tell(.stored(ticket, answer))
-                case .store(.merge, let ticket): merges.append(ticket)
+                case .store(.mergeBulk, let ticket): merges.append(ticket)
                 case .send(.bulk(let request), _, let ticket): requests.append((request.step, ticket))
                 case .send(.pull, let holder, _): pulls.append(holder.low)
                 default: others.append(effect)
@@ -124,7 +125,7 @@ import Testing
         #expect(run.requests.isEmpty && run.pulls.count == 1)
     }
 
-    @Test(arguments: [BulkResponse.batch([], next: 3), .ranges([0..<1], byteCount: 1)])
+    @Test(arguments: [BulkResponse.batch(EncodedEntries(), next: 3), .ranges([0..<1], byteCount: 1)])
     func `a response without progress ends the copy`(response: BulkResponse) {
         let run = Run(ranges: 3..<10)
         run.answer(.bulk(response))

@@ -40,6 +40,22 @@ import Testing
         return bench
     }
 
+    @Test("One partition is listed at a time, so that the pause after it holds back the others")
+    func oneListingAtATime() {
+        let bench = bench()
+        let others = [node(2), node(3)]
+        let view = TransferView(
+            own: node(1), epoch: epoch, partitionCount: 4, members: [node(1)] + others, isReachable: { _ in true }
+        ) { _ in (others, others) }
+        _ = bench.tell(.viewChanged(view))
+        let inventory = StoreInventory(partitions: partitions(0, 1), hintRecipients: [], dirtyPartitions: [])
+        #expect(bench.tell(.inventory(inventory)) == [.store(.scan(partitions(0), from: 0, limit: 1024), ticket(1))])
+        #expect(bench.machine.nextDeadline == nil)
+        _ = bench.tell(.paused(true))
+        #expect(bench.tell(.stored(ticket(1), .scanned(entries, next: nil))) == [offer(to: 2, 2), offer(to: 3, 3)])
+        #expect(bench.tell(.paused(false)) == [.store(.scan(partitions(1), from: 1 << 62, limit: 1024), ticket(4))])
+    }
+
     @Test("A former owner holds the partition until every owner has all of its entries, and then drops them")
     func relinquish() {
         let bench = releasable()
@@ -94,12 +110,12 @@ import Testing
             own: node(1), epoch: epoch, partitionCount: 4, members: (1...2).map(node), isReachable: { _ in true }
         ) { _ in ([node(2)], (1...2).map(node)) }
         _ = bench.tell(.viewAdopted(epoch))
-        #expect(bench.tell(.viewChanged(view)).count == 4)
-        for number: UInt64 in [1, 2] { #expect(bench.tell(.stored(ticket(number), .scanned([], next: nil))).isEmpty) }
+        #expect(bench.tell(.viewChanged(view)).count == 1)
+        for number: UInt64 in [1, 2] { _ = bench.tell(.stored(ticket(number), .scanned([], next: nil))) }
         #expect(bench.tell(.viewChanged(view)).isEmpty)
         #expect(bench.wait() == [.relinquish(partitions(0, 1))])
         #expect(bench.now == .zero.advanced(by: .seconds(4)))
-        for number: UInt64 in [3, 4] { #expect(bench.tell(.stored(ticket(number), .scanned([], next: nil))).isEmpty) }
+        for number: UInt64 in [3, 4] { _ = bench.tell(.stored(ticket(number), .scanned([], next: nil))) }
         #expect(bench.wait() == [.relinquish(partitions(0, 1, 2, 3))])
         #expect(bench.now == .zero.advanced(by: .milliseconds(4500)))
     }

@@ -3,6 +3,7 @@ import ReplicaHandoff
 import Ring
 import StateMachines
 import VirtualTime
+import WireFormat
 
 extension World {
     // MARK: Time
@@ -117,6 +118,9 @@ extension World {
         case .merge(let entries):
             store(entries, at: id)
             return .done
+        case .mergeBulk(let entries, _):
+            entries.forEach { store([$0], at: id) }
+            return .done
         case .scan(let partitions, let from, let limit):
             let all = objects.filter { entry in
                 partitions.contains(PartitionID(index: Self.partition(entry.key))) && entry.key >= from
@@ -198,7 +202,8 @@ extension World {
                 let rest = log.filter { range.contains($0.key.byteSwapped) }
                 let page = rest.prefix(2).map { TransferEntry(key: key($0.key), object: $0.value) }
                 pulledEntryCount += page.count
-                return .bulk(.batch(page, next: rest.count > 2 ? rest[2].key.byteSwapped : range.upperBound))
+                return .bulk(
+                    .batch(EncodedEntries(page), next: rest.count > 2 ? rest[2].key.byteSwapped : range.upperBound))
             }
         case .inspect, .direct, .reap:
             return .failed

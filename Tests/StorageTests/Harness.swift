@@ -170,7 +170,9 @@ struct Harness {
     mutating func step() {
         switch generator.below(20) {
         case 0..<14: append()
-        case 14, 15, 16: _ = try? engine.compactStep(budget: 4 << 10)
+        case 14, 15, 16:
+            _ = try? engine.checkpointStep(budget: 1)
+            _ = try? engine.compactStep(budget: 4 << 10)
         case 17:
             if (try? engine.sync()) != nil { states.removeFirst(states.count - 1) }
         case 18:

@@ -19,6 +19,16 @@ struct TokenIndexTests {
         return entries
     }
 
+    @Test("prefetching is safe for any token", arguments: [0, 40] as [UInt64])
+    func prefetching(shift: UInt64) {
+        var generator = SeededGenerator(seed: 1)
+        var index = TokenIndex()
+        let tokens = (0...TokenIndex.cachedRecordLimit).map { _ in generator.next() >> shift }.sorted()
+        for (sequence, token) in tokens.enumerated() { index.insert(token, slot(UInt64(sequence))) }
+        index.prefetch([0, .max] + tokens.prefix(100) + tokens.suffix(100) + (0..<100).map { _ in generator.next() })
+        #expect(index.branches.allSatisfy { $0.count == $0.leaves.count })
+    }
+
     @Test("after random inserts and removals, it equals a sorted array", arguments: [0, 3, 40] as [UInt64])
     func model(bits: UInt64) {
         // With few bits, many entries have the same token.

@@ -5,4 +5,9 @@
 /// mallopt, which Swift's Glibc module does not export). Does nothing with another C library.
 void toystore_return_blocks(int byteCount);
 
+/// Starts to load the memory at an address into the processor's caches. Any address is allowed.
+static inline void toystore_prefetch(unsigned long address) {
+    __builtin_prefetch((const void *)address);
+}
+
 #endif

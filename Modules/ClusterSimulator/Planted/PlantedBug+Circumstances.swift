@@ -26,6 +26,7 @@ extension PlantedBug {
         case .restoredNodeGoesOn: Circumstances(faults: [.restoredBackup, .clone])
         case .fallbackSaysAbsent: Circumstances(faults: [.partition, .kill, .pause, .clogging])
         case .readRepairMendsOne, .readRepairMendsItsCoordinatorOnly: Circumstances(faults: [.kill, .powerCut])
+        case .checkpointCoversLaterWrites: Circumstances(faults: [.kill], seconds: 120)
         case .failedSyncIsRetried: Circumstances(faults: [.failedSync, .powerCut], seconds: 300)
         case .failedReadIsAbsence: Circumstances(faults: [.diskError], seconds: 180)
         case .failedDeliveryIsConfirmed: Circumstances(faults: [.failedSync, .diskError, .partition, .kill])

@@ -132,6 +132,7 @@ extension World {
         if let (checkpoint, compaction) = options.maintenance {
             configuration.maintenance.checkpointByteCount = checkpoint
             configuration.maintenance.idleByteCount = checkpoint / 8
+            configuration.maintenance.checkpointStep = checkpoint / 256
             configuration.maintenance.idleInterval = .seconds(10)
             configuration.maintenance.compactionStep = compaction
         }

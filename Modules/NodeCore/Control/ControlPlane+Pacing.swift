@@ -13,7 +13,7 @@ struct WaitingRequest {
     let caller: ControlCaller
 }
 
-/// The sender paces a transfer, because a new node does not know how fast requests were before it joined.
+/// The sender paces a transfer, because a new node has few requests of its own.
 extension ControlPlane {
     /// Passes an event to the pacer.
     func notifyPacer(
@@ -60,14 +60,12 @@ extension ControlPlane {
         case .loadEntries(let entries, let byteLimit):
             return .loadEntries(entries, byteLimit: min(byteLimit, allowed))
         case .scan(let partitions, let from, let limit):
-            // The drops of all concurrent pushes may share one commit with the writes of clients.
-            let share = allowed / Self.offeredEntryCost / max(configuration.outbound.concurrency, 1)
-            return .scan(partitions, from: from, limit: min(limit, max(share, 1)))
+            // The drops of a listing share one commit with the writes of clients.
+            return .scan(partitions, from: from, limit: min(limit, allowed / Self.offeredEntryCost))
         case .inspect(.load(let entries, let byteLimit)):
             return .inspect(.load(entries, byteLimit: min(byteLimit, allowed)))
-        case .compare, .compareDigest, .merge, .scanHints, .loadHinted, .dropHints, .dropEntries, .clearDirty, .preload,
-            .inspect,
-            .scrub, .reaping:
+        case .compare, .compareDigest, .merge, .mergeBulk, .scanHints, .loadHinted, .dropHints, .dropEntries,
+            .clearDirty, .preload, .inspect, .scrub, .reaping:
             return task
         }
     }
@@ -117,7 +115,7 @@ extension ControlPlane {
     /// The number of bytes that cost about as much to send as it costs to offer an entry to its owners.
     private static let offeredEntryCost = 256
     /// The same if the entry is then dropped, which reads its record and writes another one.
-    private static let droppedEntryCost = 768
+    private static let droppedEntryCost = 1536
     /// The number of bytes that cost about as much to send as it costs to list and skip a known entry of a pull.
     static let knownEntryCost = 32
 }

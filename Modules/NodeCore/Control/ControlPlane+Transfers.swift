@@ -47,6 +47,10 @@ extension ControlPlane {
             effects.emit(.handoff(request.readable(by: membership[node]), to: node, .transfer(kind, ticket)))
         case .store(.merge(let entries), let ticket):
             merge(entries, .transfer(kind, ticket), at: now, into: &effects)
+        case .store(.mergeBulk(let entries, let partitions), let ticket):
+            // Without the others, the batch cannot leave strays.
+            let owned = partitions.intersection(publisher.latestForTransfers.owned)
+            effects.emit(.storage(.mergeBulk(entries, of: owned), .transfer(kind, ticket)))
         case .store(.reaping(.replace(let entries, let others)), let ticket):
             effects.emit(.storage(.reaping(.replace(entries, by: others)), .transfer(kind, ticket)))
             reportStrays(among: others, at: now, into: &effects)

@@ -196,7 +196,7 @@ public final class ControlPlane: StateMachine {
             }
             notifyTransfers(event, at: now, into: &effects)
         case .measured(let latencies):
-            notifyPacer(.measured(latencies), at: now, into: &effects)
+            notifyPacer(.measured(latencies, clusterTime: clock.time(at: now)), at: now, into: &effects)
         case .handoffRequested(let request, let node, let caller):
             serve(request, from: node, caller, at: now, into: &effects)
         case .handoffAnswered(let ticket, let response):

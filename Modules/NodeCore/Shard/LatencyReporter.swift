@@ -1,29 +1,31 @@
 import ReplicaHandoff
 import StateMachines
 
-/// Collects the latencies of a shard's requests for the `TransferPacer`, and reports them at most once per window.
+/// Collects the latencies of a shard's requests for the `TransferPacer`, and reports those of each window together.
 ///
-/// It needs no timer, because the request that ends a window causes the report.
+/// It needs no timer, because the first request after a window causes the report.
 struct LatencyReporter {
-    /// The minimum number of requests in a report. If there are fewer per second, the node counts as idle.
+    /// The number of requests in a second below which the shard counts as idle, and reports nothing.
     private static let minimumCount = 8
 
     private var latencies = RequestLatencies()
-    private var reportsAt = Instant.zero
-    private var discardsAt = Instant.zero
+    private var windowEndsAt = Instant.zero
+    /// The number of requests in the current second, and the end of that second.
+    private var recent = (count: 0, endsAt: Instant.zero)
+    private var busyUntil = Instant.zero
 
     /// Counts a request that was answered now.
     mutating func record(since began: Instant, at now: Instant, into effects: inout Effects<ShardEffect>) {
-        if discardsAt <= now { beginWindow(at: now) }
-        latencies.record(nanoseconds: began.nanoseconds(to: now))
-        guard reportsAt <= now, latencies.count >= Self.minimumCount else { return }
-        effects.emit(.paceTransfers(latencies))
-        beginWindow(at: now)
+        if windowEndsAt <= now { endWindow(at: now, into: &effects) }
+        latencies.record(from: began, to: now)
     }
 
-    private mutating func beginWindow(at now: Instant) {
+    private mutating func endWindow(at now: Instant, into effects: inout Effects<ShardEffect>) {
+        recent.count += latencies.count
+        if recent.count >= Self.minimumCount { busyUntil = recent.endsAt.advanced(by: TransferPacer.idleTime) }
+        if recent.endsAt <= now { recent = (0, now.advanced(by: TransferPacer.idleTime)) }
+        if now < busyUntil { effects.emit(.paceTransfers(latencies)) }
         latencies = RequestLatencies()
-        reportsAt = now.advanced(by: TransferPacer.window)
-        discardsAt = now.advanced(by: TransferPacer.idleTime)
+        windowEndsAt = now.advanced(by: TransferPacer.window)
     }
 }

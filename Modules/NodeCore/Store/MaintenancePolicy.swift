@@ -12,6 +12,8 @@ public struct MaintenancePolicy: Sendable {
     public var idleByteCount = 1 << 20
     /// The minimum time between two checkpoints of an idle node.
     public var idleInterval: Duration = .seconds(180)
+    /// The least number of bytes of a checkpoint that are written in one step, between two commits.
+    public var checkpointStep = 256 << 10
     /// The number of bytes that compaction reads in one step. Between the writes of a busy node, it may read fewer.
     public var compactionStep = 1 << 20
     /// How often to probe a disk that has failed, and to check whether the node is idle.
@@ -57,7 +59,14 @@ public struct MaintenancePolicy: Sendable {
             && lastCheckpoint.advanced(by: idleInterval) <= now
     }
 
-    /// Records a checkpoint. A failed one counts too, so that the next attempt waits as long.
+    /// Returns how many bytes of a checkpoint to write after this number of operations. Each of them may have copied a
+    /// leaf of the index, so with the default step, their copies take at most about a quarter of the index's memory.
+    /// Compaction copies leaves too, but none is copied twice.
+    func checkpointBudget(after operations: Int) -> Int {
+        max(checkpointStep, checkpointStep * operations / 32)
+    }
+
+    /// Records the start of a checkpoint. A failed one counts too, so that the next attempt waits as long.
     mutating func checkpointed(at now: Instant) {
         bytesSinceCheckpoint = 0
         lastCheckpoint = now

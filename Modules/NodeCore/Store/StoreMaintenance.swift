@@ -19,6 +19,8 @@ public struct StoreMaintenance {
     }
     private var checksAt: Instant
     private var hasWrittenSinceCheck = false
+    /// The number of operations since the last step of a checkpoint, or `nil` if none is being written.
+    private var operationsSinceCheckpointStep: Int?
     private var syncsAt: Instant
     /// The reason why the store rejects writes, or `nil` if it accepts them.
     public private(set) var failing: StorageFailure?
@@ -39,6 +41,7 @@ public struct StoreMaintenance {
         // A commit without a batch may still write, to reserve epochs.
         let hasBatch = !store.isBatchEmpty
         let byteCount = hasBatch ? store.batchByteCount : 0
+        operationsSinceCheckpointStep? += store.batchOperationCount
         do throws(StorageFailure) {
             try store.commit()
         } catch {
@@ -64,11 +67,16 @@ public struct StoreMaintenance {
         reportDamage(into: &observations)
     }
 
-    /// Compacts the log until there is nothing to reclaim, or `isIdle` returns `false`. A busy store takes short
-    /// steps, and stops earlier unless they are urgent: it spends at most a fiftieth of its time on them.
+    /// Completes a checkpoint and compacts the log, until there is nothing to reclaim or `isIdle` returns `false`. A
+    /// busy store compacts in short steps, and stops earlier unless they are urgent: it spends at most a fiftieth of
+    /// its time on them.
     public mutating func reclaim(
         into observations: inout Effects<StoreObservation>, clock: () -> Instant, while isIdle: () -> Bool
     ) {
+        while operationsSinceCheckpointStep != nil {
+            guard isIdle() else { return }
+            continueCheckpoint(into: &observations)
+        }
         while case let began = clock(), throttle.allowsStep(at: began) {
             let step = throttle.isBusy ? policy.shortCompactionStep : policy.compactionStep
             let progress = compact(step, into: &observations)
@@ -106,15 +114,25 @@ public struct StoreMaintenance {
     private mutating func checkpointIfDue(
         isIdle: Bool, at now: Instant, into observations: inout Effects<StoreObservation>
     ) {
-        guard failing == nil, policy.isCheckpointDue(records: engine.statistics.records, isIdle: isIdle, at: now)
-        else { return }
+        if operationsSinceCheckpointStep == nil {
+            guard failing == nil, policy.isCheckpointDue(records: engine.statistics.records, isIdle: isIdle, at: now)
+            else { return }
+            policy.checkpointed(at: now)
+        }
+        continueCheckpoint(into: &observations)
+    }
+
+    private mutating func continueCheckpoint(into observations: inout Effects<StoreObservation>) {
+        let budget = policy.checkpointBudget(after: operationsSinceCheckpointStep.take() ?? 0)
         do throws(StorageFailure) {
-            try engine.checkpoint()
-            observations.emit(.checkpointed)
+            if try engine.checkpointStep(budget: budget) {
+                observations.emit(.checkpointed)
+            } else {
+                operationsSinceCheckpointStep = 0
+            }
         } catch {
             observations.emit(.notCheckpointed(error))
         }
-        policy.checkpointed(at: now)
     }
 
     /// Performs a step of compaction that reads about `byteCount` bytes.

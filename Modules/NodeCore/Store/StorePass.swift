@@ -95,8 +95,9 @@ public struct StorePass {
                 let left = prepare(rest, of: receiver, on: store, wall: wall, clock: clock, isFull: isFull)
                 operations = left.isEmpty ? nil : (left, receiver)
             } else if var writing = task {
-                while !isFull(count), let operation = writing.rest.popFirst() {
-                    if case .refused = store.prepare(operation, wall: wall) { writing.isDone = false }
+                while !isFull(count), !writing.rest.isEmpty {
+                    store.prefetch(startOf: writing.rest) { $0.objectToken }
+                    if case .refused = store.prepare(writing.rest.removeFirst(), wall: wall) { writing.isDone = false }
                     count += 1
                 }
                 task = writing
@@ -137,7 +138,9 @@ public struct StorePass {
         var prepared: [(CallID, PreparedOperation)] = []
         var calls: [CallID] = []
         calls.reserveCapacity(rest.count)
-        while !isFull(count), let operation = rest.popFirst() {
+        while !isFull(count), !rest.isEmpty {
+            store.prefetch(startOf: rest) { $0.operation.objectToken }
+            let operation = rest.removeFirst()
             let result =
                 isLate(operation, clock) ? .refused(.tooLate) : store.prepare(operation.operation, wall: wall)
             if result != .accepted {
@@ -188,5 +191,13 @@ public struct StorePass {
             admitted = (0, 0)
         }
         return reads
+    }
+}
+
+extension ObjectStore {
+    /// Prefetches a group of operations whenever the rest of an array starts with one.
+    fileprivate func prefetch<Operation>(startOf rest: ArraySlice<Operation>, token: (Operation) -> UInt64?) {
+        guard rest.startIndex.isMultiple(of: Self.prefetchCount), rest.count > 1 else { return }
+        prefetch(rest.indices.prefix(Self.prefetchCount).compactMap { token(rest[$0]) })
     }
 }

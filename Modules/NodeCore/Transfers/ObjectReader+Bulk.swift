@@ -1,7 +1,10 @@
 import Causality
+import Hashing
 import ReplicaHandoff
 import Ring
+import StateMachines
 import Storage
+import WireFormat
 
 /// The holder's part of a bulk copy.
 extension ObjectReader {
@@ -26,12 +29,28 @@ extension ObjectReader {
         case .read(let range, let byteLimit):
             // Before the objects, so that they are not older than their generation says.
             let generation = generation
-            let (entries, rest) = try readLog(
-                range, byteLimit: min(byteLimit, HandoffLimits.batchBytes), entryLimit: HandoffLimits.batchEntries
-            ) { request.partitions.contains(space.partition(of: $0)) }
-            return .batch(
-                entries.map { TransferEntry(key: $0.key, object: $0.object, generation: generation) },
-                next: rest.lowerBound)
+            let byteLimit = min(max(byteLimit, 0), HandoffLimits.batchBytes)
+            var entries = EncodedEntries(reserving: byteLimit)
+            let rest = try readLog(range, byteLimit: byteLimit, entryLimit: HandoffLimits.batchEntries) { token in
+                request.partitions.contains(space.partition(of: token))
+            } _: { key, object in
+                entries.append(key: key, encodedObject: object, generation: generation)
+            }
+            return .batch(entries, next: rest.lowerBound)
         }
+    }
+}
+
+extension EncodedEntries {
+    /// Returns the operations that merge the entries of these partitions.
+    func merges(of partitions: PartitionSet, in space: TokenSpace) -> [StoreOperation] {
+        var operations: [StoreOperation] = []
+        operations.reserveCapacity(count)
+        forEach { entry in
+            let token = space.token(of: entry.key).value
+            guard partitions.contains(space.partition(of: token)) else { return }
+            operations.append(.merge(token: token, key: entry.key, object: entry.object, generation: entry.generation))
+        }
+        return operations
     }
 }

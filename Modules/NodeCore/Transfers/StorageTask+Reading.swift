@@ -14,6 +14,8 @@ extension StorageTask {
             entries.map {
                 .merge(token: space.token(of: $0.key).value, key: $0.key, object: $0.object, generation: $0.generation)
             }
+        case .mergeBulk(let entries, let partitions):
+            entries.merges(of: partitions, in: space)
         case .dropHints(let recipient, let entries):
             entries.map { .dropHint(recipient: recipient, token: $0.token, key: $0.key, sequence: $0.sequence) }
         case .dropEntries(_, let entries):
@@ -60,7 +62,7 @@ extension StorageTask {
                 return try reader.scrub(from: from, in: configuration.tokenSpace)
             case .reaping(let task):
                 return try task.read(from: reader, in: configuration.tokenSpace)
-            case .merge, .dropHints, .dropEntries, .clearDirty:
+            case .merge, .mergeBulk, .dropHints, .dropEntries, .clearDirty:
                 return .failed
             }
         } catch {

@@ -1,4 +1,4 @@
-import Causality
+public import StateMachines
 
 /// Reading in the order of the log, which is fast but may leave out objects.
 extension ObjectReader {
@@ -10,18 +10,16 @@ extension ObjectReader {
         engine.logRanges(count: count)
     }
 
-    /// Returns the objects at the start of a range of the log, and the rest of the range
-    /// (``StorageEngine/readLog(_:byteLimit:recordLimit:where:)``).
+    /// Passes the keys and the encoded objects at the start of a range of the log to `body`, and returns the rest of
+    /// the range (``StorageEngine/readLog(_:byteLimit:recordLimit:where:)``). The objects match their checksums.
     public func readLog(
-        _ range: Range<UInt64>, byteLimit: Int, entryLimit: Int, where isWanted: (_ token: UInt64) -> Bool
-    ) throws(StorageFailure) -> (entries: [Entry], rest: Range<UInt64>) {
+        _ range: Range<UInt64>, byteLimit: Int, entryLimit: Int, where isWanted: (_ token: UInt64) -> Bool,
+        _ body: (_ key: ByteBuffer, _ encodedObject: ByteBuffer) -> Void
+    ) throws(StorageFailure) -> Range<UInt64> {
         let (records, rest) = try engine.readLog(range, byteLimit: byteLimit, recordLimit: entryLimit, where: isWanted)
-        var entries: [Entry] = []
-        entries.reserveCapacity(records.count)
         for record in records {
-            guard let object = Self.object(in: record) else { continue }
-            entries.append(Entry(token: record.token, key: record.key, object: object, hash: record.hash))
+            if let object = ObjectRecord.encodedObject(in: record.value) { body(record.key, object) }
         }
-        return (entries, rest)
+        return rest
     }
 }

@@ -30,6 +30,11 @@ struct ObjectRecord {
         }
     }
 
+    /// Returns the canonical form of the object as a slice of a record's value, without decoding it.
+    static func encodedObject(in value: consuming ByteBuffer) -> ByteBuffer? {
+        (try? value.decodeVarint("key epoch")) == nil ? nil : value
+    }
+
     var encodedByteLimit: Int { ByteBuffer.varintByteLimit + object.encodedByteLimit }
 
     func encode(into writer: inout FieldWriter) {

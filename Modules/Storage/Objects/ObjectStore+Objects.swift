@@ -6,8 +6,12 @@ import StateMachines
 extension ObjectStore {
     /// Returns the copy from the batch, or else from the engine.
     func localCopy(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> LocalCopy {
-        if let copy = pending[key] {
-            return copy
+        if let index = pending[key] {
+            guard var value = batch.value(ofOperation: index) else {
+                return LocalCopy(object: nil, epoch: 0, sequence: nil)
+            }
+            let stored = try? ObjectRecord(decoding: &value)
+            return LocalCopy(object: stored?.object, epoch: stored?.epoch ?? 0, sequence: nil, isKnown: stored != nil)
         }
         // If the record is damaged or lost, the next write starts a new lifetime of the key.
         let loss = engine.lossSequence
@@ -104,10 +108,10 @@ extension ObjectStore {
             state: Self.state(of: object), replacing: sequence)
         batch.operations[batch.count - 1].isNew = isNew
         batchByteCount += key.readableBytes + batch.encodeLastValue(byteLimit: record.encodedByteLimit, record.encode)
-        pending[key] = LocalCopy(object: object, epoch: epoch, sequence: nil)
+        pending[key] = batch.count - 1
         if PlantedBug.deleteForgetsTheKey.isPlanted, object.siblings.allSatisfy({ $0.content == .tombstone }) {
             batch.drop(.objects, token: token, key: key, replacing: nil)
-            pending[key] = LocalCopy(object: nil, epoch: 0, sequence: nil)
+            pending[key] = batch.count - 1
         }
     }
 
@@ -159,7 +163,7 @@ extension ObjectStore {
                 willRemove(record.key, object, removal)
             }
             batch.drop(.objects, token: token, key: record.key, replacing: record.sequence)
-            pending[record.key] = LocalCopy(object: nil, epoch: 0, sequence: nil)
+            pending[record.key] = batch.count - 1
         }
         return .accepted
     }

@@ -67,9 +67,10 @@ public final class ObjectStore {
     /// The buffer in which objects are encoded for hashing.
     var scratch = ByteBuffer()
 
-    /// The copies that the batch will store, by key, for the next operations of the batch.
-    var pending: [ByteBuffer: LocalCopy] = [:]
-    /// The same for the quarantine.
+    /// The index of the batch's last operation on each object. The objects are not kept, because few are needed again,
+    /// and freeing thousands after the commit would miss the processor's caches for each.
+    var pending: [ByteBuffer: Int] = [:]
+    /// The objects that the batch will store in the quarantine.
     var pendingQuarantine: [ByteBuffer: Object] = [:]
     /// The hints of the batch. If it fails, their partitions are marked.
     var hintsInBatch: [(recipient: NodeID, token: UInt64)] = []
@@ -162,6 +163,14 @@ public final class ObjectStore {
 
     /// The tokens and partitions of keys.
     public var tokenSpace: TokenSpace { configuration.tokenSpace }
+
+    /// How many tokens to pass to ``prefetch(_:)`` at a time.
+    public static let prefetchCount = TokenIndex.prefetchCount
+
+    /// Speeds up the operations on these objects that are prepared next (``StorageEngine/prefetchIndex(_:)``).
+    public func prefetch(_ tokens: [UInt64]) {
+        engine.prefetchIndex(tokens)
+    }
 
     /// Adds an operation to the batch.
     ///
@@ -256,6 +265,9 @@ public final class ObjectStore {
         failing = nil
         failedByteCount = 0
     }
+
+    /// The number of records that the batch writes.
+    public var batchOperationCount: Int { batch.count }
 
     /// Whether a commit would write nothing.
     public var isBatchEmpty: Bool { batch.isEmpty && unwrittenMarks.isEmpty && !isProbeDue }

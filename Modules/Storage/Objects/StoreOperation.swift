@@ -18,6 +18,15 @@ public enum StoreOperation: Sendable {
     case clearDirty(DirtyPartition)
     /// A step of the reaping of tombstones.
     indirect case reaping(ReapingOperation)
+
+    /// The token of the object that a write, merge or drop looks up, or `nil` for other operations.
+    public var objectToken: UInt64? {
+        switch self {
+        case .write(let write): write.token
+        case .merge(let token, _, _, _), .dropIfUnchanged(let token, _): token
+        case .hint, .dropHint, .clearDirty, .reaping: nil
+        }
+    }
 }
 
 /// A client's write, as its coordinator passes it to the store.

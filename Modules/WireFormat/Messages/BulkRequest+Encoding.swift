@@ -51,7 +51,7 @@ extension BulkResponse {
             }
         case .batch(let entries, let next):
             buffer.writeMultipleIntegers(2 as UInt8, next)
-            TransferEntry.encode(entries, into: &buffer)
+            entries.encode(into: &buffer)
         }
     }
 
@@ -66,7 +66,7 @@ extension BulkResponse {
             self = .ranges(ranges, byteCount: byteCount)
         case 2:
             let next = try buffer.decodeInteger(as: UInt64.self, "position in the log")
-            self = .batch(try TransferEntry.decode(from: &buffer), next: next)
+            self = .batch(try EncodedEntries(decoding: &buffer), next: next)
         default:
             throw .invalid("bulk response")
         }

@@ -32,14 +32,7 @@ extension TransferEntry {
     /// Writes entries as one ``ZlibBatch``. The receiver rejects more than `HandoffLimits.batchEntries` entries or more
     /// than ``batchByteLimit`` bytes.
     static func encode(_ entries: [TransferEntry], into buffer: inout ByteBuffer) {
-        var (plain, bytes) = (ByteBuffer(), ByteBuffer())
-        plain.reserveCapacity(entries.storedByteCount)
-        for index in entries.indices {
-            bytes.clear()
-            entries[index].encode(into: &bytes)
-            plain.writePrefixed(bytes)
-        }
-        ZlibBatch.encode(prefixed: plain, into: &buffer)
+        EncodedEntries(entries).encode(into: &buffer)
     }
 
     /// Decodes entries from one ``ZlibBatch``; all keys and values are slices of one buffer.

@@ -203,7 +203,8 @@ import WireFormat
         let range = "00000000000000b1 00000000000000b2"
         try expect(HandoffRequest.bulk(request), "08", Self.epochBytes, Self.holdingsBytes, "02", range, "ac02")
         try expect(HandoffResponse.bulk(.ranges([0xb1..<0xb2], byteCount: 300)), "09 01 ac02 01", range)
-        try expectBatch(HandoffResponse.bulk(.batch(Self.entries, next: 0xb1)), "09 02 00000000000000b1")
+        try expectBatch(
+            HandoffResponse.bulk(.batch(EncodedEntries(Self.entries), next: 0xb1)), "09 02 00000000000000b1")
     }
 
     @Test func `handoff responses`() throws {

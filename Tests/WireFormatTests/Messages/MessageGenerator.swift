@@ -140,7 +140,7 @@ struct MessageGenerator {
         case 7: .inspected(.listed(offered(), next: coin() ? number() : nil))
         case 8: .inspected(coin() ? .missing([1, 300]) : .loaded(entries(), count: 7))
         case 9: .bulk(.ranges(list(below: 5) { 0..<$0.number() }, byteCount: number()))
-        case 10: .bulk(.batch(entries(), next: number()))
+        case 10: .bulk(.batch(EncodedEntries(entries()), next: number()))
         default: .failed
         }
     }
