@@ -7,7 +7,7 @@ if [[ -z ${PROGRAMS-} ]]; then
     PROGRAMS=$root/$static_programs
 fi
 source "$root/Tests/BlackBox/lib/nodes.sh"
-for tool in curl jq ss; do
+for tool in curl jq ss taskset chrt; do
     command -v "$tool" >/dev/null || fail "$tool is missing: install it"
 done
 for index in {1..10}; do
@@ -96,22 +96,35 @@ send_batches() {
     done
 }
 
-# under_load COMMAND…: sets `p50` and `p99` to these percentiles of puts in an open loop while the command runs, in ms.
-# The caller sets `puts`, the command of the load generator, and `rate`.
+# under_load COMMAND…: sets `p50` and `p99` to these percentiles of puts in an open loop while the command runs, in ms,
+# and `stolen` to the percentage of the processors' time that the host of a virtual machine has taken meanwhile. The
+# caller sets `puts`, the command of the load generator, and `rate`.
 under_load() {
-    # The nodes learn their usual latency during the warm-up.
-    "${puts[@]}" --rate "$rate" --warmup 5s --duration 3600s >"$folder/load.json" &
+    local core spinners=() before
+    # A virtual core that halts has to wait for its host when it wakes up, which would dominate the latency. These loops
+    # prevent that, and run only when nothing else can.
+    for ((core = 0; core < all_cores; core++)); do
+        taskset -c "$core" chrt --idle 0 bash -c 'while ((SECONDS < 1800)); do :; done' &
+        spinners+=($!)
+    done
+    "${puts[@]}" --rate "$rate" --seed "$RANDOM" --warmup 3s --duration 3600s >"$folder/load.json" &
     local generator=$!
-    started+=("$generator")
+    started+=("$generator" "${spinners[@]}")
     # The warm-up begins only when the generator has connected.
-    sleep 5.3
+    sleep 3.3
+    before=$(processor_ticks)
     "$@"
+    stolen=$(awk '{ print 100 * ($3 - $1) / ($4 - $2) }' <<<"$before $(processor_ticks)")
     kill -INT "$generator"
-    wait "$generator"
+    kill "${spinners[@]}"
+    wait "$generator" "${spinners[@]}"
     p50=$(jq '.operations[0].latency.p50 / 1000' "$folder/load.json")
     p99=$(jq '.operations[0].latency.p99 / 1000' "$folder/load.json")
     jq -r '.operations[0].failures | to_entries[] | "\(.value) puts have failed: \(.key)"' "$folder/load.json" >&2
 }
+
+# Prints the stolen and the total time of the processors.
+processor_ticks() { awk '$1 == "cpu" { print $9, $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9 }' /proc/stat; }
 
 # cpu_milliseconds NODE…: prints the processor time that the nodes have used.
 cpu_milliseconds() {
