@@ -100,7 +100,7 @@ send_batches() {
 # and `stolen` to the percentage of the processors' time that the host of a virtual machine has taken meanwhile. The
 # caller sets `puts`, the command of the load generator, and `rate`.
 under_load() {
-    local core spinners=() before
+    local core spinners=() before earlier=("${started[@]}")
     # A virtual core that halts has to wait for its host when it wakes up, which would dominate the latency. These loops
     # prevent that, and run only when nothing else can.
     for ((core = 0; core < all_cores; core++)); do
@@ -118,6 +118,7 @@ under_load() {
     kill -INT "$generator"
     kill "${spinners[@]}"
     wait "$generator" "${spinners[@]}"
+    started=("${earlier[@]}")
     p50=$(jq '.operations[0].latency.p50 / 1000' "$folder/load.json")
     p99=$(jq '.operations[0].latency.p99 / 1000' "$folder/load.json")
     jq -r '.operations[0].failures | to_entries[] | "\(.value) puts have failed: \(.key)"' "$folder/load.json" >&2

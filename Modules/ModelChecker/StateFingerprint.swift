@@ -52,8 +52,8 @@ struct StateFingerprint {
     /// Properties of `ObjectStore` that do not count.
     private static let leftOutOfStore: Set<String> = [
         "configuration", "engine", "reader",
-        // The result of the batch is in `pending`.
-        "batch", "batchByteCount",
+        // Only the result of the batch counts, which ``addStore(_:)`` adds.
+        "batch", "batchByteCount", "pending",
         // Working memory.
         "scratch",
         // Only for handoff.
@@ -86,7 +86,7 @@ struct StateFingerprint {
         for part in Mirror(reflecting: node).children {
             switch part.label {
             case "engine": engine = part.value as? any StorageEngine
-            case "store": addStore(part.value)
+            case "store": addStore(node.store)
             case "shards":
                 for shard in Mirror(reflecting: part.value).children {
                     for part in Mirror(reflecting: shard.value).children {
@@ -103,11 +103,11 @@ struct StateFingerprint {
         addWaiting(node.uncommittedCalls, served)
     }
 
-    private mutating func addStore(_ store: Any) {
+    private mutating func addStore(_ store: ObjectStore) {
+        let pending = store.pendingValues
+        hasUncommitted = !pending.isEmpty
+        add(pending)
         for part in Mirror(reflecting: store).children {
-            if part.label == "pending" {
-                hasUncommitted = !Mirror(reflecting: part.value).children.isEmpty
-            }
             add(part, unlessIn: Self.leftOutOfStore)
         }
     }

@@ -8,7 +8,7 @@ import StateMachines
 /// The median has the least noise, and the higher percentiles show stalls. Each has a rate of its own, and the lowest
 /// applies. With a single rate that followed the worst of them in each window, noise alone would keep it at the floor.
 struct RateController: Sendable {
-    /// The highest rate in bytes per second, at which a full batch still causes a pause.
+    /// The highest rate in bytes per second. At this rate, full batches cause pauses of about a millisecond.
     private static let maximum = Double(200 << 20)
     private static let percentiles = [50, 90, 99]
     /// The latency in nanoseconds that is never late. On a nearly idle node, any work would exceed the margin.
@@ -25,7 +25,11 @@ struct RateController: Sendable {
     /// The rate in bytes per second.
     private(set) var rate: Double
     /// The end of the last pause that this kind of work has caused.
-    var pauseEnd: Instant?
+    private var pauseEnd: Instant?
+    /// The nanoseconds of these pauses that no window has accounted for yet.
+    private var pausedTime: Int64 = 0
+    /// The end of the last window in which there was enough work to test the rate.
+    private var testedAt = Instant.zero
 
     init(minimum: Double, margin: Double) {
         (self.minimum, self.margin, rate) = (minimum, margin, minimum)
@@ -37,17 +41,26 @@ struct RateController: Sendable {
         pauseEnd.map { now < $0.advanced(by: TransferPacer.idleTime) } ?? false
     }
 
-    /// Adjusts the rate if it has limited the work in a window, and lowers it if there is too little work to test it.
-    mutating func endWindow(_ window: RequestLatencies, since began: Instant, usual: RequestLatencies, at now: Instant)
-    {
-        if let pauseEnd, began < pauseEnd {
-            adjust(to: window, usual: usual)
-        } else if !isWorking(at: now) {
-            restart(at: rate / (1 + Self.gain))
-        }
+    /// Notes that this kind of work has added `nanoseconds` to a pause.
+    mutating func paused(for nanoseconds: Int64, until end: Instant) {
+        pauseEnd = end
+        pausedTime = min(pausedTime + nanoseconds, TransferPacer.idleTime.nanoseconds)
     }
 
-    private mutating func adjust(to window: RequestLatencies, usual: RequestLatencies) {
+    /// Adjusts the rate to the latencies since `began`. It rises only if its pauses have filled a quarter of that time,
+    /// because a trickle of work says nothing about more.
+    mutating func endWindow(
+        _ window: RequestLatencies, since began: Instant, usual: RequestLatencies, at now: Instant
+    ) {
+        let elapsed = began.nanoseconds(to: now)
+        let isTested = pausedTime >= elapsed / 4
+        pausedTime -= min(pausedTime, elapsed)
+        if isTested { testedAt = now }
+        if let pauseEnd, began < pauseEnd { adjust(to: window, usual: usual, mayRise: isTested) }
+        if testedAt.advanced(by: TransferPacer.idleTime * 2) <= now { restart(at: rate / (1 + Self.gain)) }
+    }
+
+    private mutating func adjust(to window: RequestLatencies, usual: RequestLatencies, mayRise: Bool) {
         for (index, percent) in Self.percentiles.enumerated() {
             let late = window.share(above: max(usual.percentile(percent) * (1 + margin), Self.harmlessLatency))
             let lateness = late * 100 / Double(100 - percent)
@@ -56,7 +69,7 @@ struct RateController: Sendable {
             let divisor = min(1 + Self.gain * (lateness - 1), 2)
             rates[index] = min(max(min(rates[index], 2 * rate) / divisor, minimum), 2 * Self.maximum)
         }
-        rate = min(rates.min() ?? minimum, Self.maximum)
+        rate = min(rates.min() ?? minimum, mayRise ? Self.maximum : rate)
     }
 
     /// Sets the rate, but not below the minimum.

@@ -20,6 +20,8 @@ public import StateMachines
 /// |---|---|---|
 /// | transfers and repair | 10 % | 2 MiB/s |
 /// | backups, which restore no missing copy | 5 % | 512 KiB/s |
+///
+/// During a transfer, a backup gets at least the transfer's rate.
 public struct TransferPacer: StateMachine, Sendable {
     /// What the pacer is told.
     public enum Event: Sendable {
@@ -82,18 +84,21 @@ public struct TransferPacer: StateMachine, Sendable {
             if now < idleAt {
                 count(latencies, at: now)
             } else {
-                // These requests may have met work at full speed, so they do not count.
-                current = (now, RequestLatencies())
+                // These requests may have met work at full speed, and earlier ones say nothing about the new load.
+                (current, undisturbedAt) = ((now, RequestLatencies()), now)
+                baseline = (RequestLatencies(), RequestLatencies())
                 transfers.restart(at: 0)
                 backups.restart(at: 0)
             }
             idleAt = now.advanced(by: Self.idleTime)
         case .worked(let byteCount):
-            if pause(for: byteCount, rate: transfers.rate, at: now, into: &effects) { transfers.pauseEnd = readyAt }
+            guard let cost = pause(for: byteCount, rate: transfers.rate, at: now, into: &effects) else { return }
+            transfers.paused(for: cost, until: readyAt)
         case .backedUp(let byteCount):
             // A pause stops all work, so the long ones of a slow backup would hold up a transfer.
             let rate = max(backups.rate, transfers.isWorking(at: now) ? transfers.rate : 0)
-            if pause(for: byteCount, rate: rate, at: now, into: &effects) { backups.pauseEnd = readyAt }
+            guard let cost = pause(for: byteCount, rate: rate, at: now, into: &effects) else { return }
+            backups.paused(for: cost, until: readyAt)
         }
     }
 
@@ -104,19 +109,19 @@ public struct TransferPacer: StateMachine, Sendable {
         effects.emit(.resume)
     }
 
-    /// Delays further work by the time that these bytes take. Returns whether that has begun or extended a pause.
+    /// Delays further work by the time that these bytes take. Returns it in nanoseconds, or `nil` if work is not paced.
     private mutating func pause(
         for byteCount: Int, rate: Double, at now: Instant, into effects: inout Effects<Effect>
-    ) -> Bool {
-        guard now < idleAt, byteCount > 0 else { return false }
-        let cost = min(Double(byteCount) / rate * 1e9, Double(Self.pauses.upperBound.nanoseconds))
-        let end = max(readyAt, now).advanced(byNanoseconds: Int64(cost))
+    ) -> Int64? {
+        guard now < idleAt, byteCount > 0 else { return nil }
+        let cost = Int64(min(Double(byteCount) / rate * 1e9, Double(Self.pauses.upperBound.nanoseconds)))
+        let end = max(readyAt, now).advanced(byNanoseconds: cost)
         readyAt = rests.workingTime(from: min(end, now.advanced(by: Self.pauses.upperBound)))
         if !isPaused, now.advanced(by: Self.pauses.lowerBound) <= readyAt {
             isPaused = true
             effects.emit(.pause)
         }
-        return isPaused
+        return cost
     }
 
     private mutating func count(_ latencies: RequestLatencies, at now: Instant) {

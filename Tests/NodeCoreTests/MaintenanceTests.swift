@@ -48,11 +48,15 @@ import VirtualDisk
             maintenance = StoreMaintenance(of: node.store, on: node.engine, policy: policy, at: MaintenanceTests.start)
         }
 
-        mutating func put(_ number: UInt64) {
+        func prepare(_ number: UInt64) {
             let write = ClientWrite(
                 token: number, key: ByteBuffer(string: "key\(number)"),
                 content: .value(ByteBuffer(string: "value"), contentType: ""), seeing: .everythingHere)
             _ = maintenance.store.prepare(.write(write), wall: 1)
+        }
+
+        mutating func put(_ number: UInt64) {
+            prepare(number)
             #expect(maintenance.commit(into: &observations) == nil)
         }
 
@@ -96,8 +100,20 @@ import VirtualDisk
         #expect((isIdle ? 1...1 : 4...9).contains(steps))
     }
 
-    @Test func `a large commit is followed by a large step of the checkpoint, to limit the copies of the index`() {
-        #expect([0, 32, 320].map(MaintenancePolicy().checkpointBudget) == [256 << 10, 256 << 10, 2560 << 10])
+    @Test func `a large commit is followed by a large step of the checkpoint, to limit copies of the index`() throws {
+        var bench = try Bench()
+        for number in 0..<200 as Range<UInt64> { bench.put(number) }
+        var policy = MaintenancePolicy()
+        (policy.checkpointByteCount, policy.checkpointStep) = (0, 2048)
+        policy.wrote(1 << 20)
+        bench.maintenance = StoreMaintenance(of: bench.maintenance.store, on: bench.engine, policy: policy, at: .zero)
+        for (writes, isComplete) in [(0, false), (128, true)] {
+            for number in 0..<writes { bench.prepare(UInt64(number)) }
+            _ = bench.maintenance.commit(into: &bench.observations)
+            bench.maintenance.maintainBetweenWrites(at: Self.start, into: &bench.observations)
+            let observations = bench.observations.takeAll()
+            #expect(observations.contains { if case .checkpointed = $0 { true } else { false } } == isComplete)
+        }
     }
 
     @Test func `a store is idle after a whole interval without a write, and then gives garbage back`() throws {

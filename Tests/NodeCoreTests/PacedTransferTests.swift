@@ -14,6 +14,7 @@ import Testing
     {
         var run = try RequestShardTests.Run()
         var reported: [Int] = []
+        _ = run.wait(.seconds(5))
         for _ in 0..<31 {
             let (own, others, _) = try run.beginWrite()
             var effects = run.wait(.milliseconds(1)) + run.receive(.committed(own, nil))
@@ -25,6 +26,17 @@ import Testing
             }
         }
         #expect(reported == counts)
+    }
+
+    @Test func `work rests by the cluster's time, and listings are short while there are requests`() {
+        let control = Self.control()
+        var effects = Effects<ControlEffect>()
+        control.set(wall: 1900 * 1_000_000 + 1700, at: .zero)
+        control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
+        control.receive(.backupRead(byteCount: 1), at: .zero, into: &effects)
+        #expect(control.pauseEnd == Instant.zero.advanced(by: .milliseconds(200)))
+        let all = PartitionSet.all(of: 4)
+        #expect(control.paced(.scan(all, from: 0, limit: 1024), at: .zero) == .scan(all, from: 0, limit: 256))
     }
 
     @Test(arguments: [true, false])

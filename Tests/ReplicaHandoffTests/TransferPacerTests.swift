@@ -11,6 +11,8 @@ import Testing
 
         var pacers: [TransferPacer]
         var isBackup = false
+        /// The bytes of a batch, or `nil` for as many as the rate allows.
+        var batchByteCount: Int?
         var now = Instant.zero
         private var effects = Effects<TransferPacer.Effect>()
 
@@ -37,7 +39,7 @@ import Testing
                     pacers[member].expire(at: clock(member), into: &effects)
                     guard isWorking, !pacers[member].isPaused else { continue }
                     work += rate(of: member) / Double(1 << 20)
-                    let byteCount = Int(rate(of: member) / 20)
+                    let byteCount = batchByteCount ?? Int(rate(of: member) / 20)
                     let event: TransferPacer.Event =
                         isBackup ? .backedUp(byteCount: byteCount) : .worked(byteCount: byteCount)
                     pacers[member].receive(event, at: clock(member), into: &effects)
@@ -124,13 +126,30 @@ import Testing
         #expect(cluster.run(seconds: 19) { index, work in work > 0 ? 8000 : index < 3 ? 90_000 : 4000 } < 3)
     }
 
-    @Test func `a rate that no work has tested is not kept`() {
+    @Test(arguments: [(true, 0.5), (false, 2)])
+    func `a rate that no work has tested is not kept`(isBackup: Bool, floor: Double) {
+        var cluster = Cluster()
+        cluster.isBackup = isBackup
+        #expect(cluster.run(seconds: 25) { _, _ in 1000 } == 200)
+        #expect(cluster.pacers[0].batchByteLimit(at: cluster.now) == (isBackup ? 64 << 10 : 1600 << 10))
+        #expect(cluster.run(seconds: 25, isWorking: false) { _, _ in 1000 } == floor)
+        cluster.run(seconds: 25) { _, _ in 1000 }
+        cluster.now = cluster.now.advanced(by: TransferPacer.idleTime)
+        #expect(cluster.run(seconds: 0.1, isWorking: false) { _, _ in 1000 } == floor)
+    }
+
+    @Test func `a trickle of work neither raises the rate nor keeps it high`() {
         var cluster = Cluster()
         #expect(cluster.run(seconds: 19) { _, _ in 1000 } == 200)
-        #expect(cluster.run(seconds: 19, isWorking: false) { _, _ in 1000 } == 2)
-        cluster.run(seconds: 19) { _, _ in 1000 }
-        cluster.now = cluster.now.advanced(by: TransferPacer.idleTime)
-        #expect(cluster.run(seconds: 0.1, isWorking: false) { _, _ in 1000 } == 2)
+        cluster.batchByteCount = 64 << 10
+        #expect(cluster.run(seconds: 38) { _, _ in 1000 } < 4)
+    }
+
+    @Test func `the baseline of an earlier load is not used`() {
+        var cluster = Cluster()
+        cluster.run(seconds: 10, isWorking: false) { _, _ in 50_000 }
+        cluster.now = cluster.now.advanced(by: .seconds(60))
+        #expect(cluster.run(seconds: 4) { _, work in work > 0 ? 8000 : 4000 } < 3)
     }
 
     @Test func `a backup gives way earlier than a transfer, and further`() {

@@ -48,7 +48,7 @@ extension ControlPlane {
         case .store(.merge(let entries), let ticket):
             merge(entries, .transfer(kind, ticket), at: now, into: &effects)
         case .store(.mergeBulk(let entries, let partitions), let ticket):
-            // Without the others, the batch cannot leave strays.
+            // Partitions that are no longer owned are left out, so that the batch cannot leave strays.
             let owned = partitions.intersection(publisher.latestForTransfers.owned)
             effects.emit(.storage(.mergeBulk(entries, of: owned), .transfer(kind, ticket)))
         case .store(.reaping(.replace(let entries, let others)), let ticket):

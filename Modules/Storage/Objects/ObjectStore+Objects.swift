@@ -33,6 +33,10 @@ extension ObjectStore {
             isKnown: ObjectReader.isNewest(stored.object, sequence: record.sequence, loss: loss))
     }
 
+    /// Returns the values that the batch will store for objects, or `nil` for those that it drops. The model checker
+    /// compares states by them.
+    package var pendingValues: [ByteBuffer: ByteBuffer?] { pending.mapValues(batch.value(ofOperation:)) }
+
     /// Adds a client's write to the local copy, with a new dot, unless there is a reason to reject it.
     func write(_ write: ClientWrite, wall: UInt64) throws(StorageFailure) -> PreparedOperation {
         if let failing {
