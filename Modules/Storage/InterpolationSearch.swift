@@ -47,7 +47,7 @@ struct InterpolationSearch {
         return above
     }
 
-    /// Returns where the token should be among `count` others, of which there is at least one.
+    /// Returns the estimated index of the token among `count` sorted tokens. `count` must be positive.
     @inline(__always)
     func estimate(among count: Int) -> Int {
         guard token > low else { return 0 }
