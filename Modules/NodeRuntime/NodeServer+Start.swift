@@ -1,4 +1,3 @@
-import AntiEntropy
 import Backup
 import ConnectionAdmission
 import Coordinator
@@ -10,7 +9,6 @@ import NodeCore
 import NodeMetrics
 import PosixDisk
 import RPC
-import Reaping
 import ReplicaHandoff
 import RequestTracing
 import Ring
@@ -146,17 +144,9 @@ extension NodeServer {
             home, directory, configuration, seededBy: &generator, observers: observers)
 
         let loops = Array(group.makeIterator())
-        var controlConfiguration = ControlConfiguration(cluster: configuration.cluster, ring: home.ring)
-        controlConfiguration.evictAfter = configuration.evictAfter
-        controlConfiguration.listing.read = configuration.read
-        controlConfiguration.listing.timeout = configuration.timeout
-        controlConfiguration.repair.period = max(configuration.compareEvery, .seconds(1))
-        controlConfiguration.repair.scrubPeriod = max(configuration.scrubEvery, .seconds(1))
-        controlConfiguration.reaping = ReapConfiguration(period: max(configuration.reapEvery, .seconds(1)))
-        controlConfiguration.limitTransfers(to: configuration.transferRate.map { UInt64(clamping: $0) })
         let machine = ControlPlane(
             own: home.node, membership: home.membership, restoredIncarnation: incarnation,
-            store: storage.reader, configuration: controlConfiguration, seed: generator.next())
+            store: storage.reader, configuration: configuration.control(in: home.ring), seed: generator.next())
         let view = machine.view
         let control = ControlRunner(
             machine: machine, eventLoop: loops[0], storage: storage, observers: observers, metrics: metrics)

@@ -6,6 +6,7 @@ public import Hashing
 import NodeCore
 import RPC
 import Reaping
+import ReplicaHandoff
 public import RequestTracing
 import Ring
 public import StateMachines
@@ -99,6 +100,9 @@ public struct ServerConfiguration: Sendable {
     /// The maximum number of uncompressed bytes per second, or `nil` for no limit. It applies separately to the
     /// partitions that this node pulls, to those that it hands off, to hints, and to repairs.
     public var transferRate: Int?
+    /// The lowest rate to which a busy node slows what it sends in transfers and repairs, in bytes per second; limited
+    /// to 1 to 64 MiB. Backups get a quarter of it. In addition, a busy node rests for a quarter of the time.
+    public var transferFloor = TransferPacer.standardFloor
     /// The time within which the node compares its copies with every other owner. Less than a second counts as one.
     public var compareEvery = RepairConfiguration.standardPeriod
     /// The time within which the node reads all of its objects to find damage. Less than a second counts as one.
@@ -136,4 +140,18 @@ extension ServerConfiguration {
 
     /// The directory of the node's identity and data.
     package var directory: String { dataDirectory ?? "toystore-data/\(host)-\(port)" }
+
+    /// Returns the settings of the control plane in a cluster with this ring.
+    func control(in ring: RingConfiguration) -> ControlConfiguration {
+        var control = ControlConfiguration(cluster: cluster, ring: ring)
+        control.evictAfter = evictAfter
+        control.listing.read = read
+        control.listing.timeout = timeout
+        control.repair.period = max(compareEvery, .seconds(1))
+        control.repair.scrubPeriod = max(scrubEvery, .seconds(1))
+        control.reaping = ReapConfiguration(period: max(reapEvery, .seconds(1)))
+        control.transferFloor = transferFloor
+        control.limitTransfers(to: transferRate.map { UInt64(clamping: $0) })
+        return control
+    }
 }

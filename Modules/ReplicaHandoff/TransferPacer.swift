@@ -16,7 +16,7 @@ public import StateMachines
 /// that of the baseline and above 2 ms. Otherwise it rises. It starts at its floor, and returns there while there is
 /// too little work to test it.
 ///
-/// | work | margin | floor |
+/// | work | margin | standard floor |
 /// |---|---|---|
 /// | transfers and repair | 10 % | 2 MiB/s |
 /// | backups, which restore no missing copy | 5 % | 512 KiB/s |
@@ -44,6 +44,10 @@ public struct TransferPacer: StateMachine, Sendable {
 
     /// The minimum time between two changes of the rate. Latencies need not be reported more often.
     public static let window = Duration.milliseconds(100)
+    /// The floor of transfers unless another one is given, in bytes per second.
+    public static let standardFloor = 2 << 20
+    /// The possible floors, in bytes per second. With a lower one, a chunk of a backup would need too long a pause.
+    public static let floors = 1 << 20...64 << 20
     /// The time without reports of latencies after which work runs at full speed.
     public static let idleTime = Duration.seconds(1)
     /// Shorter pauses are added up, to save timers. Longer ones would let the requests of other nodes time out. A rest
@@ -54,8 +58,8 @@ public struct TransferPacer: StateMachine, Sendable {
 
     /// Whether background work has to wait.
     public private(set) var isPaused = false
-    private(set) var transfers = RateController(minimum: Double(2 << 20), margin: 0.1)
-    private(set) var backups = RateController(minimum: Double(512 << 10), margin: 0.05)
+    private(set) var transfers: RateController
+    private(set) var backups: RateController
     private var readyAt = Instant.zero
     private var idleAt = Instant.zero
     /// The last time at which requests were reported that lay within a rest.
@@ -65,7 +69,14 @@ public struct TransferPacer: StateMachine, Sendable {
     private var baseline = (older: RequestLatencies(), newer: RequestLatencies())
 
     /// Creates a pacer that has seen no requests.
-    public init() {}
+    ///
+    /// - Parameter floor: The bytes per second below which transfers are not slowed between the rests; limited to
+    ///   ``floors``. That of backups is a quarter of it.
+    public init(floor: Int = Self.standardFloor) {
+        let floor = Double(min(max(floor, Self.floors.lowerBound), Self.floors.upperBound))
+        transfers = RateController(minimum: floor, margin: 0.1)
+        backups = RateController(minimum: floor / 4, margin: 0.05)
+    }
 
     /// The end of the pause.
     public var nextDeadline: Instant? { isPaused ? readyAt : nil }

@@ -77,14 +77,23 @@ import Testing
         #expect(control.pauseEnd == Instant.zero.advanced(by: .milliseconds(milliseconds)))
     }
 
-    private static func control(isHolder: Bool = true) -> ControlPlane {
+    @Test func `a higher floor shortens the pauses`() {
+        let control = Self.control(floor: 16 << 20)
+        var effects = Effects<ControlEffect>()
+        control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
+        control.receive(.backupRead(byteCount: 1 << 19), at: .zero, into: &effects)
+        #expect(control.pauseEnd == Instant.zero.advanced(by: .milliseconds(125)))
+    }
+
+    private static func control(isHolder: Bool = true, floor: Int = TransferPacer.standardFloor) -> ControlPlane {
         let (own, ring) = (NodeID(high: 1, low: 1), RingConfiguration.standard)
         let member = Member(
             id: own, name: "n1", host: "10.0.0.1", port: 7400, state: .up,
             holdings: isHolder ? .all(of: ring.partitions) : .none(of: ring.partitions))
+        var configuration = ControlConfiguration(cluster: "virtual", ring: ring)
+        configuration.transferFloor = floor
         return ControlPlane(
-            own: own, membership: Membership([member]), restoredIncarnation: 1,
-            configuration: ControlConfiguration(cluster: "virtual", ring: ring), seed: 1)
+            own: own, membership: Membership([member]), restoredIncarnation: 1, configuration: configuration, seed: 1)
     }
 
     @Test(arguments: [true, false])

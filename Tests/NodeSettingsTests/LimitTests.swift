@@ -57,6 +57,7 @@ import Testing
         Limit("accept-loss", accepted: ["on", "off"], rejected: words + ["true", "yes"]),
         Limit("hint-limit", accepted: ["0", "100000000"], rejected: ["100000001", "-1", "1k"]),
         Limit("transfer-rate", accepted: ["64KiB", "1024GiB"], rejected: ["0", "65535", "1025GiB"]),
+        Limit("transfer-floor", accepted: ["1MiB", "64MiB"], rejected: ["0", "1023KiB", "65MiB"]),
         Limit("compare-every", accepted: ["1s", "365d"], rejected: ["999ms", "366d", "5"]),
         Limit("scrub-every", accepted: ["1s", "365d"], rejected: ["999ms", "366d", "5"]),
         Limit("reap-every", accepted: ["1s", "365d"], rejected: ["999ms", "366d", "5"]),

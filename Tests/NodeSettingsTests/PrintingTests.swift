@@ -30,6 +30,7 @@ import Testing
                 accept-loss: "off"
                 hint-limit: 1000000
                 # transfer-rate: unlimited
+                transfer-floor: "2MiB"
                 compare-every: "1m"
                 scrub-every: "7d"
                 reap-every: "20s"
@@ -78,6 +79,7 @@ import Testing
                 accept-loss: "on"
                 hint-limit: 0
                 transfer-rate: "20MiB"
+                transfer-floor: "8MiB"
                 compare-every: "10s"
                 scrub-every: "1h"
                 reap-every: "5m"

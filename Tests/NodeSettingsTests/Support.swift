@@ -93,6 +93,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("accept-loss", "on", "off") { $0.server.acceptsLoss },
         Sample("hint-limit", "0", "5") { $0.server.hintLimit == 0 },
         Sample("transfer-rate", "20MiB", "1GiB") { $0.server.transferRate == 20 << 20 },
+        Sample("transfer-floor", "8MiB", "1MiB") { $0.server.transferFloor == 8 << 20 },
         Sample("compare-every", "10s", "1h") { $0.server.compareEvery == .seconds(10) },
         Sample("scrub-every", "1h", "30d") { $0.server.scrubEvery == .seconds(3600) },
         Sample("reap-every", "5m", "1s") { $0.server.reapEvery == .seconds(300) },

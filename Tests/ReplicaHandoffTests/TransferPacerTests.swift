@@ -107,6 +107,16 @@ import Testing
         #expect(cluster.run(seconds: 25) { _, _ in 40_000 } > 100)
     }
 
+    @Test(arguments: [(32 << 20, 32.0), (.min, 1), (.max, 64)])
+    func `the floor can be set within limits, and backups get a quarter of it`(floor: Int, rate: Double) {
+        for isBackup in [false, true] {
+            var cluster = Cluster()
+            (cluster.pacers, cluster.isBackup) = ([TransferPacer(floor: floor)], isBackup)
+            let reached = cluster.run(seconds: 20) { _, work in work > 0 ? 40_000 : 4000 }
+            #expect((1...1.2).contains(reached / (isBackup ? rate / 4 : rate)))
+        }
+    }
+
     @Test func `requests that outlast a rest become the baseline only after a long time at the floor`() {
         var cluster = Cluster()
         cluster.run(seconds: 19) { _, _ in 4000 }

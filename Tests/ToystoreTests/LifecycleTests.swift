@@ -175,6 +175,7 @@ struct LifecycleTests {
             { $0.valueByteLimit = -1 }, { $0.valueByteLimit = .max }, { $0.hintLimit = .min }, { $0.hintLimit = .max },
             { $0.diskReserve = .min }, { $0.diskReserve = .max },
             { $0.transferRate = .min }, { $0.transferRate = .max },
+            { $0.transferFloor = .min }, { $0.transferFloor = .max },
             { $0.weight = 0 }, { $0.weight = .max },
             { $0.cluster = "" }, { $0.cluster = String(repeating: "c", count: 5000) },
             { $0.name = "" }, { $0.name = String(repeating: "n", count: 5000) },

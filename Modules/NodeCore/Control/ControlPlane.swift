@@ -40,7 +40,7 @@ public final class ControlPlane: StateMachine {
     var gossip: SWIM
     var gossipEffects = Effects<GossipEffect>()
     let transfers: TransferHost
-    var pacer = TransferPacer()
+    var pacer: TransferPacer
     var pacerEffects = Effects<TransferPacer.Effect>()
     var waitingRequests: [WaitingRequest] = []
     var lister: KeyLister
@@ -103,6 +103,7 @@ public final class ControlPlane: StateMachine {
         transfers = TransferHost(
             partitionCount: configuration.ring.partitions, store: store, configuration: configuration,
             generator: &generator)
+        pacer = TransferPacer(floor: configuration.transferFloor)
         durableMembership = DurableMembership(membership, retryDelay: configuration.persistRetry)
         rollback = RollbackDetector(correctionInterval: configuration.correctionInterval)
         reachability = Reachability(reconnectTime: configuration.reconnectTime)
