@@ -26,6 +26,15 @@ extension Simulation {
         return injector.disksLost == 0 ? hints.check(world, ring: world.mergedRing, keys: workload.history.keys) : nil
     }
 
+    /// Checks that the owners have the writes of the partitions that were just relinquished.
+    func checkHandovers() -> Violation? {
+        defer { world.handoverEvents.removeAll(keepingCapacity: true) }
+        for event in world.handoverEvents where injector.disksLost == 0 {
+            if let violation = handovers.check(event, keys: workload.history.keys, in: world) { return violation }
+        }
+        return nil
+    }
+
     /// Checks that every owner has each acknowledged write, before the final reads could repair it.
     func checkDelivery() -> Violation? {
         guard injector.disksLost == 0, let ring = world.mergedRing else { return nil }

@@ -31,6 +31,7 @@ extension Simulation {
             try handle(next.event)
             try endRun(if: world.violation)
             if !world.removals.isEmpty { try checkRemovals() }
+            if !world.handoverEvents.isEmpty { try endRun(if: checkHandovers()) }
             if quarantine.isWaiting { try endRun(if: quarantine.check(workload.history, in: world)) }
             if world.hasRingChanged {
                 noteFormerMembers()

@@ -27,6 +27,7 @@ public final class Simulation {
     /// Chooses the keys whose copies are checked.
     var sampler: SeededGenerator
     var hints = HintChecker()
+    var handovers = HandoverChecker()
     var deaths = DeathChecker()
     var reaping = ReapChecker()
     var quarantine = QuarantineChecker()

@@ -67,8 +67,9 @@ struct ClusterEvent: Equatable, Encodable {
             self.init(.transfer, "awaits-holders", message, .warning)
         case .acquired(let count):
             self.init(.transfer, "acquired", "this node has received \(Wording.count(count, "partition"))")
-        case .relinquished(let count):
-            self.init(.transfer, "relinquished", "this node has handed off \(Wording.count(count, "partition"))")
+        case .relinquished(let partitions):
+            let count = Wording.count(partitions.count, "partition")
+            self.init(.transfer, "relinquished", "this node has handed off \(count)")
         case .restored(let count):
             self.init(.repair, "restored", "this node has restored \(Wording.count(count, "damaged partition"))")
         case .foreignExchange, .rolledBack, .clockChanged, .nameShared, .notPersisted:

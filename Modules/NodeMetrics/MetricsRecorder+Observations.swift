@@ -1,6 +1,7 @@
 import Gossip
 import NodeCore
 import ReplicaHandoff
+import Ring
 import Storage
 
 // The switches list every case, so that the author of a new observation has to decide whether it is counted.
@@ -56,7 +57,7 @@ extension MetricsRecorder {
         case .repair(let observation, _): record(observation)
         case .evicted: count(.memberEvicted)
         case .acquired(let partitions): count(.partitionAcquired, times: partitions)
-        case .relinquished(let partitions): count(.partitionRelinquished, times: partitions)
+        case .relinquished(let partitions): count(.partitionRelinquished, times: partitions.count)
         case .restored(let partitions): count(.partitionRestored, times: partitions)
         case .foreignExchange: count(.foreignExchange)
         case .rolledBack: count(.rollback)

@@ -122,7 +122,7 @@ struct ObservationLogger: Sendable {
             log(observation, name: name)
         case .relinquished(let partitions):
             logger.info(
-                "partitions handed off to their owners", metadata: ["partitions": .stringConvertible(partitions)])
+                "partitions handed off to their owners", metadata: ["partitions": .stringConvertible(partitions.count)])
         case .ringChanged(let epoch, let members):
             logger.info(
                 "ring changed",

@@ -95,6 +95,8 @@
     /// A former owner stops being a holder as soon as the new owners declare that they are, even if it has writes that
     /// they lack.
     case holderLetsGoTooEarly
+    /// A former owner takes a failed read for damage, and stops being a holder without handing over that entry.
+    case failedReadEndsHandover
     /// A stray is dropped when only some of the owners have confirmed it.
     case strayIsDroppedTooEarly
     /// A stray is dropped although it has changed since the owners confirmed it.

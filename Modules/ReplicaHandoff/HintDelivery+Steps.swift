@@ -135,7 +135,7 @@ extension HintDelivery {
             case .gone:
                 // The recipient lacks nothing: it received the copy with a handoff, or the tombstone has been removed.
                 inFlight.append(hint)
-            case .unreadable:
+            case .unreadable, .failedRead:
                 // The hint can be delivered once this node's copy has been repaired.
                 recipients[index].leaveHint()
             }

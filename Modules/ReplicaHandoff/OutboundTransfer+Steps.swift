@@ -255,7 +255,7 @@ extension OutboundTransfer {
 
     private mutating func finish(_ active: ActivePush, _ view: TransferView, at now: Instant) {
         let partition = active.push.partition
-        // Unreadable entries do not prevent this, since a read would not find them here either.
+        // Damaged entries do not prevent this, since a read would not find them here either. A failed read does.
         let isFullyConfirmed =
             active.targetsEveryOwner && !active.push.hasFailed && !active.push.hasChanged
             && (!active.push.hasUnconfirmedEntries || active.push.hasUnreadable)

@@ -243,6 +243,7 @@ struct PartitionPush: Sendable {
         toLoad = toLoad.dropFirst(loaded.count)
         phase = .delivering
         hasUnreadable = hasUnreadable || loaded.contains(.unreadable)
+        hasFailed = hasFailed || loaded.contains(.failedRead)
         hasChanged = hasChanged || loaded.contains(.gone)
         for index in targets.indices {
             var batch: [TransferEntry] = []

@@ -76,8 +76,10 @@ public enum LoadedEntry: Equatable, Sendable {
     case found(TransferEntry)
     /// Nothing: it was deleted. Or it was requested by hash, was written to since, and other keys have the same token.
     case gone
-    /// An object that cannot be read.
+    /// An object that cannot be read until it is repaired.
     case unreadable
+    /// An object that the disk has failed to read this time.
+    case failedRead
 }
 
 /// A hint in the store: a key of which a replica missed a write. (`HintRecord` in `Storage` also names this recipient.)

@@ -15,8 +15,8 @@ import Testing
         for kind in rare {
             #expect((1...20).contains(counts[kind] ?? 0), "classes that take long are rare")
         }
-        // These keep some rules from being checked, or make a run slow.
-        let uncommon: [FaultKind] = [.removeDead, .twoOperators, .twoRemovals, .evict, .turnover]
+        // These keep some rules from being checked, make a run slow, or make many of its requests fail.
+        let uncommon: [FaultKind] = [.failedRead, .removeDead, .twoOperators, .twoRemovals, .evict, .turnover]
         for kind in FaultKind.allCases where !rare.contains(kind) {
             #expect((uncommon.contains(kind) ? 15...70 : 70...250).contains(counts[kind] ?? 0), "\(kind)")
         }

@@ -60,12 +60,14 @@ import Testing
         #expect(bench.machine.pending.isEmpty)
     }
 
-    @Test("A former owner goes on holding a partition if an entry changed during the push, even beside unreadable ones")
+    @Test(
+        "A former owner goes on holding a partition if an entry has changed or its read has failed, but not for damage")
     func changedEntry() {
         let entries = [OfferRequest.Entry(token: 1, hash: 10), OfferRequest.Entry(token: 2, hash: 20)]
         for (second, effect) in [
             (LoadedEntry.unreadable, TransferEffect.relinquish(partitions(0))),
             (.gone, .store(.scan(partitions(0), from: 0, limit: 1024), ticket(5))),
+            (.failedRead, .store(.scan(partitions(0), from: 0, limit: 1024), ticket(5))),
         ] {
             let bench = Bench(machine: OutboundTransfer(partitionCount: 4, seed: 1))
             _ = bench.tell(.viewAdopted(epoch))

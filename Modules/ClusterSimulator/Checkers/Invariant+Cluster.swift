@@ -9,7 +9,7 @@ extension Invariant {
         .answeredWritesAreOver, .plansAreKept, .departuresAreSafe, .formerMembersStayGone, .seatsAreInherited,
         .evictionsAreSafe, .digestsAreRight, .repairConverges, .gaugeIsExact, .reapedStaysGone,
         .onlyTombstonesAreReaped, .tombstonesAreReaped, .quarantineHasACause, .quarantineKeepsValues,
-        .listingsAreComplete,
+        .listingsAreComplete, .handoversAreComplete,
     ]
 
     /// All rules that the simulator checks.
@@ -27,6 +27,9 @@ extension Invariant {
     package static let newHoldersHaveAll = Invariant(
         "newHoldersHaveAll",
         "a node that becomes a holder of a partition has every strict write acknowledged before it became one")
+    package static let handoversAreComplete = Invariant(
+        "handoversAreComplete",
+        "a former owner stops holding a partition only after every owner has the acknowledged writes that it had")
     package static let answeredInTime = Invariant(
         "answeredInTime", "a running node answers each request by its deadline")
     package static let membershipConverges = Invariant(

@@ -115,6 +115,10 @@ extension FaultInjector {
             world.marks.count(.failedSync)
             let rarity = UInt64(draw(1...20))
             host.diskFaults.change { $0.failingSync = rarity }
+        case .failedRead:
+            world.marks.count(.failedRead)
+            host.diskFaults.change { $0.refusesReads = true }
+            time = draw(Self.second...30 * Self.second)
         default:
             world.marks.count(.fullDisk)
             host.diskFaults.change { $0.isFull = true }

@@ -68,6 +68,8 @@ public enum FaultKind: String, CaseIterable, Sendable {
     case diskError
     /// Syncs of a disk fail for 100 ms to 10 s.
     case failedSync
+    /// All reads of a disk fail for 1 s to 30 s.
+    case failedRead
     /// A disk is full or nearly full for 100 ms to 20 s.
     case fullDisk
     /// A disk reports syncs of the log that it does not do, until the power fails. This and the following classes
@@ -137,6 +139,7 @@ public enum FaultKind: String, CaseIterable, Sendable {
         case .massRestart: (30, 120)
         case .slowness, .clock, .slowDisk, .move, .blockedDatagrams: (10, 60)
         case .diskError, .failedSync, .fullDisk: (15, 120)
+        case .failedRead: (4, 30)
         case .lyingSync, .rot, .lostDisk, .misdirectedWrite, .unreadable, .restoredBackup, .clone: (10, 60)
         case .overload: (30, 120)
         case .join: (5, 60)
@@ -172,12 +175,12 @@ public enum FaultKind: String, CaseIterable, Sendable {
     var removesRunningMembers: Bool { self == .evict || self == .twoRemovals }
 
     /// One in this many runs can have the class. Those that take hours are rare, and so are those that keep some rules
-    /// from being checked.
+    /// from being checked, or make many requests fail.
     var rarity: UInt64 {
         switch self {
         case .longPartition, .longPause: 64
         case .turnover: 16
-        case .evict, .twoRemovals, .twoOperators: 8
+        case .evict, .twoRemovals, .twoOperators, .failedRead: 8
         case .replace, .removeDead: 4
         default: 2
         }

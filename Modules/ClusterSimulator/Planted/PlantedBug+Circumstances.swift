@@ -28,7 +28,7 @@ extension PlantedBug {
         case .readRepairMendsOne, .readRepairMendsItsCoordinatorOnly: Circumstances(faults: [.kill, .powerCut])
         case .checkpointCoversLaterWrites: Circumstances(faults: [.kill], seconds: 120)
         case .failedSyncIsRetried: Circumstances(faults: [.failedSync, .powerCut], seconds: 300)
-        case .failedReadIsAbsence: Circumstances(faults: [.diskError], seconds: 180)
+        case .failedReadIsAbsence: Circumstances(faults: [.failedRead, .kill, .partition])
         case .failedDeliveryIsConfirmed: Circumstances(faults: [.failedSync, .diskError, .partition, .kill])
         case .newerHintIsDropped: Circumstances(faults: [.failedSync, .lateControl], seconds: 300)
         case .valueIsNotChecked: Circumstances(faults: [.rot, .misdirectedWrite])
@@ -37,6 +37,8 @@ extension PlantedBug {
         case .formerHoldersAreNotCounted: Circumstances(faults: [.weight, .lateControl, .kill], seconds: 180)
         case .holderLetsGoTooEarly:
             Circumstances(faults: [.weight, .partition, .lateControl, .stalledControl], seconds: 180)
+        case .failedReadEndsHandover:
+            Circumstances(faults: [.failedRead, .weight, .partition, .lateControl, .stalledControl], seconds: 180)
         case .changedStrayIsDropped: Circumstances(faults: [.partition, .lateControl, .overload], seconds: 240)
         case .strayIsDroppedTooEarly: Circumstances(faults: [.weight, .join, .partition, .kill])
         case .partitionIsClaimedTooEarly: Circumstances(faults: [.join, .partition, .kill])

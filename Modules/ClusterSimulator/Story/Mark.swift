@@ -17,7 +17,7 @@ public enum Mark: Int, CaseIterable, Sendable {
     case move, moveOfAll, swappedAddresses, upgrade
     case clockJump, clockJumpOfAYear
     // Disks
-    case failedCommit, failedStart, fullDisk, failedSync, diskError, slowDisk, lyingSync, rot, lostDisk
+    case failedCommit, failedStart, fullDisk, failedSync, failedRead, diskError, slowDisk, lyingSync, rot, lostDisk
     case misdirectedWrite, unreadableRange, restoredBackup, clone, cleanStop, crowdedDisk
     // Topology
     case join, joinWhilePartitioned, admission, removal, replacement, weight, zone
@@ -33,7 +33,7 @@ public enum Mark: Int, CaseIterable, Sendable {
     // Allowed for some requests
     case readGoneBack, ownWriteUnread, causeUnread, earlierWriteUnread, notLinearizable
     // Within nodes
-    case hedged, fallbackUsed, repaired, disagreed, up, acquired, relinquished, rolledBack
+    case hedged, fallbackUsed, repaired, disagreed, up, acquired, relinquished, handoverChecked, rolledBack
     case hinted, hintGone, suspected, unreachable, refuted, metNewerSelf, wokeLate, unreadableRecord, notWritten
     case compacted, checkpointed, diskRecovered, shrunkenValue, differenceFound, gaugedUnderLoad, scrubbed
     case reaped, expiredValueReaped, revalidated, copyReplaced, soundCopyReplaced, valueQuarantined

@@ -11,6 +11,8 @@ final class DiskFaults: Sendable {
         var failing: UInt64 = 0
         /// One in this many syncs fails; 0 for none.
         var failingSync: UInt64 = 0
+        /// Whether all calls that read fail.
+        var refusesReads = false
         var isFull = false
         /// Whether little space is left, which is reserved for deletes and compaction.
         var isNearlyFull = false
@@ -20,6 +22,8 @@ final class DiskFaults: Sendable {
         /// The power fails after this many calls. All later calls fail.
         var callsUntilPowerCut: Int?
         var hasRefusedReads = false
+        /// Whether a checker is using the disk.
+        var isSuspended = false
         /// The number of faults so far.
         var count = 0
     }
@@ -40,12 +44,20 @@ final class DiskFaults: Sendable {
         state.withLock { state in
             state.failing = 0
             state.failingSync = 0
+            state.refusesReads = false
             state.isFull = false
             state.isNearlyFull = false
             state.isLying = false
             state.misdirection = nil
             state.callsUntilPowerCut = nil
         }
+    }
+
+    /// Runs a checker's reads without faults. They then have no influence on which calls of the node fail.
+    func suspended<Result>(_ body: () -> Result) -> Result {
+        change { $0.isSuspended = true }
+        defer { change { $0.isSuspended = false } }
+        return body()
     }
 
     /// Whether the power has failed during a call.
@@ -55,7 +67,7 @@ final class DiskFaults: Sendable {
     var isQuiet: Bool {
         state.withLock { state in
             state.failing == 0 && state.failingSync == 0 && !state.isFull && !state.isNearlyFull && !state.isLying
-                && state.callsUntilPowerCut == nil
+                && !state.refusesReads && state.callsUntilPowerCut == nil
         }
     }
 
@@ -66,7 +78,7 @@ final class DiskFaults: Sendable {
     var isOnlyNearlyFull: Bool {
         state.withLock { state in
             state.isNearlyFull && state.failing == 0 && state.failingSync == 0 && !state.isFull && !state.isLying
-                && state.callsUntilPowerCut == nil
+                && !state.refusesReads && state.callsUntilPowerCut == nil
         }
     }
 
@@ -79,6 +91,7 @@ final class DiskFaults: Sendable {
 
     private func faultOfWork(_ call: FileSystemCall) -> FileSystemFault? {
         state.withLock { state in
+            if state.isSuspended { return nil }
             if let left = state.callsUntilPowerCut {
                 guard left > 0 else { return .error(code: FileSystemFault.inputOutputCode) }
                 state.callsUntilPowerCut = left - 1
@@ -110,7 +123,8 @@ final class DiskFaults: Sendable {
                 state.count += 1
                 return .error(code: FileSystemFault.inputOutputCode)
             case .read:
-                guard state.failing > 0, state.generator.chance(1, in: state.failing * 64) else { return nil }
+                guard state.refusesReads || state.failing > 0 && state.generator.chance(1, in: state.failing * 64)
+                else { return nil }
                 state.hasRefusedReads = true
                 state.count += 1
                 return .error(code: FileSystemFault.inputOutputCode)

@@ -156,6 +156,7 @@ extension World {
         host.hasLackedRecords = host.hasLackedRecords || host.node?.reader.mayLackRecords == true
         host.failure = nil
         host.started = now
+        handoverEvents.append(.ring(host))
         let isDamaged = host.node?.reader.mayLackRecords ?? false
         report(
             "host \(host.index) starts as \(host.id.description.prefix(8))"

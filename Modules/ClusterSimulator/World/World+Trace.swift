@@ -64,8 +64,11 @@ extension World {
         case .control(.ringChanged):
             if let ring = host.node?.view.ring {
                 hintEvents.append(.ring(ring))
+                handoverEvents.append(.ring(host))
                 hasRingChanged = true
             }
+        case .control(.relinquished(let partitions)):
+            handoverEvents.append(.relinquished(host, partitions))
         default:
             break
         }

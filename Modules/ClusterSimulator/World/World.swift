@@ -81,6 +81,8 @@ final class World {
     var clockReadings: [Int: ExpiryChecker.ClockReading] = [:]
     /// The events that affect hints since the last check.
     var hintEvents: [HintEvent] = []
+    /// The steps of handovers during the current event.
+    var handoverEvents: [HandoverChecker.Event] = []
     /// The copies that stores have given up during the current event.
     var removals: [(host: SimulatedHost, key: ByteBuffer, object: Object, reason: ObjectStore.Removal)] = []
     /// Whether a node has adopted another ring since the last check.

@@ -35,8 +35,8 @@ public enum ControlObservation: Sendable {
     case acquired(partitions: Int)
     /// Damaged copies of a number of partitions have everything again that the other holders have.
     case restored(partitions: Int)
-    /// A number of partitions were transferred to their owners.
-    case relinquished(partitions: Int)
+    /// These partitions were transferred to their owners.
+    case relinquished(PartitionSet)
     /// An observation of anti-entropy or of the scrub, with the name of the member that it is about.
     case repair(RepairObservation, name: String?)
     /// The ring has changed.

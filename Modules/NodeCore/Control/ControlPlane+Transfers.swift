@@ -64,7 +64,7 @@ extension ControlPlane {
         case .relinquish(let partitions):
             // A pending change may contradict this. The machine repeats the effect under the next view.
             guard durableMembership.isOnDisk else { return }
-            effects.emit(.observe(.relinquished(partitions: partitions.count)))
+            effects.emit(.observe(.relinquished(partitions)))
             amendOwnRecord(into: &effects) { record in
                 record.holdings.subtract(partitions)
             }

@@ -232,15 +232,23 @@ extension ObjectReader {
                 continue
             }
             byteCount += found[0].byteCount
-            let object = try objects(of: [found[0]])[0]
-            if let object {
-                loaded.append(.found(TransferEntry(key: object.key, object: object.object, generation: generation)))
-            } else {
-                let isThere = entries(of: entry.token).contains { $0.hash == found[0].hash }
-                loaded.append(isThere ? .unreadable : .gone)
-            }
+            loaded.append(try load(found[0], generation: generation))
         }
         return (loaded, byteCount)
+    }
+
+    /// Loads one entry. A failed read does not throw, so that it does not hold up the entries after it.
+    private func load(_ entry: IndexEntry, generation: ReapGeneration) throws(StorageFailure) -> LoadedEntry {
+        do throws(StorageFailure) {
+            if let found = try object(of: entry) {
+                return .found(TransferEntry(key: found.key, object: found.object, generation: generation))
+            }
+        } catch {
+            guard error != .closed else { throw error }
+            if PlantedBug.failedReadEndsHandover.isPlanted { return .unreadable }
+            return .failedRead
+        }
+        return entries(of: entry.token).contains { $0.hash == entry.hash } ? .unreadable : .gone
     }
 
     fileprivate func listHints(

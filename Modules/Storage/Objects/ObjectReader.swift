@@ -98,10 +98,18 @@ public struct ObjectReader: Sendable {
     /// Returns the objects of these entries in the same order. One is `nil` if it was replaced or dropped in the
     /// meantime, or cannot be read.
     public func objects(of entries: [IndexEntry], in space: Space = .objects) throws(StorageFailure) -> [Entry?] {
-        try engine.readEach(entries, in: space).map { record in
-            guard let record, let object = Self.object(in: record) else { return nil }
-            return Entry(token: record.token, key: record.key, object: object, hash: record.hash)
-        }
+        try engine.readEach(entries, in: space).map(Self.entry(in:))
+    }
+
+    /// Returns the object of an entry, or `nil` if it was replaced or dropped in the meantime, or is damaged. Throws if
+    /// the disk fails to read it, unless the engine has given it up.
+    public func object(of entry: IndexEntry) throws(StorageFailure) -> Entry? {
+        Self.entry(in: try engine.read([entry], in: .objects)[0])
+    }
+
+    private static func entry(in record: Record?) -> Entry? {
+        guard let record, let object = object(in: record) else { return nil }
+        return Entry(token: record.token, key: record.key, object: object, hash: record.hash)
     }
 
     /// Starts to load the first `limit` objects of a token range into memory, and does not wait for them.
