@@ -48,7 +48,8 @@ public enum CopyReport: Equatable, Sendable {
     case listed([OfferRequest.Entry], next: UInt64?)
     /// The indices of the missing entries, in ascending order.
     case missing([Int])
-    /// The objects of the first `count` entries, without those that are gone or cannot be read.
+    /// The objects of the first `count` entries, without those that are gone or damaged. They end before an entry that
+    /// the disk has failed to read, so `count` may be 0.
     case loaded([TransferEntry], count: Int)
     /// The objects with a token, whether one may be damaged or lost, the recipients of at most 64 hints for them, and
     /// whether the quarantine has an object with the token.

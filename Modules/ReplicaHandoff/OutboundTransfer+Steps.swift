@@ -116,6 +116,7 @@ extension OutboundTransfer {
 
     private mutating func forget(_ partition: PartitionID) {
         guard pending.remove(partition) else { return }
+        failedReads.remove(partition)
         formerStrays.remove(partition)
         parked.remove(partition)
         due.remove(partition.index)
@@ -255,6 +256,8 @@ extension OutboundTransfer {
 
     private mutating func finish(_ active: ActivePush, _ view: TransferView, at now: Instant) {
         let partition = active.push.partition
+        failedReads.remove(partition)
+        if active.push.hasFailedRead { failedReads.insert(partition) }
         // Damaged entries do not prevent this, since a read would not find them here either. A failed read does.
         let isFullyConfirmed =
             active.targetsEveryOwner && !active.push.hasFailed && !active.push.hasChanged

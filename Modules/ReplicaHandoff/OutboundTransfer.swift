@@ -61,6 +61,8 @@ public struct OutboundTransfer: TransferMachine, Sendable {
     /// The partitions of which this node may have entries to hand off: those with strays, ``formerStrays``, and held
     /// ones that every owner holds.
     public internal(set) var pending: PartitionSet
+    /// The pending partitions whose last push was incomplete because the disk failed to read.
+    public internal(set) var failedReads: PartitionSet
     /// The pending partitions of which this node has become an owner, without holding them before. The other owners may
     /// lack its entries.
     var formerStrays: PartitionSet
@@ -83,6 +85,7 @@ public struct OutboundTransfer: TransferMachine, Sendable {
         generator = SeededGenerator(seed: seed)
         throttle = Throttle(bytesPerSecond: configuration.bytesPerSecond)
         pending = .none(of: partitionCount)
+        failedReads = .none(of: partitionCount)
         formerStrays = .none(of: partitionCount)
         parked = .none(of: partitionCount)
         relinquished = .none(of: partitionCount)

@@ -69,7 +69,9 @@ struct PartitionPush: Sendable {
     private(set) var hasUnconfirmedEntries = false
     /// Whether the store or a target has failed, so that the next push should be delayed.
     private(set) var hasFailed = false
-    /// Whether an entry that a target lacks cannot be read. Until it is repaired, another push has the same result.
+    /// Whether the disk has failed to read an entry that a target lacks.
+    private(set) var hasFailedRead = false
+    /// Whether an entry that a target lacks is damaged. Until it is repaired, another push has the same result.
     private(set) var hasUnreadable = false
     /// Whether an entry that a target lacks was changed or dropped since it was listed.
     private(set) var hasChanged = false
@@ -243,7 +245,7 @@ struct PartitionPush: Sendable {
         toLoad = toLoad.dropFirst(loaded.count)
         phase = .delivering
         hasUnreadable = hasUnreadable || loaded.contains(.unreadable)
-        hasFailed = hasFailed || loaded.contains(.failedRead)
+        if loaded.contains(.failedRead) { (hasFailed, hasFailedRead) = (true, true) }
         hasChanged = hasChanged || loaded.contains(.gone)
         for index in targets.indices {
             var batch: [TransferEntry] = []

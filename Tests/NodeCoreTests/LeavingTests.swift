@@ -1,10 +1,12 @@
 import Coordinator
-import NodeCore
 import Ring
 import StateMachines
 import Storage
 import Testing
+import VirtualDisk
 import WireFormat
+
+@testable import NodeCore
 
 /// Members that leave. `toystore-sim` lets them leave under load and faults.
 @Suite struct LeavingTests {
@@ -45,6 +47,29 @@ import WireFormat
         try cluster.start(1)
         cluster.rest()
         #expect(cluster.isAtRest, "\(cluster.summary)")
+    }
+
+    @Test func `a member keeps partitions while its disk fails to read writes that only it has, and says so`() throws {
+        let cluster = try VirtualCluster.resting(4)
+        cluster.partition([3], from: [0, 1, 2])
+        cluster.run(.seconds(15))
+        for key in 0..<10 {
+            #expect(try cluster.put("key-\(key)", "value", of: 3, RequestOptions(write: .one)).dot != nil)
+        }
+        let (id, disk) = (cluster.hosts[3].id, cluster.hosts[3].fileSystem)
+        disk.setFaults { $0.operation == .read ? .error(code: FileSystemFault.inputOutputCode) : nil }
+        cluster.heal()
+        try cluster.apply([.leave(id)], through: 0)
+        cluster.run(.seconds(60))
+        #expect(Self.state(of: id, at: 0, in: cluster) == .leaving)
+        let reason = cluster.hosts[3].node?.control.unfinishedDeparture(damagedRecords: 0)
+        #expect(reason?.contains("its disk fails to read") == true)
+        disk.setFaults(nil)
+        #expect(cluster.run(within: .seconds(90)) { cluster.hosts[3].node?.hasLeft == true })
+        cluster.crash(3)
+        for key in 0..<10 {
+            #expect(try cluster.get("key-\(key)", of: 0).values == ["value"])
+        }
     }
 
     @Test func `a member cannot be stopped before others know that it has left`() throws {

@@ -164,6 +164,29 @@ import WireFormat
         #expect(answer == .inspected(.loaded([], count: 1)))
     }
 
+    @Test func `a failed read counts neither as damage nor as absence`() throws {
+        let disk = VirtualFileSystem()
+        let (store, _) = try DamagedStoreTests.store(on: disk)
+        try DamagedStoreTests.write("value", at: 7, to: store)
+        let stored = try #require(store.reader.entries(of: 7).first)
+        let entry = OfferRequest.Entry(token: 7, hash: stored.hash)
+        let key = try #require(try store.reader.object(of: stored)).key
+        disk.setFaults { $0.operation == .read ? .error(code: FileSystemFault.inputOutputCode) : nil }
+        for (task, answer): (StorageTask, StorageAnswer) in [
+            (
+                .loadEntries([entry, .zero], byteLimit: .max),
+                .loaded([.failedRead, .gone], byteCount: stored.byteCount)
+            ),
+            (
+                .loadHinted([HintEntry(key: key, token: 7, sequence: 1)], byteLimit: 1),
+                .loaded([.failedRead], byteCount: 0)
+            ),
+            (.inspect(.load([.zero, entry, .zero], byteLimit: .max)), .inspected(.loaded([], count: 1))),
+        ] {
+            #expect(task.read(from: store.reader, ring: try ring()) == answer)
+        }
+    }
+
     @Test(arguments: [false, true])
     func `an absent key is described as damaged if records may be missing`(hasLoss: Bool) throws {
         let (store, engine) = try DamagedStoreTests.store(on: VirtualFileSystem())

@@ -32,6 +32,8 @@ extension ControlPlane {
         if damagedRecords > 0 {
             text += "; \(Wording.count(damagedRecords, "damaged record")) cannot be handed over: "
             text += "if the other owners have their copies, remove this member instead"
+        } else if !transfers.outbound.failedReads.isEmpty {
+            text += "; its disk fails to read records that an owner lacks: if that lasts, remove this member instead"
         }
         return text
     }

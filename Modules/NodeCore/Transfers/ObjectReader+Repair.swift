@@ -39,7 +39,9 @@ extension ObjectReader {
         case .missing(let entries):
             return .missing(missing(of: entries))
         case .load(let entries, let byteLimit):
+            // A revalidation would take an entry that is left out for one that was reaped, and give up its own copy.
             let loaded = try loadEntries(entries, byteLimit: min(byteLimit, HandoffLimits.batchBytes)).entries
+                .prefix { $0 != .failedRead }
             var found = loaded.compactMap { if case .found(let entry) = $0 { entry } else { nil } }
             if PlantedBug.repairSkipsTombstones.isPlanted {
                 found.removeAll { $0.object.siblings.allSatisfy { $0.content == .tombstone } }

@@ -273,6 +273,10 @@ extension ObjectReader {
             } catch .damaged {
                 loaded.append(.unreadable)
                 continue
+            } catch {
+                guard error != .closed, error != .busy else { throw error }
+                loaded.append(.failedRead)
+                continue
             }
             if let object {
                 byteCount += entries(of: hint.token).first?.byteCount ?? 0
