@@ -8,8 +8,8 @@ import WireFormat
 struct ChangeChecker {
     /// The operators' orders, by the numbers of their requests.
     private var orders: [PlanCommit] = []
-    /// Whether an operator has agreed to fewer than N members.
-    private var allowsFewMembers = false
+    /// The lowest number of members below N to which an operator has agreed, if any.
+    private(set) var fewestMembers: Int?
     /// Whether an operator has agreed to the loss of a partition.
     private var allowsLoss = false
     /// The members that were started to take the place of another.
@@ -25,7 +25,8 @@ struct ChangeChecker {
 
     /// Notes a plan that an operator has agreed to.
     mutating func note(_ plan: MembershipPlan, in ring: RingConfiguration) {
-        if plan.result.records.count(where: \.effectiveState.isPlaced) < ring.replicas { allowsFewMembers = true }
+        let placed = plan.result.records.count(where: \.effectiveState.isPlaced)
+        if placed < fewestMembers ?? ring.replicas { fewestMembers = placed }
         if plan.risks[.lastCopy] != nil { allowsLoss = true }
         for case .replace(let old, let new, _) in plan.token.changes {
             replacements.append((old, new))
@@ -101,7 +102,7 @@ struct ChangeChecker {
 
     private func checkDepartures(_ ring: HashRing, at host: SimulatedHost, hasLostDisk: Bool) -> Violation? {
         let placed = ring.members.count(where: \.effectiveState.isPlaced)
-        if placed < ring.configuration.replicas, !allowsFewMembers {
+        if placed < ring.configuration.replicas, fewestMembers == nil {
             for member in ring.members where member.effectiveState == .leaving && member.state != .waiting {
                 guard member.directive.kind == .leave, member.directive.replacement == nil else { continue }
                 return Violation(
