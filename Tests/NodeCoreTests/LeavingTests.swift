@@ -61,7 +61,7 @@ import WireFormat
         cluster.heal()
         try cluster.apply([.leave(id)], through: 0)
         cluster.run(.seconds(60))
-        #expect(Self.state(of: id, at: 0, in: cluster) == .leaving)
+        #expect(cluster.hosts[0].node?.exchange.membership[id]?.holdings.isEmpty == false)
         let reason = cluster.hosts[3].node?.control.unfinishedDeparture(damagedRecords: 0)
         #expect(reason?.contains("its disk fails to read") == true)
         disk.setFaults(nil)

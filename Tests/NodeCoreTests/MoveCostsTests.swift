@@ -100,9 +100,9 @@ import WireFormat
             ]
             return MoveCosts(membership: Self.membership, statistics: statistics).seconds(for: moves)
         }
-        #expect(seconds(100, 10) == 10)
-        #expect(seconds(10, 100) == 20)
-        #expect(seconds(nil, 50) == 4, "a member without a rate counts with the lowest")
+        #expect(seconds(100, 10) == 10.75)
+        #expect(seconds(10, 100) == 20.75)
+        #expect(seconds(nil, 50) == 4.75, "a member without a rate counts with the lowest")
         #expect(seconds(nil, nil) == nil && seconds(0, nil) == nil)
     }
 }

@@ -5,6 +5,10 @@ import WireFormat
 /// Estimates how much data the moves of a plan transfer, and for how long, from the statistics of the members that
 /// answered. Other members report these numbers, which can be anything.
 struct MoveCosts {
+    /// The seconds from the last byte until the former owners have given up their partitions: they compare their
+    /// copies, and wait half a second. Measured with 100 and 500 MB. For small moves, this is half of the time.
+    private static let handoverSeconds = 0.75
+
     let membership: Membership
     let statistics: [NodeID: NodeStatistics]
 
@@ -35,6 +39,6 @@ struct MoveCosts {
         for move in moves {
             received[move.to, default: 0] += bytes(of: move)
         }
-        return received.map { $0.value / Double(rates[$0.key] ?? lowest) }.max() ?? 0
+        return received.map { $0.value / Double(rates[$0.key] ?? lowest) + Self.handoverSeconds }.max() ?? 0
     }
 }
