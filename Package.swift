@@ -125,7 +125,8 @@ let package = Package(
             ]),
         module("Reaping", ["PlantedBugs", "StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
         tests("Reaping", ["StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
-        module("ClusterAdministration", ["Causality"]),
+        module("ClusterAdministration", ["StateMachines", "Causality"]),
+        tests("ClusterAdministration"),
         // Layer 3
         module("Histories", ["StateMachines", "Hashing", "Causality", "Coordinator"]),
         tests("Histories", ["StateMachines", "Causality", "Coordinator"]),
@@ -140,7 +141,7 @@ let package = Package(
             "WireFormat",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Reconciliation",
-                "ReplicaHandoff", "AntiEntropy", "Reaping", "CSystemZlib",
+                "ReplicaHandoff", "AntiEntropy", "Reaping", "ClusterAdministration", "CSystemZlib",
             ]),
         tests(
             "WireFormat",

@@ -9,8 +9,8 @@ struct Status: Verb {
         abstract: "Show the members, their data, and transfers.",
         usage: "toystore status [--wide] [--check] [<options>]")
 
-    @Flag(help: "Include zones, IDs, former members and the epoch, however narrow the terminal is.") var wide = false
-    @Flag(help: "Exit with 1 if a member does not answer, or lacks data.") var check = false
+    @Flag(help: "Include IDs, former members and the epoch, however narrow the terminal is.") var wide = false
+    @Flag(help: "Exit with 1 unless the cluster is healthy, and say why not.") var check = false
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
@@ -27,9 +27,8 @@ struct Status: Verb {
         if !cluster.json {
             try console.write(StatusReport(status, isWide: wide).text(for: console.screen))
         }
-        if check, let problem = status.unfinishedWork ?? status.silentMembers ?? status.absentMembers {
-            throw CommandFailure(.no, problem)
-        }
+        let problems = status.judgedProblems
+        if check, !problems.isEmpty { throw CommandFailure(.no, problems.map(\.message).joined(separator: "\n")) }
     }
 }
 
@@ -73,6 +72,11 @@ struct Locate: Verb {
         let report = LocationReport(try Self.decode(KeyLocation.self, from: json), of: key)
         try console.write(report.text(for: console.screen))
     }
+}
+
+extension ClusterStatus {
+    /// The cluster's problems. A node of release 0.3 sends only the figures from which they follow.
+    var judgedProblems: [HealthProblem] { problems ?? ClusterHealth.problems(in: self) }
 }
 
 extension ConnectionOptions {

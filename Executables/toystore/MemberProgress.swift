@@ -44,26 +44,11 @@ struct MemberProgress: Equatable {
 }
 
 extension MemberStatus {
-    /// The number of partitions that the member owns but does not have yet. A node of release 0.1 does not report it;
-    /// then it is at least this difference.
-    var missing: Int {
-        Self.clamped(partitionsMissing ?? Self.clamped(partitionsOwned) - Self.clamped(partitionsHeld))
-    }
-
     /// The number of missing partitions whose data has not arrived. It is not 0 before the member has them all.
     var toReceive: Int { max(missing - Self.clamped(partitionsCopied ?? 0), min(missing, 1)) }
 
-    /// Limits a number of partitions to what a ring can have, so that calculations with it cannot overflow.
-    static func clamped(_ partitions: Int) -> Int { min(max(partitions, 0), 1 << 16) }
-
     /// The style in which the member's state is shown.
     var style: Screen.Style { !isPresent ? .aside : !reachable ? .bad : state == "up" && isSettled ? .good : .warning }
-
-    /// Whether the member has exactly the partitions that it owns, and stays. Equal numbers suffice if none is missing.
-    var isSettled: Bool {
-        state != "joining" && state != "leaving" && missing == 0 && partitionsHeld == partitionsOwned
-            && heldBack != true
-    }
 }
 
 extension ClusterStatus {
@@ -94,21 +79,6 @@ extension ClusterStatus {
         }
         guard let progress = progress(of: member) else { return member.state }
         return "\(member.state == "up" ? "up, receiving" : member.state) \(progress.text)"
-    }
-
-    /// The present members that cannot be reached, and what to do; `nil` if there are none.
-    var silentMembers: String? {
-        Wording.unreachable(members.filter { $0.isPresent && !$0.reachable }.map(\.name))
-    }
-
-    /// The admitted members that cannot be reached, or else those that have not answered; `nil` if there are none.
-    /// A member that has just failed still counts as reachable for a moment.
-    var absentMembers: String? {
-        // A node that waits to be admitted owns nothing.
-        let needed = members.filter { $0.isPresent && $0.state != "waiting" }
-        let late = needed.filter { !$0.answered }.map(\.name).sorted()
-        return Wording.unreachable(needed.filter { !$0.reachable }.map(\.name))
-            ?? (late.isEmpty ? nil : "no answer from \(late.joined(separator: ", "))")
     }
 
     /// What keeps members from having exactly the partitions that they own, or from leaving; `nil` if nothing does.

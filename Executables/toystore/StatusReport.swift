@@ -4,7 +4,7 @@ import StateMachines
 /// The state of the cluster, formatted as tables.
 struct StatusReport {
     private let status: ClusterStatus
-    /// Whether to include the members' IDs and zones, former members, and the epoch.
+    /// Whether to include the members' IDs, former members, and the epoch.
     private let isWide: Bool
 
     init(_ status: ClusterStatus, isWide: Bool = false) {
@@ -14,7 +14,7 @@ struct StatusReport {
 
     /// Returns the members, what an operator should know, and the transfers.
     func text(for screen: Screen) -> String {
-        let warnings = (notes + damage + quarantines + clocks).split(separator: "\n")
+        let warnings = (notes + problems + clocks).split(separator: "\n")
         return screen.wrapped(header) + "\n" + members(for: isWide ? Screen(hasColours: screen.hasColours) : screen)
             + screen.wrapped(warnings.map { screen.styled(String($0), .warning) + "\n" }.joined())
             + transfers(for: screen)
@@ -36,11 +36,12 @@ struct StatusReport {
 
     private func members(for screen: Screen) -> String {
         let columns: [Table.Alignment] = [.left, .left, .left, .right, .right, .right, .right, .right, .left]
-        var table = Table(columns: columns + (isWide ? [.left, .left] : []))
+        let hasZones = isWide || present.contains { !$0.zone.isEmpty }
+        let further = (hasZones ? ["ZONE"] : []) + (isWide ? ["ID"] : [])
+        var table = Table(columns: columns + further.map { _ in .left })
         table.add(
-            header: ["NAME", "ADDRESS", "STATE", "OWNED", "HELD", "KEYS", "BYTES", "HINTS", "VERSION"]
-                + (isWide ? ["ZONE", "ID"] : []),
-            optional: ["VERSION", "HELD", "ADDRESS", "OWNED", "HINTS", "BYTES"])
+            header: ["NAME", "ADDRESS", "STATE", "OWNED", "HELD", "KEYS", "BYTES", "HINTS", "VERSION"] + further,
+            optional: ["VERSION", "HELD", "ADDRESS", "ZONE", "OWNED", "HINTS", "BYTES"])
         let shown = (isWide ? status.members : present).sorted { ($0.name, $0.id) < ($1.name, $1.id) }
         for member in shown {
             table.add(
@@ -51,28 +52,19 @@ struct StatusReport {
                     member.answered ? Quantity.bytes(UInt64(clamping: member.bytes)) : "-",
                     member.answered ? count(member.hintsPending) : "-",
                     member.version,
-                ] + (isWide ? [member.zone, member.id] : []), styles: [2: member.style])
+                ] + [member.zone, member.id].prefix(further.count), styles: [2: member.style])
         }
         return table.text(for: screen) + (shown.contains { $0.id == status.`self` } ? "* answered this request\n" : "")
     }
 
     private var notes: String { (status.notes ?? []).map { $0 + "\n" }.joined() }
 
-    /// A line for each member with damaged records.
-    private var damage: String {
-        status.members.filter { $0.damagedRecords ?? 0 > 0 }.map {
-            "\($0.name) has damaged records: if other owners do not restore them soon, see its log\n"
-        }.joined()
-    }
-
-    /// A line for each member with keys in its quarantine.
-    private var quarantines: String {
-        status.members.compactMap { member in
-            member.quarantinedKeys.map {
-                "\(member.name) has \(Quantity.keys($0)) in its quarantine: "
-                    + "toystore quarantine --node \(member.address)\n"
-            }
-        }.joined()
+    /// A line for each problem that neither the table nor a note shows.
+    private var problems: String {
+        let hasDownMembers = present.contains { !$0.reachable }
+        let shown = ([.moving] + (hasDownMembers ? [.unreachable] : []) as [HealthProblem.Kind]).map(\.rawValue)
+        return status.judgedProblems.filter { !shown.contains($0.kind) && status.notes?.contains($0.message) != true }
+            .map { $0.message + "\n" }.joined()
     }
 
     /// A line for each member whose clock is wrong.

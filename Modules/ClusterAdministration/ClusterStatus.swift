@@ -19,6 +19,9 @@ public struct ClusterStatus: Hashable, Sendable, Codable {
     /// What an operator should know, in a sentence each: too few copies or zones, and changes that are held back.
     /// Absent if the node runs a release before 0.2.
     public var notes: [String]?
+    /// What keeps the cluster from serving, or from making progress, the most urgent first; empty if it is healthy.
+    /// Absent if the node runs release 0.3 or an earlier one.
+    public var problems: [HealthProblem]?
 
     /// Creates a status from its parts.
     public init(
@@ -46,6 +49,9 @@ public struct MemberStatus: Hashable, Sendable, Codable {
     public var address: String
     /// The host and port of the HTTP API; empty if it is off.
     public var http: String
+    /// The host and port of the Redis protocol. Absent if it is off, or the node that returned the status runs release
+    /// 0.3 or an earlier one.
+    public var redis: String?
     /// The member's zone.
     public var zone: String
     /// The member's weight; normally 100.
@@ -99,6 +105,8 @@ public struct MemberStatus: Hashable, Sendable, Codable {
     /// The number of milliseconds by which the member's clock is ahead of the cluster's time. Absent if it is not
     /// known.
     public var clockOffsetMilliseconds: Int?
+    /// The problems that the member has found at itself. Absent if it did not report them.
+    public var problems: [HealthProblem]?
     /// The release that the member runs.
     public var version: String
 

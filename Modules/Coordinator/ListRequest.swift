@@ -17,6 +17,9 @@ public struct ListRequest: Hashable, Sendable {
     public var limit: Int
     /// R and PR for each partition, and the timeout. A strict listing does not look for copies at fallbacks.
     public var options: RequestOptions
+    /// The number of low bits that the client's cursors lack. If it can, the page ends where they are 0, even if that
+    /// exceeds the limit. It is not sent over RPC.
+    package var cursorShift = 0
 
     /// Creates a request, by default for the first page of all keys.
     public init(

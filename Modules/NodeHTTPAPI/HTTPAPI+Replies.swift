@@ -62,8 +62,11 @@ extension HTTPAPI {
 
 extension Reply {
     /// Creates the response of `/readyz`.
-    init(_ readiness: Readiness) {
+    init(_ readiness: Readiness, needsQuorum: Bool) {
         switch readiness {
+        case .ready(hasQuorum: false, _) where needsQuorum:
+            let reason = "this node cannot reach a majority of the replicas of some partitions: see toystore status"
+            self.init(.notReady(reason), needsQuorum: true)
         case .ready(let hasQuorum, let writeFailure):
             // Not a 503: a load balancer would then remove nodes that can still serve a part of the requests. If all
             // disks are full, deletes must still reach a node.

@@ -41,8 +41,8 @@ extension HTTPConnection {
             respond(with: Reply(file))
         case .status(.health):
             respond(with: .alive)
-        case .status(.readiness):
-            api.service.readiness { readiness in respondFromAnyThread { _ in Reply(readiness) } }
+        case .readiness(let needsQuorum):
+            api.service.readiness { state in respondFromAnyThread { _ in Reply(state, needsQuorum: needsQuorum) } }
         case .repair(let request):
             api.service.repair(request) { status in
                 respondFromAnyThread { _ in Reply(request.action == nil ? .ok : .accepted, json: status) }

@@ -32,6 +32,8 @@ enum ParsedRequest {
     case events(withStatus: Bool)
     /// Reads the node's metrics.
     case metrics(MetricsSnapshot.Format)
+    /// Asks whether the node is ready.
+    case readiness(needsQuorum: Bool)
     /// Anything that does not concern values.
     case status(Route)
 
@@ -44,7 +46,7 @@ enum ParsedRequest {
         switch self {
         case .get, .batch, .list, .listAll: true
         case .put(let put, _, _): put.returnsObject
-        case .plan, .commit, .cancel, .repair, .quarantine, .events, .metrics, .status: false
+        case .plan, .commit, .cancel, .repair, .quarantine, .events, .metrics, .readiness, .status: false
         }
     }
 
@@ -53,7 +55,7 @@ enum ParsedRequest {
         switch self {
         case .put(_, _, let hasBody): hasBody
         case .batch, .plan, .commit, .cancel: true
-        case .get, .list, .listAll, .repair, .quarantine, .events, .metrics, .status: false
+        case .get, .list, .listAll, .repair, .quarantine, .events, .metrics, .readiness, .status: false
         }
     }
 
@@ -93,6 +95,9 @@ enum ParsedRequest {
             case (.events, _):
                 let parameters = try QueryParameters(query: target.query, known: [.status], limits: limits)
                 self = .events(withStatus: parameters.wantsStatus)
+            case (.readiness, _):
+                let parameters = try QueryParameters(query: target.query, known: [.quorum], limits: limits)
+                self = .readiness(needsQuorum: parameters.needsQuorum)
             case (.metrics, _):
                 _ = try QueryParameters(query: target.query, known: [], limits: limits)
                 self = .metrics(MediaType.prefersOpenMetrics(accept: head.accept) ? .openMetrics : .prometheus)

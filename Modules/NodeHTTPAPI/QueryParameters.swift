@@ -11,7 +11,7 @@ struct QueryParameters {
     enum Name: String, CaseIterable {
         case r, w, pr, pw, dw, timeout, sloppy, ttl
         case returned = "return"
-        case action, local, from, status
+        case action, local, from, status, quorum
         case prefix, after, limit
 
         /// The parameters of every request for a key. Reads accept and ignore those of writes, and vice versa, so that
@@ -32,6 +32,8 @@ struct QueryParameters {
     var isLocal = false
     /// Whether a stream of events includes the cluster's status.
     var wantsStatus = false
+    /// Whether a node counts as ready only if it has a quorum.
+    var needsQuorum = false
     /// The token at which a listing begins.
     var from: UInt64 = 0
     private var actionName: String?
@@ -78,6 +80,7 @@ struct QueryParameters {
         case .sloppy: options.sloppy = try flag(name, value)
         case .local: isLocal = try flag(name, value)
         case .status: wantsStatus = try flag(name, value)
+        case .quorum: needsQuorum = try flag(name, value)
         case .action: actionName = value
         case .from:
             guard let token = UInt64(value) else { throw .invalid(name.rawValue, "must be a token, not \(value)") }

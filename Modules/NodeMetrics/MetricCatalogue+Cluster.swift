@@ -1,3 +1,4 @@
+import NodeCore
 import Ring
 import StateMachines
 import WireFormat
@@ -19,6 +20,14 @@ extension MetricCatalogue {
         .gauge("toystore_node_ready", "1 if /readyz answers 200.") { $0.runtime.isReady },
         .gauge("toystore_node_has_quorum", "1 if this node can reach a majority of the replicas of every partition.") {
             $0.hasQuorum
+        },
+        .gauge(
+            "toystore_health_problem",
+            "1 if this node knows of a problem of this kind, for which toystore status --check fails.", labels: ["kind"]
+        ) { node in
+            HealthProblem.Kind.allCases.map(\.rawValue).map { kind in
+                Series([kind], node.problems.contains { $0.kind == kind })
+            }
         },
         .gauge("toystore_members", "Members in each state, as this node knows them.", labels: ["state"]) { node in
             MemberState.allCases.map { Series(["\($0)"], node.memberCounts[$0, default: 0]) }

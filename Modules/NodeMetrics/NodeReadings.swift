@@ -70,6 +70,8 @@ package struct NodeReadings: Sendable {
     let inboundTime: Duration?
     let outboundPartitions: Int
     let reapBlockers: [NamedMember]
+    /// The problems of the cluster that this node knows of without asking others.
+    let problems: [HealthProblem]
 
     /// Reads a control plane, in O(members + partitions). `statistics` are its own, with the summary of repair.
     package init(of control: ControlPlane, statistics: NodeStatistics, runtime: Runtime, at now: Instant) {
@@ -104,6 +106,7 @@ package struct NodeReadings: Sendable {
         inboundBytes = inbound.bytesLeft
         inboundTime = inboundPartitions > 0 ? inbound.remaining : nil
         outboundPartitions = control.outboundPartitions.count
+        problems = control.status(from: [view.own: statistics], expectsAnswers: false, at: now).problems ?? []
         reapBlockers = (statistics.reaping?.blockers ?? []).prefix(Self.memberLimit).map {
             NamedMember(name: membership[$0]?.name ?? "", id: $0)
         }

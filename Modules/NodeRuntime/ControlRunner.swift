@@ -200,6 +200,8 @@ final class ControlRunner: @unchecked Sendable {
         var statistics = machine.statistics(of: storage.reader, for: request, at: Clock.now())
         statistics.readRepairs = metrics.count(of: .staleCopy)
         statistics.load = metrics.load
+        statistics.problems = machine.problems(
+            of: storage.reader, acceptsWrites: acceptsWrites, failure: storage.writeFailure)
         statistics.diskBytes = storage.diskBytes.map { UInt64($0) }
         return statistics
     }

@@ -142,6 +142,15 @@ final class LocalNodeService: NodeService {
         }
     }
 
+    func knownStatus(completion: @escaping @Sendable (ClusterStatus) -> Void) {
+        onControlLoop {
+            completion(
+                self.status([self.control.machine.view.own: self.control.ownStatistics()], expectsAnswers: false))
+        } stopped: {
+            completion($0.status)
+        }
+    }
+
     /// Answers a request about the cluster that came over RPC.
     func answer(_ request: ClusterRequest, completion: @escaping @Sendable (ByteBuffer) -> Void) {
         @Sendable func encode(_ value: any Encodable & Sendable) {
@@ -207,56 +216,7 @@ final class LocalNodeService: NodeService {
         }
     }
 
-    private func status(_ statistics: [NodeID: NodeStatistics]) -> ClusterStatus {
-        let view = control.machine.view
-        let missing = view.ring.missingCounts
-        let members = control.machine.membership.records.map { record in
-            let numbers = statistics[record.id]
-            let index = view.ring.index(of: record.id)
-            let place = view.addresses(of: record.id).first
-            var status = MemberStatus(
-                id: record.id.description, name: record.name,
-                address: "\(place?.endpoint ?? record.endpoint)",
-                http: record.httpPort == 0 ? "" : "\(Endpoint(host: record.host, port: Int(record.httpPort)))",
-                zone: record.effectiveZone,
-                weight: Int(record.effectiveWeight), state: "\(record.effectiveState)",
-                reachable: view.isReachable(record.id),
-                downSeconds: control.machine.downtime(of: record.id, at: Clock.now()).map {
-                    Int($0.components.seconds)
-                },
-                partitionsOwned: index.map { view.ring.ownedCount(of: $0) } ?? 0,
-                partitionsHeld: record.holdings.count, partitionsMissing: index.map { missing[Int($0)] } ?? 0,
-                partitionsToMove: numbers.flatMap {
-                    $0.partitionsToMove > 0 ? Int(clamping: $0.partitionsToMove) : nil
-                },
-                inboundRate: numbers?.inboundRate.map { Int(clamping: $0) }, answered: numbers != nil,
-                keys: Int(clamping: numbers?.keys ?? 0), tombstones: numbers?.tombstones.map { Int(clamping: $0) },
-                bytes: Int(clamping: numbers?.bytes ?? 0), hintsPending: Int(clamping: numbers?.hintsPending ?? 0),
-                damagedRecords: numbers.map { Int(clamping: $0.damagedRecords) },
-                clockOffsetMilliseconds: control.machine.clockOffset(of: record.id).map { Int($0) },
-                version: record.softwareVersion)
-            if let count = numbers?.quarantinedKeys, count > 0 { status.quarantinedKeys = Int(clamping: count) }
-            if let count = numbers?.partitionsCopied, count > 0 { status.partitionsCopied = Int(clamping: count) }
-            status.diskBytes = numbers?.diskBytes.map { Int(clamping: $0) }
-            status.load = numbers?.load.map(MemberLoad.init(_:))
-            if record.isHeldBack { status.heldBack = true }
-            return status
-        }
-        var transfers: [TransferStatus] = []
-        for (_, numbers) in statistics.sorted(by: { $0.key < $1.key }) {
-            transfers += numbers.transfers.map { transfer in
-                TransferStatus(
-                    partition: Int(transfer.partition.index), from: transfer.from.description,
-                    to: transfer.to.description, bytes: Int(clamping: transfer.bytes),
-                    bytesTotal: Int(clamping: transfer.bytesTotal),
-                    percent: transfer.bytesTotal == 0
-                        ? 0 : min(100, Double(transfer.bytes) / Double(transfer.bytesTotal) * 100),
-                    etaSeconds: transfer.millisecondsLeft.map { Double($0) / 1000 })
-            }
-        }
-        return ClusterStatus(
-            cluster: clusterName, epoch: view.ring.epoch.measure, partitions: view.ring.configuration.partitions,
-            replicas: view.ring.configuration.replicas, self: view.own.description, members: members,
-            transfers: transfers, notes: control.machine.notes)
+    private func status(_ statistics: [NodeID: NodeStatistics], expectsAnswers: Bool = true) -> ClusterStatus {
+        control.machine.status(from: statistics, expectsAnswers: expectsAnswers, at: Clock.now())
     }
 }

@@ -77,6 +77,7 @@ expect 1 "$(requests get http unavailable)" '== 1'
 expect 1 'toystore_member_down_seconds.member="n3"' '> 0'
 expect 1 toystore_under_replicated_partitions '== 64'
 expect 1 toystore_node_has_quorum '== 1'
+expect 1 'toystore_health_problem.kind="unreachable"' '== 1'
 eventually has '1 2' toystore_hints_total '== 10'
 eventually has '1 2' toystore_pending_hints '== 10'
 
@@ -101,4 +102,5 @@ eventually has 3 toystore_damaged_records '== 0'
 expect 3 toystore_corrupt_records_total '>= 1'
 eventually has '1 2 3' 'toystore_keys ' '== 105'
 eventually has '1 2 3' toystore_unreachable_members '== 0'
+eventually has '1 2 3' toystore_health_problem '== 0'
 echo "$(grep -c '^# TYPE' "$folder/text") metrics are valid in both formats, and follow the traffic, a kill and damage"

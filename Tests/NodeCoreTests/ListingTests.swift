@@ -29,6 +29,23 @@ import VirtualDisk
         #expect(try cluster.page(ListRequest(), of: 0).get() == KeyPage(keys: keys.map { ByteBuffer(string: $0) }))
     }
 
+    /// With 57 bits, some pages have to end elsewhere, and some exceed their limit.
+    @Test(arguments: [11, 57])
+    func `pages end where a short cursor can continue, if they can`(shift: Int) throws {
+        let cluster = try VirtualCluster.resting(4)
+        let keys = try Self.write(100, in: cluster)
+        var (request, found) = (ListRequest(limit: 1), [String]())
+        request.cursorShift = shift
+        for _ in 0..<300 {
+            let page = try cluster.page(request, of: 0).get()
+            found += page.keys.map { String(buffer: $0) }
+            guard let next = page.next else { break }
+            #expect(next.trailingZeroBitCount >= shift || next >> shift == request.cursor >> shift)
+            request.cursor = next
+        }
+        #expect(found == keys)
+    }
+
     @Test func `deleted and expired keys are not listed, although a replica has missed the delete`() throws {
         let cluster = try VirtualCluster.resting(3)
         let keys = try Self.write(3, in: cluster)

@@ -72,6 +72,8 @@ final class VirtualCluster {
     var listings: [UInt64: ListResponse] = [:]
     /// Receives the effects of each event, before they are executed.
     var onEffects: ((_ host: Int, _ effects: [NodeEffect]) -> Void)?
+    /// Whether a node can only ask the members of its ring, like a server, which knows no other endpoints.
+    var connectsOnlyMembers = false
 
     private var deliveries = Schedule<Instant, Scheduled>()
     private var connections: [Connection] = []
@@ -329,7 +331,8 @@ final class VirtualCluster {
                 schedule(.event(.datagram(bytes, from: hosts[index].address)), on: to, after: delay())
             case .ask(let frame, let node, let lane):
                 let to = hosts.firstIndex { $0.id == node }
-                guard let to, !closed.contains([index, to]) else {
+                let isKnown = !connectsOnlyMembers || hosts[index].node?.view.ring.index(of: node) != nil
+                guard let to, isKnown, !closed.contains([index, to]) else {
                     schedule(.event(.notSent(frame, to: node, lane: lane)), on: index, after: 0)
                     break
                 }

@@ -46,7 +46,11 @@ struct StatusTests {
             let alone = try await server.ask("GET", "/readyz")
             #expect(alone.status == 200, "a load balancer must keep a node that can still serve some keys")
             #expect(alone.text == #"{"quorum":false,"status":"ready","writable":true}"#)
+            let avoided = try await server.ask("GET", "/readyz?quorum=true")
+            #expect(try avoided.status == 503 && avoided.problem().detail.contains("majority"))
+            #expect(try await server.ask("GET", "/readyz?quorum=false").status == 200)
             server.node.withState { $0.readiness = .ready(hasQuorum: true, writeFailure: "the disk is full") }
+            #expect(try await server.ask("GET", "/readyz?quorum=true").status == 200)
             let full = try await server.ask("GET", "/readyz")
             #expect(full.status == 200, "a load balancer must keep a node that still serves reads and deletes")
             #expect(full.text == #"{"quorum":true,"reason":"the disk is full","status":"ready","writable":false}"#)

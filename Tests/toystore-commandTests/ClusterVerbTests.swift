@@ -72,6 +72,34 @@ import Testing
         }
     }
 
+    @Test func `the check fails for each problem that the node names, and the status shows it`() async throws {
+        var status = status()
+        status.members.removeLast(2)
+        status.problems = [HealthProblem(.split, "it is split"), HealthProblem(.reaping, "ann reaps nothing")]
+        try await StoringNode.run(json: status.json) { node in
+            let checked = await node.toystore("status", "--check")
+            #expect(checked.status == .no && checked.complaint == "toystore: it is split\nann reaps nothing\n")
+            #expect(await node.toystore("status").text.hasSuffix("request\nit is split\nann reaps nothing\n"))
+        }
+    }
+
+    @Test func `the check fails for damage at a node of an earlier release`() async throws {
+        var status = status()
+        status.members.removeLast(2)
+        status.members[0].damagedRecords = 1
+        try await StoringNode.run(json: status.json) { node in
+            let checked = await node.toystore("status", "--check")
+            #expect(checked.status == .no && checked.complaint.contains("--accept-loss on"))
+        }
+    }
+
+    @Test func `status shows the zones if a member has one`() {
+        var status = status()
+        status.members[0].zone = "north"
+        let text = StatusReport(status).text(for: Screen())
+        #expect(text.contains("  VERSION  ZONE\n") && text.contains("  1.0      north\n"))
+    }
+
     @Test func `ring shows how evenly the partitions are distributed`() {
         let ring = RingStatus(
             epoch: 9, partitions: 4, replicas: 2, owners: [["a", "b"], ["a", "b"], ["b", "a"], ["a"]])

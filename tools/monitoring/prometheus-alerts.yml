@@ -8,9 +8,13 @@ groups:
         annotations:
           summary: "{{ $labels.member }} has been unreachable for more than two minutes."
           description: "Start it, or give it up with toystore remove {{ $labels.member }}."
-      # The other rules need a node that still reports.
+      # The other rules need a node that still reports. With service discovery, `up` ends with its target, so the rule
+      # also remembers the job for a day. Silence it for a cluster that you have shut down for good.
       - alert: ToystoreClusterDown
-        expr: max by (job) (up) == 0 and on (job) last_over_time(toystore_node_info[1d])
+        expr: >
+          (group by (job) (last_over_time(toystore_node_info[1d]))
+          or group by (job) (last_over_time(ALERTS{alertname="ToystoreClusterDown"}[1h])) and on (job) up == 0)
+          unless on (job) up == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -23,6 +27,28 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach a majority of the replicas of some keys."
           description: "Requests for these keys may fail. toystore status shows which members are down."
+      - alert: ToystoreClusterIsSplit
+        expr: max by (job) (toystore_health_problem{kind="split"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Members that were removed from {{ $labels.job }} go on as a cluster of their own."
+          description: "Send all clients to one side. toystore status --check says how to go on."
+      # Whatever keeps toystore status --check failing. Partitions may move for hours.
+      - alert: ToystoreClusterIsUnhealthy
+        expr: max by (job, kind) (toystore_health_problem{kind!~"split|moving"}) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has had a problem of the kind {{ $labels.kind }} for 15 minutes."
+          description: "toystore status --check names the member and the way out."
+      - alert: ToystorePartitionsKeepMoving
+        expr: max by (job) (toystore_health_problem{kind="moving"}) == 1
+        for: 12h
+        labels: {severity: warning}
+        annotations:
+          summary: "Partitions of {{ $labels.job }} have been moving for 12 hours."
+          description: "toystore wait shows whether they make progress."
       - alert: ToystoreRequestsFail
         expr: >
           sum by (job) (rate(toystore_requests_total{outcome=~"busy|unavailable|timeout|storage"}[5m]))

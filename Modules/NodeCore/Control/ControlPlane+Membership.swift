@@ -21,6 +21,7 @@ extension ControlPlane {
         notifyGossip(.join(seeds: Array(all.prefix(SWIM.seedLimit))), at: now, into: &effects)
         startup.start(until: now.advanced(by: configuration.peerWaitLimit))
         eviction.schedule(after: now)
+        splitWatch.update(from: membership, own: own, at: now)
         noteDeparture()
         if ownRecord?.effectiveState == .waiting {
             effects.emit(.observe(.waiting))

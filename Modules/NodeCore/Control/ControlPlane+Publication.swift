@@ -56,6 +56,7 @@ extension ControlPlane {
             effects.emit(.observe(.ringChanged(epoch: ring.epoch, members: ring.members.count)))
             let records = membership
             reachability.keep { records[$0] != nil }
+            splitWatch.update(from: records, own: own, at: now)
             for member in ring.members where member.id != own {
                 _ = reachability.review(member.id, status: gossip.status(of: member.id), at: now)
             }

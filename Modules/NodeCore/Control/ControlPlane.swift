@@ -23,7 +23,7 @@ import WireFormat
 /// ```
 /// `ExchangeTable` limits the exchanges of memberships, and `MemberClocks` reads the members' clocks from messages.
 /// `TransferPacer` pauses transfers if they delay requests, and `HandoverWatch` delays reaping for former members.
-/// `KeyLister` coordinates the listings of clients.
+/// `KeyLister` coordinates the listings of clients. `SplitWatch` and `ReapingWatch` look for problems of health.
 ///
 /// The members exchange their memberships, which converge by merging: when a membership changes, when a gossip message
 /// has another digest, when two nodes disagree about a partition, and when a member joins or returns. The ring is a
@@ -58,6 +58,8 @@ public final class ControlPlane: StateMachine {
     var eviction: EvictionWatch
     var clocks: MemberClocks
     var handover = HandoverWatch()
+    var splitWatch = SplitWatch()
+    var reapingWatch: ReapingWatch
 
     /// The members with this node's name that were reported.
     var namesakes: Set<NodeID> = []
@@ -114,6 +116,7 @@ public final class ControlPlane: StateMachine {
         lister = KeyLister(configuration: configuration.listing, view: publisher.latest)
         eviction = EvictionWatch(limit: configuration.evictAfter)
         clocks = MemberClocks(own: own)
+        reapingWatch = ReapingWatch(period: configuration.reaping.period)
         self.generator = generator
     }
 
@@ -125,6 +128,7 @@ public final class ControlPlane: StateMachine {
         gossip.nextDeadline.orEarlier(transfers.nextDeadline).orEarlier(durableMembership.nextDeadline)
             .orEarlier(startup.nextDeadline).orEarlier(rollback.nextDeadline).orEarlier(reachability.nextDeadline)
             .orEarlier(eviction.nextDeadline).orEarlier(pacer.nextDeadline).orEarlier(lister.nextDeadline)
+            .orEarlier(splitWatch.nextDeadline)
     }
 
     /// Handles one event. O(partitions × members) if it changes the ring.
@@ -137,6 +141,7 @@ public final class ControlPlane: StateMachine {
             start(seeds: seeds, at: now, into: &effects)
         case .datagram(let datagram, let address):
             readClock(of: datagram, from: address, at: now, into: &effects)
+            watchForSplit(in: datagram, at: now)
             notifyGossip(.received(datagram, from: address), at: now, into: &effects)
         case .pushPullRequested(let state, let id):
             notifyGossip(.pushPullRequested(state, id), at: now, into: &effects)
@@ -247,6 +252,7 @@ public final class ControlPlane: StateMachine {
             }
             followTransfers(at: now, into: &effects)
         }
+        expireWatches(at: now, into: &effects)
         leaveIfHandedOver(into: &effects)
         announceDeparture(at: now, into: &effects)
         if startup.awaitsRecognition { startExchanges(at: now, into: &effects) }

@@ -151,7 +151,8 @@ struct PageCoordination {
     private func failure(_ gap: PageDraft.Gap) -> RequestFailure {
         if gap.isDamage {
             let names = gap.missing.map(\.name).joined(separator: ", ")
-            let skip = gap.token < .max ? ", or skip it with the cursor \(gap.token + 1)" : ""
+            let cursor = gap.token >> request.cursorShift
+            let skip = cursor < .max >> request.cursorShift ? ", or skip it with the cursor \(cursor + 1)" : ""
             return .storage(
                 "the key with the token \(gap.token) is damaged or unavailable at \(names); wait for its repair\(skip)",
                 outcome: .notApplied)

@@ -135,7 +135,10 @@ struct PageDraft {
     /// Returns the keys that have a value at a time, in milliseconds since 1970. The page ends before the gap, which
     /// must be beyond the cursor.
     func page(before gap: Gap?, at time: UInt64) -> KeyPage {
-        let tokens = request.cursor...(gap.map { $0.token - 1 } ?? last)
+        let lowBits: UInt64 = (1 << request.cursorShift) - 1
+        let covered = gap.map { $0.token - 1 } ?? last
+        let boundary = (covered &+ 1) & ~lowBits
+        let tokens = request.cursor...(boundary > request.cursor ? boundary - 1 : covered)
         var merged: [ByteBuffer: Object] = [:]
         for entry in entries {
             merged[entry.key, default: Object()].merge(entry.object)
@@ -149,7 +152,7 @@ struct PageDraft {
             guard left.token == right.token else { return left.token < right.token }
             return left.key.readableBytesView.lexicographicallyPrecedes(right.key.readableBytesView)
         }
-        let end = live.count > request.limit ? live[request.limit - 1].token : tokens.upperBound
+        let end = min(live.count > request.limit ? live[request.limit - 1].token | lowBits : .max, tokens.upperBound)
         let damaged = Set(unreadable.filter { (request.cursor...end).contains($0.token) }.map { Int($0.member) })
         let missing = openScans.indices.filter { openScans[$0] > 0 || damaged.contains($0) }
         return KeyPage(

@@ -25,9 +25,7 @@ extension ControlPlane {
     private var redundancy: String? {
         let replicas = configuration.ring.replicas
         let placed = view.ring.members.filter(\.effectiveState.isPlaced)
-        if placed.isEmpty {
-            return "no member remains to own the data: start new nodes with empty directories and --seed"
-        }
+        if placed.isEmpty { return Wording.noMemberRemains }
         if placed.count < replicas {
             return "\(Wording.count(placed.count, "copy", "copies")) of each key: "
                 + "\(Wording.count(replicas - placed.count, "more member is", "more members are")) needed for \(replicas)"

@@ -14,6 +14,9 @@ public protocol NodeService: AnyObject, Sendable {
     /// Gets the members, what they store, and the transfers between them.
     func clusterStatus(completion: @escaping @Sendable (ClusterStatus) -> Void)
 
+    /// Gets the status as far as this node knows it, without waiting for any other: only its own member has answered.
+    func knownStatus(completion: @escaping @Sendable (ClusterStatus) -> Void)
+
     /// Gets the owners of each partition.
     func ringStatus(completion: @escaping @Sendable (RingStatus) -> Void)
 
@@ -46,6 +49,11 @@ extension NodeService {
     /// Serves a request of the program that the node is part of.
     public func serve(_ request: Request, completion: @escaping @Sendable (Response) -> Void) {
         serve(request, via: .embedded, completion: completion)
+    }
+
+    /// Gets the whole status, for a service that has no quicker way.
+    public func knownStatus(completion: @escaping @Sendable (ClusterStatus) -> Void) {
+        clusterStatus(completion: completion)
     }
 }
 

@@ -76,12 +76,6 @@ export class Cluster {
       [member.id, member.state, member.zone, member.weight, member.partitionsOwned]));
   }
 
-  /** The number of partitions of which at most half of the owners can be reached. */
-  get partitionsWithoutMajority() {
-    const reachable = (owners) => owners.filter((id) => this.member(id)?.reachable).length;
-    return this.ring?.owners.filter((owners) => reachable(owners) * 2 <= owners.length).length ?? 0;
-  }
-
   #addSample(time, members) {
     const last = this.samples.at(-1);
     if (last?.time === time) return;

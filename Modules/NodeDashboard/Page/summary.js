@@ -17,6 +17,20 @@ export function renderSummary(cluster) {
 
 const names = (cluster, condition) => cluster.members.filter(condition).map((member) => member.name);
 
+/** The node judges the health. These are only the words and colors for the kinds of its problems. */
+const headlines = {
+  split: "The cluster is split",
+  quorum: "Some keys have no quorum",
+  storage: "A member cannot accept writes",
+  damage: "Records are damaged",
+  unreachable: "A member does not answer",
+  unready: "A member is not ready",
+  stuck: "A change of members is stuck",
+  reaping: "Reaping has stopped",
+  quarantine: "Keys are in a quarantine",
+};
+const color = ({ kind }) => (["split", "quorum", "storage", "damage"].includes(kind) ? "bad" : "warning");
+
 function headline(cluster) {
   const down = names(cluster, (member) => !member.reachable);
   const [change] = ["joining", "leaving", "waiting"].flatMap((state) => {
@@ -24,28 +38,19 @@ function headline(cluster) {
     return members.length > 0 ? [`${format.subject(members, "is", "are")} ${state}`] : [];
   });
   if (down.length > 0) return ["bad", `${format.subject(down, "is", "are")} down${change ? `, and ${change}` : ""}`];
+  const problems = cluster.status.problems;
+  const urgent = problems.find((problem) => problem.kind !== "moving");
+  if (urgent) return [color(urgent), headlines[urgent.kind] ?? "The cluster needs attention"];
   if (change) return ["busy", change];
-  if (cluster.members.some((member) => member.partitionsMissing > 0)) return ["busy", "Partitions are moving"];
+  if (problems.length > 0) return ["busy", "Partitions are moving"];
   const count = cluster.members.length;
   return ["good", count === 1 ? "The only member is up" : `All ${count} members are up`];
 }
 
-function notes(cluster) {
-  const notes = (cluster.status.notes ?? []).map((note) => ["warning", note]);
-  const weak = cluster.partitionsWithoutMajority;
-  if (weak > 0) {
-    const cause = `Too few owners of ${format.count(weak, "partition")} can be reached`;
-    notes.unshift(["bad", `${cause}: requests for their keys may fail, or miss recent writes.`]);
-  }
-  const damaged = names(cluster, (member) => member.damagedRecords > 0);
-  if (damaged.length > 0) {
-    notes.push(["warning", `${format.subject(damaged, "has", "have")} damaged records that are not repaired yet.`]);
-  }
-  const silent = names(cluster, (member) => member.reachable && !member.answered);
-  if (silent.length > 0) {
-    notes.push(["warning", `${format.subject(silent, "has", "have")} not reported in time, so totals are too low.`]);
-  }
-  return notes;
+function notes({ status }) {
+  const problems = status.problems.filter((problem) => problem.kind !== "moving");
+  const others = (status.notes ?? []).filter((note) => !problems.some((problem) => problem.message === note));
+  return [...problems.map((problem) => [color(problem), problem.message]), ...others.map((note) => ["warning", note])];
 }
 
 function figures(cluster) {

@@ -41,4 +41,6 @@ extension ExtensionTag {
     static let trace = ExtensionTag(rawValue: 20)
     /// In ``NodeStatistics``: the number of partitions that bulk copies have brought, a varint.
     static let partitionsCopied = ExtensionTag(rawValue: 21)
+    /// In ``NodeStatistics``: the problems that the node has found at itself.
+    static let problems = ExtensionTag(rawValue: 22)
 }

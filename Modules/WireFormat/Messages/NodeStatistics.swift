@@ -1,4 +1,5 @@
 public import AntiEntropy
+package import ClusterAdministration
 public import Reaping
 public import Ring
 public import StateMachines
@@ -24,6 +25,7 @@ public import StateMachines
 /// | extension | the size of the log, a varint |
 /// | extension | the ``LoadSummary`` |
 /// | extension | partitions that bulk copies have brought, a varint |
+/// | extension | the node's problems: their number, then a kind and a message for each |
 public struct NodeStatistics: Hashable, Sendable {
     /// The number of keys with a value on the node's disk, including expired ones.
     public var keys: UInt64
@@ -59,6 +61,8 @@ public struct NodeStatistics: Hashable, Sendable {
     public var diskBytes: UInt64?
     /// The requests of the node's clients; `nil` from a release that does not report them.
     public var load: LoadSummary?
+    /// The problems that the node has found at itself; `nil` from a release that does not report them.
+    package var problems: [HealthProblem]?
 
     /// The maximum number of transfers in a message.
     public static let transferLimit = 64
@@ -119,6 +123,9 @@ public struct NodeStatistics: Hashable, Sendable {
         if isExtended, partitionsCopied > 0 {
             buffer.writeExtension(.partitionsCopied) { $0.writeVarint(partitionsCopied) }
         }
+        if isExtended, let problems {
+            buffer.writeExtension(.problems) { problems.encode(into: &$0) }
+        }
     }
 
     /// Decodes statistics that fill the buffer.
@@ -147,6 +154,7 @@ public struct NodeStatistics: Hashable, Sendable {
             case .diskBytes: diskBytes = try field.decodeVarint("the size of the log")
             case .load: load = try LoadSummary(decoding: &field)
             case .partitionsCopied: partitionsCopied = try field.decodeVarint("copied partitions")
+            case .problems: problems = try [HealthProblem](decoding: &field)
             default: break
             }
         }

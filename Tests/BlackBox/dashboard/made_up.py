@@ -71,6 +71,8 @@ class Cluster:
             time=timestamp(now),
             cluster=dict(
                 cluster="shop", epoch=214, partitions=PARTITIONS, replicas=3, self=self.names[0], transfers=transfers,
+                problems=[dict(kind="unreachable", message=f"{name} cannot be reached: start or remove it")
+                          for name in self.down],
                 members=[self.member(index, name, now) for index, name in enumerate(self.names)]),
             repair=dict(
                 divergentKeys=6 * len(divergent), partitions=divergent, asOfSeconds=12, tombstones=5300, quarantined=0,

@@ -31,6 +31,50 @@ tests:
             exp_annotations:
               summary: No node of j answers Prometheus.
               description: Start them, in any order. If they are running, check the network.
+  - name: the alert also fires if the targets are gone, and lasts for as long as fixed targets are down
+    interval: 5m
+    input_series:
+      - {series: 'up{job="pods",instance="n1"}', values: 1 1 stale}
+      - {series: 'toystore_node_info{job="pods",instance="n1"}', values: 1 1 stale}
+      - {series: 'up{job="fixed",instance="n1"}', values: 1 1 0+0x320}
+      - {series: 'toystore_node_info{job="fixed",instance="n1"}', values: 1 1 stale}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: ToystoreClusterDown
+        exp_alerts:
+          - &fixed
+            exp_labels: {severity: critical, job: fixed}
+            exp_annotations:
+              summary: No node of fixed answers Prometheus.
+              description: Start them, in any order. If they are running, check the network.
+          - exp_labels: {severity: critical, job: pods}
+            exp_annotations:
+              summary: No node of pods answers Prometheus.
+              description: Start them, in any order. If they are running, check the network.
+      - {eval_time: 26h, alertname: ToystoreClusterDown, exp_alerts: [*fixed]}
+  - name: a problem that one node knows of raises an alert if it lasts, and a join does not
+    interval: 1m
+    input_series:
+      - {series: 'toystore_health_problem{job="j",instance="n1",kind="reaping"}', values: 0+0x20}
+      - {series: 'toystore_health_problem{job="j",instance="n2",kind="reaping"}', values: 1+0x20}
+      - {series: 'toystore_health_problem{job="j",instance="n2",kind="moving"}', values: 1+0x20}
+      - {series: 'toystore_health_problem{job="j",instance="n2",kind="split"}', values: 1+0x20}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: ToystoreClusterIsUnhealthy, exp_alerts: []}
+      - eval_time: 2m
+        alertname: ToystoreClusterIsSplit
+        exp_alerts:
+          - exp_labels: {severity: critical, job: j}
+            exp_annotations:
+              summary: Members that were removed from j go on as a cluster of their own.
+              description: Send all clients to one side. toystore status --check says how to go on.
+      - eval_time: 16m
+        alertname: ToystoreClusterIsUnhealthy
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j, kind: reaping}
+            exp_annotations:
+              summary: j has had a problem of the kind reaping for 15 minutes.
+              description: toystore status --check names the member and the way out.
   - name: timeouts raise an alert, and the mistakes of clients do not
     interval: 1m
     input_series:

@@ -1,0 +1,23 @@
+import StateMachines
+
+/// Decides whether this node's reaping has stalled, whatever the cause: its rounds keep leaving tombstones, and remove
+/// none. A single such round is normal, because a key may be written meanwhile.
+struct ReapingWatch {
+    /// How long reaping may go without progress; `nil` if there are no periodic rounds.
+    private let limit: Duration?
+    private var blocked: (since: Instant, reapedCount: Int)?
+    private(set) var isStalled = false
+
+    /// Creates the watch of a node that waits for `period` between its rounds.
+    init(period: Duration?) {
+        limit = period.map { max($0 * 4, .seconds(60)) }
+    }
+
+    /// Notes whether the last round has left tombstones, and how many keys all rounds have removed.
+    mutating func note(isBlocked: Bool, reapedCount: Int, at now: Instant) {
+        guard isBlocked, let limit else { return (blocked, isStalled) = (nil, false) }
+        let since = blocked.flatMap { $0.reapedCount == reapedCount ? $0.since : nil } ?? now
+        blocked = (since, reapedCount)
+        isStalled = since.advanced(by: limit) <= now
+    }
+}

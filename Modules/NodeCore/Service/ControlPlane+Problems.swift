@@ -1,0 +1,119 @@
+import Reaping
+import ReplicaHandoff
+import Ring
+import StateMachines
+package import Storage
+
+// What a node reports about itself to `ClusterHealth`. Each message names the node, because any member may show it.
+extension ControlPlane {
+    /// Returns what keeps this node from serving, or from making progress. It asks no other member. O(partitions).
+    ///
+    /// - Parameters:
+    ///   - reader: Reads this node's store.
+    ///   - acceptsWrites: As in ``isServing(acceptsWrites:)``.
+    ///   - failure: The failure of the disk that makes the store reject writes.
+    package func problems(of reader: ObjectReader, acceptsWrites: Bool, failure: StorageFailure?) -> [HealthProblem] {
+        guard let record = ownRecord else { return [] }
+        let name = record.name
+        var problems = [split, quorum(at: name), departure(of: name, reader)]
+        if reader.quarantinedCount > 0 {
+            problems.append(.quarantine(of: reader.quarantinedCount, at: name, address: "\(record.endpoint)"))
+        }
+        if isInRing {
+            problems += [
+                storage(of: name, failure), damage(at: name, reader), reach(of: name),
+                service(of: name, acceptsWrites: acceptsWrites), reaping(at: name, reader),
+            ]
+        }
+        return problems.compactMap(\.self)
+    }
+
+    private var split: HealthProblem? {
+        guard !splitWatch.estranged.isEmpty else { return nil }
+        let names = names(of: splitWatch.estranged)
+        return HealthProblem(
+            .split,
+            "the cluster is split: the removed \(splitWatch.estranged.count == 1 ? "member" : "members") \(names) "
+                + "can still accept writes that this side does not get: send all clients to one side, "
+                + "toystore export the other, stop its nodes, and toystore import the file")
+    }
+
+    private func quorum(at name: String) -> HealthProblem? {
+        guard !view.hasQuorum else { return nil }
+        return HealthProblem(
+            .quorum,
+            "\(name) cannot reach a majority of the replicas of some partitions, so requests may fail or miss recent "
+                + "writes: start the members that are down, or check the network")
+    }
+
+    private func reach(of name: String) -> HealthProblem? {
+        let lost = view.ring.members.map(\.id).filter { !view.isReachable($0) }
+        guard !lost.isEmpty else { return nil }
+        return HealthProblem(.unreachable, "\(name) cannot reach \(names(of: lost)): check the network between them")
+    }
+
+    private func storage(of name: String, _ failure: StorageFailure?) -> HealthProblem? {
+        if let failure {
+            return HealthProblem(.storage, "\(name) cannot accept writes: \(failure); \(failure.advice)")
+        }
+        guard durableMembership.nextDeadline != nil else { return nil }
+        return HealthProblem(.storage, "\(name) cannot write its membership: check its disk, and its free space")
+    }
+
+    private func damage(at name: String, _ reader: ObjectReader) -> HealthProblem? {
+        reader.damagedRecords > 0 ? .damage(at: name) : nil
+    }
+
+    /// Returns why a member does not serve its share. A join that makes progress is not reported here.
+    private func service(of name: String, acceptsWrites: Bool) -> HealthProblem? {
+        if !awaitedHolders.isEmpty {
+            let names = names(of: awaitedHolders)
+            return HealthProblem(
+                .stuck, "\(name) cannot get its partitions without \(names): start or remove what is down")
+        }
+        if inboundProgress.partitionsDamaged > 0 {
+            return HealthProblem(
+                .stuck,
+                "\(name) cannot get partitions that are damaged at their holders: write the damaged keys again, "
+                    + "restore a backup, or start the damaged node with --accept-loss on")
+        }
+        guard !isNew, case .notReady(let reason) = readiness(acceptsWrites: acceptsWrites, failure: nil) else {
+            return nil
+        }
+        return HealthProblem(.unready, "\(name) is not ready: \(reason)")
+    }
+
+    /// Returns why this node's departure cannot end by itself.
+    private func departure(of name: String, _ reader: ObjectReader) -> HealthProblem? {
+        guard isDeparting else { return nil }
+        let waitsForMembers = view.ring.members.contains { !view.isReachable($0.id) }
+        guard waitsForMembers || reader.damagedRecords > 0 || !transfers.outbound.failedReads.isEmpty,
+            let reason = unfinishedDeparture(damagedRecords: UInt64(reader.damagedRecords))
+        else { return nil }
+        return HealthProblem(.stuck, "\(name) cannot finish leaving: \(reason)")
+    }
+
+    private func reaping(at name: String, _ reader: ObjectReader) -> HealthProblem? {
+        let message: String
+        if !reader.isComplete, reader.damagedRecords == 0 {
+            message =
+                "\(name) could not read its whole log at its start, so no tombstone is reaped: restart it, "
+                + "or replace it if its disk keeps failing"
+        } else if transfers.reaper.isPaused, reader.usage(of: 0...UInt64.max).deleted > 0 {
+            message = "reaping is paused at \(name), so deletes do not free space: toystore reap --resume"
+        } else if reapingWatch.isStalled {
+            message =
+                "the rounds of \(name) reap nothing because of \(names(of: transfers.reaper.blockers)): "
+                + "see toystore reap, and their logs"
+        } else {
+            return nil
+        }
+        return HealthProblem(.reaping, message)
+    }
+
+    /// Returns the first names of some members.
+    private func names(of members: [NodeID]) -> String {
+        let names = members.map { membership[$0]?.name ?? "\($0)" }.sorted()
+        return names.prefix(8).joined(separator: ", ") + (names.count > 8 ? " and \(names.count - 8) more" : "")
+    }
+}

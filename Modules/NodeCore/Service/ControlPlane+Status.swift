@@ -1,0 +1,68 @@
+import Gossip
+import Ring
+package import StateMachines
+package import WireFormat
+
+extension ControlPlane {
+    /// Returns the cluster as this node sees it, with the statistics of the members that have answered.
+    ///
+    /// - Parameter expectsAnswers: Whether all members were asked, so that one without statistics is a problem.
+    package func status(
+        from statistics: [NodeID: NodeStatistics], expectsAnswers: Bool = true, at now: Instant
+    ) -> ClusterStatus {
+        let missing = view.ring.missingCounts
+        let members = membership.records.map { record in
+            let numbers = statistics[record.id]
+            let index = view.ring.index(of: record.id)
+            let place = view.addresses(of: record.id).first
+            var status = MemberStatus(
+                id: record.id.description, name: record.name,
+                address: "\(place?.endpoint ?? record.endpoint)",
+                http: record.httpPort == 0 ? "" : "\(Endpoint(host: record.host, port: Int(record.httpPort)))",
+                zone: record.effectiveZone,
+                weight: Int(record.effectiveWeight), state: "\(record.effectiveState)",
+                reachable: view.isReachable(record.id),
+                downSeconds: downtime(of: record.id, at: now).map {
+                    Int($0.components.seconds)
+                },
+                partitionsOwned: index.map { view.ring.ownedCount(of: $0) } ?? 0,
+                partitionsHeld: record.holdings.count, partitionsMissing: index.map { missing[Int($0)] } ?? 0,
+                partitionsToMove: numbers.flatMap {
+                    $0.partitionsToMove > 0 ? Int(clamping: $0.partitionsToMove) : nil
+                },
+                inboundRate: numbers?.inboundRate.map { Int(clamping: $0) }, answered: numbers != nil,
+                keys: Int(clamping: numbers?.keys ?? 0), tombstones: numbers?.tombstones.map { Int(clamping: $0) },
+                bytes: Int(clamping: numbers?.bytes ?? 0), hintsPending: Int(clamping: numbers?.hintsPending ?? 0),
+                damagedRecords: numbers.map { Int(clamping: $0.damagedRecords) },
+                clockOffsetMilliseconds: clockOffset(of: record.id).map { Int($0) },
+                version: record.softwareVersion)
+            if let count = numbers?.quarantinedKeys, count > 0 { status.quarantinedKeys = Int(clamping: count) }
+            if let count = numbers?.partitionsCopied, count > 0 { status.partitionsCopied = Int(clamping: count) }
+            status.diskBytes = numbers?.diskBytes.map { Int(clamping: $0) }
+            status.load = numbers?.load.map(MemberLoad.init(_:))
+            status.problems = numbers?.problems
+            if record.respPort != 0 { status.redis = "\(Endpoint(host: record.host, port: Int(record.respPort)))" }
+            if record.isHeldBack { status.heldBack = true }
+            return status
+        }
+        var transfers: [TransferStatus] = []
+        for (_, numbers) in statistics.sorted(by: { $0.key < $1.key }) {
+            transfers += numbers.transfers.map { transfer in
+                TransferStatus(
+                    partition: Int(transfer.partition.index), from: transfer.from.description,
+                    to: transfer.to.description, bytes: Int(clamping: transfer.bytes),
+                    bytesTotal: Int(clamping: transfer.bytesTotal),
+                    percent: transfer.bytesTotal == 0
+                        ? 0 : min(100, Double(transfer.bytes) / Double(transfer.bytesTotal) * 100),
+                    etaSeconds: transfer.millisecondsLeft.map { Double($0) / 1000 })
+            }
+        }
+        var status = ClusterStatus(
+            cluster: configuration.cluster, epoch: view.ring.epoch.measure,
+            partitions: view.ring.configuration.partitions,
+            replicas: view.ring.configuration.replicas, self: view.own.description, members: members,
+            transfers: transfers, notes: notes)
+        status.problems = ClusterHealth.problems(in: status, expectsAnswers: expectsAnswers)
+        return status
+    }
+}
