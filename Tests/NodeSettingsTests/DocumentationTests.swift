@@ -36,8 +36,8 @@ import Testing
     /// supervisord.
     @Test func `every flag and variable that the node's texts mention is a setting`() throws {
         let settings = DaemonConfiguration.settings.flatMap { [$0.flag, $0.variable] } + ["--help", "--print-config"]
-        // `toystore plan` has these.
-        let operatorOptions = ["--admit", "--commit", "--cancel", "--resume"]
+        // The commands of `toystore` have these.
+        let operatorOptions = ["--admit", "--commit", "--cancel", "--check", "--node", "--resume"]
         let others = ["ClusterSimulator", "ModelChecker", "NodeSettings", "Teardown"]
         var mentions = 0
         for file in try Self.files(in: "Modules", except: others) + Self.files(in: "tools/lib/release") {
