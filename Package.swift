@@ -238,7 +238,7 @@ let package = Package(
         module(
             "NodeRedisAPI",
             [
-                "StateMachines", "Hashing", "Causality", "Coordinator", "NodeCore", "NodeMetrics",
+                "StateMachines", "Causality", "Coordinator", "NodeCore", "NodeMetrics",
                 "ConnectionAdmission", nioCore, nioPosix, serviceLifecycle, "RequestTracing", tracing,
             ]),
         tests(

@@ -111,8 +111,12 @@ private struct NodeProcess: Service {
         }
         if let endpoint = configuration.redisEndpoint {
             let (listening, report) = AsyncStream.makeStream(of: Never.self)
+            var settings = RedisAPIConfiguration()
+            settings.advertised = configuration.advertisedRedisEndpoint
+            settings.warn = { [logger = log.logger] in logger.warning("\($0)") }
             let api = RedisAPI(
-                service: server.service, connections: server.clients, wallClock: { server.clusterTime() },
+                service: server.service, configuration: settings, connections: server.clients,
+                wallClock: { server.clusterTime() },
                 tracer: server.tracer, observer: { server.observers.observe(.redis($0)) })
             streams.append(listening)
             services.append(

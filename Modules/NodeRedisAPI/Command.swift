@@ -6,7 +6,7 @@ enum Command {
     case reply(Reply)
     /// An operation for each key, and the way in which their results make up the reply.
     case keys([KeyOperation], Combination)
-    /// A question about all keys.
+    /// A question about all keys, or about the cluster.
     case query(Query)
 
     enum Combination {
@@ -22,5 +22,6 @@ enum Command {
         case scan(Scan)
         case size
         case info([ServerInfo.Section])
+        case cluster(ClusterTopology.Question)
     }
 }

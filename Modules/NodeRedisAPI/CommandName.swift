@@ -5,12 +5,12 @@ enum CommandName: String, CaseIterable {
     case ttl, pttl, expiretime, pexpiretime, expire, pexpire, expireat, pexpireat, persist
     case siblings = "toy.siblings"
     case scan, dbsize, info
-    case ping, echo, hello, auth, select, quit, reset, client, command, cluster
+    case ping, echo, hello, auth, select, quit, reset, client, command, cluster, readonly, readwrite
 
     /// The number of arguments, including the name. A negative number stands for at least that many.
     var arity: Int {
         switch self {
-        case .dbsize, .reset: 1
+        case .dbsize, .reset, .readonly, .readwrite: 1
         case .get, .getdel, .strlen, .type, .ttl, .pttl, .expiretime, .pexpiretime, .persist, .siblings: 2
         case .echo, .select: 2
         case .getset: 3
@@ -29,6 +29,7 @@ enum CommandName: String, CaseIterable {
         case .expire, .pexpire, .expireat, .pexpireat, .persist: "write"
         case .scan, .dbsize, .info, .ping, .echo, .hello, .auth, .select, .quit, .reset, .client, .command, .cluster:
             nil
+        case .readonly, .readwrite: nil
         }
     }
 
@@ -44,9 +45,9 @@ enum CommandName: String, CaseIterable {
     /// The entry in the reply to `COMMAND`. Its lists of ACL categories, tips, key specifications and subcommands are
     /// empty.
     var entry: Reply {
-        var fields: [Reply] = [.string(rawValue), .integer(arity), .array(access.map { [.status($0)] } ?? [])]
+        var fields: [Reply] = [.string(rawValue), .integer(arity), .set(access.map { [.status($0)] } ?? [])]
         fields += keyPositions.map(Reply.integer)
-        fields += repeatElement(.array([]), count: 4)
+        fields += repeatElement(.set([]), count: 4)
         return .array(fields)
     }
 }

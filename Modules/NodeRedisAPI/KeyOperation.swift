@@ -25,6 +25,8 @@ struct KeyOperation {
         case changed
         case timeToLive(TimeUnit)
         case expiryTime(TimeUnit)
+        /// This error, or null if the key has no value.
+        case errorIfPresent(String)
     }
 
     /// The number of writes that require an unchanged key. The next one does not, because the condition also fails at a
@@ -123,6 +125,7 @@ struct KeyOperation {
         case .changed: .integer(isChanged ? 1 : 0)
         case .timeToLive(let unit): expiry(since: now, in: unit)
         case .expiryTime(let unit): expiry(since: 0, in: unit)
+        case .errorIfPresent(let text): latest == nil ? .null : .error(text)
         case .siblings: .array(object.isDeleted(at: now) ? [] : Self.siblings(of: object.ended(at: now)))
         }
     }

@@ -62,11 +62,14 @@ public final class RedisAPI: Sendable {
         RedisApplication(api: self, endpoint: Endpoint(host: host, port: port), group: group, onListening: onListening)
     }
 
-    /// Answers a question about all keys that has arrived at `port`. Calls `completion` on any thread.
-    func answer(_ query: Command.Query, atPort port: Int, completion: @escaping @Sendable (Reply) -> Void) {
+    /// Answers a question that has arrived at `endpoint`. Calls `completion` on any thread.
+    func answer(_ query: Command.Query, at endpoint: Endpoint, completion: @escaping @Sendable (Reply) -> Void) {
         switch query {
         case .scan(let scan):
             service.list(scan.request) { response in
+                if let next = scan.continued(after: response) {
+                    return self.answer(.scan(next), at: endpoint, completion: completion)
+                }
                 // This is the event loop of the control plane, which must not fall behind with gossip.
                 guard scan.isSlow(for: response) else { return completion(scan.reply(to: response)) }
                 Task { completion(scan.reply(to: response)) }
@@ -78,11 +81,17 @@ public final class RedisAPI: Sendable {
                         ?? .error("CLUSTERDOWN no member that holds a partition has reported its keys"))
             }
         case .info(let sections) where sections.contains(.keyspace):
-            service.clusterStatus {
-                completion(self.info(port: port, keys: $0.estimatedKeyCount).reply(with: sections))
+            service.knownStatus {
+                completion(self.info(port: endpoint.port, keys: $0.estimatedKeyCount).reply(with: sections))
             }
         case .info(let sections):
-            completion(info(port: port, keys: nil).reply(with: sections))
+            completion(info(port: endpoint.port, keys: nil).reply(with: sections))
+        case .cluster(let question):
+            let advertised = configuration.advertised
+            service.knownStatus { status in
+                let topology = ClusterTopology(status, at: advertised ?? endpoint, listsOthers: advertised == nil)
+                completion(topology.reply(to: question))
+            }
         }
     }
 

@@ -1,3 +1,5 @@
+public import StateMachines
+
 /// Limits and timeouts of the Redis interface. The defaults suit a node of any size.
 public struct RedisAPIConfiguration: Sendable {
     /// How long a connection may be idle. It is long, because the pools of Redis clients expect connections to stay.
@@ -18,6 +20,11 @@ public struct RedisAPIConfiguration: Sendable {
     /// The bytes of the commands of all connections together, not counting the first 64 KiB of each. A connection whose
     /// commands grow beyond it gets an error, and is closed.
     public var inputByteLimit = 256 << 20
+    /// The address that clients of Redis Cluster are told to use, behind a port mapping or a proxy. Without it, they
+    /// get the address of their connection, and those of the other members.
+    public var advertised: Endpoint?
+    /// Logs why a connection was ended, if its client may not show that.
+    package var warn: @Sendable (String) -> Void = { _ in }
 
     /// Creates the default configuration.
     public init() {}

@@ -27,7 +27,7 @@ extension RedisConnection {
             }
         case .ask(let query):
             let bound = NIOLoopBound(self, eventLoop: eventLoop)
-            api.answer(query, atPort: session.endpoint.port) { reply in
+            api.answer(query, at: session.endpoint) { reply in
                 eventLoop.execute {
                     bound.value.pipeline.finishQuery(with: reply)
                     bound.value.advanceSoon()

@@ -19,6 +19,8 @@ extension RedisConnection {
         fileprivate var progress: (takenBytes: Int, time: NIODeadline)?
         /// Since when the connection waits for the current command, or is idle.
         fileprivate var since = NIODeadline.uptimeNanoseconds(0)
+        /// Whether the client has sent too far ahead of reading, and has one more period to read its replies.
+        fileprivate var hasOverrun = false
         fileprivate var timer: Scheduled<Void>?
     }
 
@@ -103,12 +105,20 @@ extension RedisConnection {
         usage.timer = nil
         updateUsage(hasAcceptedCommand: false)
         guard let now = context?.eventLoop.now else { return }
-        if let deadline, deadline <= now {
-            api.observer?(.dropped(.timeout))
-            close()
-        } else {
-            armTimer()
+        guard let deadline, deadline <= now else { return armTimer() }
+        if !usage.hasOverrun { api.observer?(.dropped(.timeout)) }
+        guard phase == .open, usage.progress != nil, parser.byteCount >= api.configuration.commandByteLimit else {
+            return close()
         }
+        // The client is blocked in sending. Once the rest is discarded, it can read which commands were executed.
+        let reason =
+            "more than \(api.configuration.commandByteLimit) bytes of a pipeline were sent before its replies were "
+            + "read, so the rest of it was not executed: send smaller pipelines"
+        api.configuration.warn("a Redis connection is closed: \(reason)")
+        usage.hasOverrun = true
+        usage.progress?.time = now
+        fail(with: "ERR \(reason)")
+        armTimer()
     }
 
     /// The time at which the client has kept the connection waiting for too long; `nil` while it waits for the node.

@@ -51,9 +51,13 @@ final class RedisConnection: ChannelDuplexHandler {
         self.place = place
         parser = CommandParser(
             argumentLimit: api.configuration.argumentLimit, byteLimit: api.configuration.commandByteLimit)
+        // A socket that listens on `::` has IPv4 addresses in the form `::ffff:10.0.0.1`.
+        let host = channel.localAddress?.ipAddress ?? ""
         session = Session(
             id: api.acceptedConnections.add(1, ordering: .relaxed).newValue,
-            endpoint: Endpoint(host: channel.localAddress?.ipAddress ?? "", port: channel.localAddress?.port ?? 0),
+            endpoint: Endpoint(
+                host: host.contains(".") ? String(host.trimmingPrefix("::ffff:")) : host,
+                port: channel.localAddress?.port ?? 0),
             valueByteLimit: api.service.valueByteLimit, wallClock: api.wallClock)
     }
 

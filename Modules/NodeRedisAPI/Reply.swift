@@ -20,6 +20,8 @@ enum Reply: Equatable, Sendable {
     case array([Reply])
     /// Names and values in turn: a map in RESP3, and an array in RESP2.
     case map([Reply])
+    /// A set in RESP3, and an array in RESP2.
+    case set([Reply])
 
     static let ok = Reply.status("OK")
 
@@ -50,7 +52,8 @@ enum Reply: Equatable, Sendable {
     var valueByteCount: Int {
         switch self {
         case .bulk(let bytes): bytes.readableBytes
-        case .array(let elements), .map(let elements): elements.reduce(0) { $0 + $1.valueByteCount }
+        case .array(let elements), .map(let elements), .set(let elements):
+            elements.reduce(0) { $0 + $1.valueByteCount }
         case .status, .error, .integer, .text, .null: 0
         }
     }
@@ -82,7 +85,10 @@ enum Reply: Equatable, Sendable {
         case .map(let elements) where version == .resp3:
             buffer.writeLine("%", elements.count / 2)
             for element in elements { element.encode(as: version, into: &buffer) }
-        case .array(let elements), .map(let elements):
+        case .set(let elements) where version == .resp3:
+            buffer.writeLine("~", elements.count)
+            for element in elements { element.encode(as: version, into: &buffer) }
+        case .array(let elements), .map(let elements), .set(let elements):
             buffer.writeLine("*", elements.count)
             for element in elements { element.encode(as: version, into: &buffer) }
         }

@@ -46,7 +46,8 @@ struct ServerInfo: Sendable {
         case .persistence: ["loading:0", "rdb_bgsave_in_progress:0", "aof_rewrite_in_progress:0"]
         case .stats: ["total_connections_received:\(acceptedConnections)", "total_commands_processed:\(commands)"]
         case .replication: ["role:master", "connected_slaves:0"]
-        case .cluster: ["cluster_enabled:0"]
+        // The cluster client of redis-py 4 insists on it.
+        case .cluster: ["cluster_enabled:1"]
         // Some parsers of this line need all three fields. Members do not count the keys that expire.
         case .keyspace: keys.flatMap { $0 > 0 ? ["db0:keys=\($0),expires=0,avg_ttl=0"] : nil } ?? []
         }

@@ -84,6 +84,7 @@ extension Session {
             guard ["lib-name", "lib-ver"].contains(arguments[2].keyword) else {
                 throw CommandError("Unrecognized option '\(arguments[2].excerpt)'")
             }
+            if arguments[2].keyword == "lib-name" { isStackExchange = arguments[3].excerpt.hasPrefix("SE.Redis") }
             return .ok
         default:
             return try help(arguments, subcommands: ["id", "getname", "setname", "setinfo"])

@@ -67,7 +67,13 @@ extension Session {
         while let option = rest.popFirst()?.keyword {
             try options.read(option, from: &rest)
         }
-        let expiry: Expiry? = options.hasAlternative ? .never : try options.expiry(of: .getex, at: wallClock())
+        let expiry: Expiry?
+        do throws(CommandError) {
+            expiry = options.hasAlternative ? .never : try options.expiry(of: .getex, at: wallClock())
+        } catch {
+            // Redis looks at the key first.
+            return try one(arguments, returning: .errorIfPresent(error.text))
+        }
         return try one(arguments, expiry.map(KeyOperation.Change.expire) ?? .none, returning: .value)
     }
 

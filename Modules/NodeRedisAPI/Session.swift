@@ -14,6 +14,8 @@ struct Session {
 
     var version = ProtocolVersion.resp2
     var clientName: String?
+    /// Whether the client has named StackExchange.Redis as its library.
+    var isStackExchange = false
     var hasQuit = false
     /// Whether the client has sent `MULTI`, and not yet ended the transaction.
     var isInTransaction = false
@@ -93,7 +95,8 @@ struct Session {
         case .reset: .reply(reset())
         case .client: .reply(try client(arguments))
         case .command: .reply(try describeCommands(arguments))
-        case .cluster: .reply(try cluster(arguments))
+        case .cluster: try cluster(arguments)
+        case .readonly, .readwrite: .reply(.ok)
         }
     }
 }

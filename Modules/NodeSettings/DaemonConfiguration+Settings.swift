@@ -31,6 +31,9 @@ extension DaemonConfiguration: Configurable {
                 "resp-port", \.server.respPort, .port(from: 0), default: "port + 2",
                 "The port of the Redis protocol; 0 disables it."),
             Setting(
+                "resp-advertise", \.advertisedRedisEndpoint, .hostAndPort, default: "none",
+                "The only address that clients of Redis Cluster are given, behind a port mapping or a proxy."),
+            Setting(
                 "seed", each: \.server.seeds, .endpoint, plural: "seeds",
                 "A member of the cluster to join; may be repeated. Without one, the node creates a cluster."),
             Setting(

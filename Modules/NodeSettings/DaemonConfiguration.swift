@@ -13,6 +13,8 @@ public struct DaemonConfiguration: Sendable {
     public var allowedOrigins: [String] = []
     /// Further host names by which HTTP requests may address the node.
     public var allowedHosts: [String] = []
+    /// The address that clients of Redis Cluster are told to use, or `nil` for those of the members.
+    public var advertisedRedisEndpoint: Endpoint?
     /// The lowest level of messages that are logged.
     public var logLevel = Logger.Level.info
     /// The format of log lines.

@@ -155,6 +155,11 @@ extension SettingFormat<Endpoint> {
         allowed: "HOST, HOST:PORT or [IPV6]:PORT, with a port from 1 to \(Endpoint.portLimit)",
         parse: { Endpoint($0) }, print: \.description)
 
+    /// An address whose port has no default.
+    static let hostAndPort = SettingFormat(
+        valueName: "host:port", allowed: "HOST:PORT or [IPV6]:PORT, with a port from 1 to \(Endpoint.portLimit)",
+        parse: { text in Endpoint(text).flatMap { $0.description == text ? $0 : nil } }, print: \.description)
+
     /// The address of an HTTP server, with its port.
     public static let httpServer = SettingFormat(
         valueName: "url", allowed: "http://HOST:PORT, without a path",

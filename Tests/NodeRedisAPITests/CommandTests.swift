@@ -3,6 +3,7 @@ import ConnectionAdmission
 import Coordinator
 import NIOCore
 import NodeCore
+import StateMachines
 import Testing
 
 @testable import NodeRedisAPI
@@ -115,11 +116,35 @@ import Testing
         #expect(replies.hasSuffix("|*0|_|+RESET|$-1|"))
     }
 
+    @Test func `the flags of a command are a set in RESP3`() throws {
+        let replies = try TestConnection(to: node).send("HELLO 3", "COMMAND INFO get")
+        #expect(replies.hasSuffix("|*1|*10|$3|get|:2|~1|+readonly|:1|:1|:1|~0|~0|~0|~0|"))
+    }
+
     @Test func `a scan passes on its cursor and prefix and filters the page`() throws {
         let connection = try TestConnection(to: node)
-        node.listResponse = .success(KeyPage(keys: ["u:1", "u:22"].map { ByteBuffer(string: $0) }, next: .max))
-        #expect(connection.send("SCAN 7 MATCH u:? COUNT 5000 TYPE string") == "*2|$20|\(UInt64.max)|*1|$3|u:1|")
-        #expect(node.listRequests == [ListRequest(prefix: ByteBuffer(string: "u:"), cursor: 7, limit: 1000)])
+        node.listResponse = .success(KeyPage(keys: ["u:1", "u:22"].map { ByteBuffer(string: $0) }, next: .max << 11))
+        #expect(connection.send("SCAN 7 MATCH u:? COUNT 5000 TYPE string") == "*2|$16|9007199254740991|*1|$3|u:1|")
+        var expected = ListRequest(prefix: ByteBuffer(string: "u:"), cursor: 7 << 11, limit: 1000)
+        expected.cursorShift = 11
+        #expect(node.listRequests == [expected])
+    }
+
+    @Test func `a cursor of more than 53 bits is a token`() throws {
+        let connection = try TestConnection(to: node)
+        connection.send("SCAN 9007199254740991", "SCAN 9007199254740993", "SCAN -1", "SCAN \"\"")
+        #expect(node.listRequests.map(\.cursor) == [.max << 11, 9_007_199_254_740_993, .max, 0])
+    }
+
+    @Test func `a page that ends between two cursors is continued, but not for ever`() throws {
+        let connection = try TestConnection(to: node)
+        node.firstListResponses = [("a", 2050), ("b", 4096)].map { (key: String, next: UInt64) in
+            .success(KeyPage(keys: [ByteBuffer(string: key)], next: next))
+        }
+        #expect(connection.send("SCAN 1 COUNT 1") == "*2|$1|2|*2|$1|a|$1|b|")
+        #expect(node.listRequests.map(\.cursor) == [2048, 2050])
+        node.listResponse = .success(KeyPage(next: 1))
+        #expect(connection.send("SCAN 0").hasPrefix("-ERR too many keys have nearly the same token"))
     }
 
     @Test(arguments: [("MATCH *b", 5000, false), ("MATCH *b", 100, true), ("", 5000, true)])
@@ -135,7 +160,9 @@ import Testing
         // The fake node lists on the caller's task.
         let caller = withUnsafeCurrentTask { $0?.hashValue }
         let (reply, task): (Reply, Int?) = await withCheckedContinuation { done in
-            api.answer(scan, atPort: 1) { done.resume(returning: ($0, withUnsafeCurrentTask { $0?.hashValue })) }
+            api.answer(scan, at: Endpoint(host: "", port: 1)) {
+                done.resume(returning: ($0, withUnsafeCurrentTask { $0?.hashValue }))
+            }
         }
         #expect((task == caller) == isImmediate)
         #expect(reply == .array([.string("0"), .array(keys.suffix(options.isEmpty ? 2 : 1).map(Reply.bulk))]))

@@ -16,8 +16,12 @@ final class FakeNode: NodeService, @unchecked Sendable {
     var isHolding = false
     private(set) var held: [(request: Request, completion: @Sendable (Response) -> Void)] = []
     var listResponse = ListResponse.success(KeyPage())
+    /// The responses that come before ``listResponse``.
+    var firstListResponses: [ListResponse] = []
     private(set) var listRequests: [ListRequest] = []
     var members: [MemberStatus] = []
+    /// Whether a status that needs the other members never comes.
+    var areMembersFrozen = false
     /// The trace context of each request.
     private(set) var contexts: [ServiceContext?] = []
     private var writes: UInt16 = 0
@@ -60,10 +64,14 @@ final class FakeNode: NodeService, @unchecked Sendable {
 
     func list(_ request: ListRequest, completion: @escaping @Sendable (ListResponse) -> Void) {
         listRequests.append(request)
-        completion(listResponse)
+        completion(firstListResponses.isEmpty ? listResponse : firstListResponses.removeFirst())
     }
 
     func clusterStatus(completion: @escaping @Sendable (ClusterStatus) -> Void) {
+        if !areMembersFrozen { knownStatus(completion: completion) }
+    }
+
+    func knownStatus(completion: @escaping @Sendable (ClusterStatus) -> Void) {
         completion(
             ClusterStatus(
                 cluster: "toys", epoch: 1, partitions: 8, replicas: 3, self: "01", members: members, transfers: []))

@@ -11,6 +11,7 @@ import Testing
                 port: 7400
                 http-port: 7401
                 resp-port: 7402
+                # resp-advertise: none
                 seed: []
                 # expect: none
                 name: "127.0.0.1-7400"
@@ -59,6 +60,7 @@ import Testing
                 port: 8000
                 http-port: 80
                 resp-port: 0
+                resp-advertise: "a.example:6379"
                 seed:
                   - "10.0.0.9:7400"
                 expect: 3

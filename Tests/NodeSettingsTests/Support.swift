@@ -74,6 +74,9 @@ struct Sample: CustomTestStringConvertible, Sendable {
         },
         Sample("http-port", "80", "0") { $0.server.httpPort == 80 && $0.server.respPort == 7402 },
         Sample("resp-port", "0", "6379") { $0.server.respPort == 0 && $0.server.httpPort == 7401 },
+        Sample("resp-advertise", "a.example:6379", "b.example:1") {
+            $0.advertisedRedisEndpoint == Endpoint(host: "a.example", port: 6379)
+        },
         Sample("seed", "10.0.0.9", "10.0.0.8:7500") { $0.server.seeds == [Endpoint(host: "10.0.0.9", port: 7400)] },
         Sample("expect", "3", "2") { $0.server.expectedNodes == 3 },
         Sample("name", "left", "right") { $0.server.name == "left" },

@@ -33,6 +33,9 @@ let goldenHelp = """
       --port <port>           The base port: TCP for RPC, UDP for gossip. (default: 7400)
       --http-port <port>      The port of HTTP; 0 disables it. (default: port + 1)
       --resp-port <port>      The port of the Redis protocol; 0 disables it. (default: port + 2)
+      --resp-advertise <host:port>
+                              The only address that clients of Redis Cluster are given, behind a port
+                              mapping or a proxy. (default: none)
       --seed <host[:port]>    A member of the cluster to join; may be repeated. Without one, the node
                               creates a cluster.
       --expect <number>       The number of new nodes that create a cluster together, if no seed

@@ -121,7 +121,7 @@ def library():
     expect(cluster.cluster_info()["cluster_state"], "ok", "CLUSTER INFO")
     expect(cluster.cluster_nodes()[f"127.0.0.1:{port}"]["slots"], [["0", "16383"]], "CLUSTER NODES")
     (shard,) = cluster.cluster_shards()
-    expect((shard["slots"], len(shard["nodes"])), ([(0, 16383)], 1), "CLUSTER SHARDS")
+    expect((shard["slots"], len(shard["nodes"])), ([(0, 16383)], 3), "CLUSTER SHARDS")
 
 
 def abuse():
