@@ -47,7 +47,7 @@ public final class PosixFileSystem: FileSystem {
         try syncDirectory(parent)
     }
 
-    /// Returns the names of the files in a directory, sorted.
+    /// Returns the names of the files in a directory, sorted, without that of its lock.
     public func list(_ directory: String) throws(StorageFailure) -> [String] {
         guard let stream = opendir(directory) else { throw Self.failure(errno, "list", directory) }
         defer { closedir(stream) }
@@ -61,7 +61,7 @@ public final class PosixFileSystem: FileSystem {
             let name = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
                 String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
             }
-            if name != ".", name != "..", !isDirectory(directory + "/" + name) {
+            if name != ".", name != "..", name != PosixLock.fileName, !isDirectory(directory + "/" + name) {
                 names.append(name)
             }
         }
@@ -96,16 +96,10 @@ public final class PosixFileSystem: FileSystem {
         if fsync(descriptor) != 0 { throw failure(errno, "sync the directory", path) }
     }
 
-    /// Locks a directory with `flock`. The lock ends with the process.
+    /// Locks a directory with `flock`, on NFS also against other hosts. The lock ends with the process.
     public func lock(_ directory: String) throws(StorageFailure) -> any DirectoryLock {
-        // The directory itself is locked, so that no lock file is left behind.
         let descriptor = try Self.open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
-            let code = errno
-            close(descriptor)
-            throw code == EWOULDBLOCK ? .locked(directory) : Self.failure(code, "lock", directory)
-        }
-        let lock = PosixLock(descriptor)
+        let lock = try PosixLock(descriptor, path: directory, isReadOnly: accessMode == O_RDONLY)
         locked.withLock { locked in
             locked = locked.filter { $0.value.lock != nil }
             locked[directory] = Locked(lock: lock)
@@ -159,18 +153,5 @@ public final class PosixFileSystem: FileSystem {
             return .inputOutput(
                 code: code, "cannot \(attempt) \(path)\(target): \(String(cString: strerror(code))) (\(name))")
         }
-    }
-}
-
-/// The lock of a directory. It ends when its descriptor is closed.
-private final class PosixLock: DirectoryLock {
-    let descriptor: Int32
-
-    init(_ descriptor: Int32) {
-        self.descriptor = descriptor
-    }
-
-    deinit {
-        close(descriptor)
     }
 }

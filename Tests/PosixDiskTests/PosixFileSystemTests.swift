@@ -73,4 +73,24 @@ struct PosixFileSystemTests {
             _ = try disk.lock(path)
         }
     }
+
+    @Test("the lock is also on a regular file, which is all that another host sees on NFS")
+    func fileLock() throws {
+        try Self.withDirectory { disk, path in
+            var lock: (any DirectoryLock)? = try disk.lock(path)
+            var other = open(path + "/.lock", O_RDWR)
+            #expect(other >= 0 && flock(other, LOCK_EX | LOCK_NB) != 0)
+            #expect(try disk.list(path).isEmpty && lock != nil)
+            close(other)
+            lock = nil
+            #expect(access(path + "/.lock", F_OK) != 0)
+
+            other = open(path + "/.lock", O_RDWR | O_CREAT, 0o600)
+            #expect(flock(other, LOCK_EX | LOCK_NB) == 0)
+            #expect(throws: StorageFailure.locked(path)) { try disk.lock(path) }
+            #expect(throws: StorageFailure.locked(path)) { try PosixFileSystem(opensReadOnly: true).lock(path) }
+            close(other)
+            _ = try disk.lock(path)
+        }
+    }
 }
