@@ -321,7 +321,7 @@ let package = Package(
             "Teardown",
             [
                 "CTunDevice", "StateMachines", "Hashing", "Causality", "Coordinator", "Histories", "WireFormat", "RPC",
-                "ClusterClient", subprocess, heap, nioCore, nioPosix, nioHTTP1,
+                "ClusterClient", "ProcessOutput", subprocess, heap, nioCore, nioPosix, nioHTTP1,
             ]),
         tests("Teardown", ["StateMachines", "Causality", "Coordinator", "Histories", subprocess, nioHTTP1]),
         // Executables
@@ -342,7 +342,7 @@ let package = Package(
             name: "toystore-commandTests",
             dependencies: [
                 "toystore", "StateMachines", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC",
-                "ClusterClient", "ProcessOutput", "Backup", "Ring", "ReplicaHandoff", nioCore, nioPosix,
+                "ClusterClient", "ProcessOutput", "Backup", "Ring", "ReplicaHandoff", "Storage", nioCore, nioPosix,
             ], path: "Tests/toystore-commandTests", swiftSettings: settings),
         executable(
             "toystore-bench", in: "Executables/toystore-bench",

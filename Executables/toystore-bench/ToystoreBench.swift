@@ -29,9 +29,9 @@ struct ToystoreBench: AsyncParsableCommand {
 
     /// Runs the command. Exits with 2 for wrong usage and with 3 if the cluster does not serve, like `toystore`.
     static func main() async {
-        OutputDescriptor.prepareStandardDescriptors()
+        let arguments = ProgramStart.arguments(of: "toystore-bench")
         do {
-            var command = try parseAsRoot()
+            var command = try parseAsRoot(arguments)
             #if DEBUG
             if command is LoadCommand || command is RingCommand {
                 OutputDescriptor.standardError.write(

@@ -68,12 +68,12 @@ struct NodeCommand: AsyncParsableCommand {
 
     /// Runs the command. Exits with 2 for wrong usage, like `toystore`.
     static func main() async {
-        OutputDescriptor.prepareStandardDescriptors()
+        let arguments = ProgramStart.arguments(of: "toystore-node")
         do {
             #if PlantedBugs
             try PlantedBugVariable.apply()
             #endif
-            try await parse().run()
+            try await parse(arguments).run()
             ProgramEnd.exit(0, of: "toystore-node")
         } catch {
             let isUsage = error is ConfigurationFailure || exitCode(for: error) == .validationFailure

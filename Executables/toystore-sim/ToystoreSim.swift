@@ -18,9 +18,9 @@ import StateMachines
         ])
 
     static func main() async {
-        OutputDescriptor.prepareStandardDescriptors()
+        let arguments = ProgramStart.arguments(of: "toystore-sim")
         do {
-            var command = try parseAsRoot()
+            var command = try parseAsRoot(arguments)
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
             } else {

@@ -20,9 +20,9 @@ import Teardown
         subcommands: [RunCommand.self, SoakCommand.self, CheckCommand.self, ReportCommand.self, ModelCommand.self])
 
     static func main() async {
-        OutputDescriptor.prepareStandardDescriptors()
+        let arguments = ProgramStart.arguments(of: "toystore-teardown")
         do {
-            var command = try parseAsRoot()
+            var command = try parseAsRoot(arguments)
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
             } else {

@@ -22,10 +22,8 @@ clock=$folder/clock
 echo "-3600" >"$clock"
 new_port
 ports+=("$((port + 1))")
-# Configured by its environment: a Swift program under libfaketime does not get its arguments.
-TOYSTORE_NAME=n3 TOYSTORE_PORT=$port TOYSTORE_SEED=$seed TOYSTORE_DATA_DIR=$folder/n3-data \
-    FAKETIME_TIMESTAMP_FILE=$clock FAKETIME_NO_CACHE=1 FAKETIME_DONT_FAKE_MONOTONIC=1 DONT_FAKE_MONOTONIC=1 \
-    LD_PRELOAD=$library start n3
+FAKETIME_TIMESTAMP_FILE=$clock FAKETIME_NO_CACHE=1 FAKETIME_DONT_FAKE_MONOTONIC=1 DONT_FAKE_MONOTONIC=1 \
+    LD_PRELOAD=$library start n3 --port "$port" --seed "$seed" --data-dir "$folder/n3-data"
 says n2 "^ready " 20
 says n3 "^ready " 20
 

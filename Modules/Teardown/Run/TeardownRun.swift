@@ -1,5 +1,6 @@
 import Foundation
 import Histories
+import ProcessOutput
 
 /// One run: a cluster starts, clients use it while faults happen, the faults end, and the result is checked.
 ///
@@ -52,7 +53,7 @@ public struct TeardownRun: Sendable {
         }
         switch await Sandbox.availability() {
         case .available:
-            try Sandbox.enter(Array(CommandLine.arguments.dropFirst()))
+            try Sandbox.enter(ProgramStart.arguments)
         case .unavailable(let reason):
             let chosen = options.faults ?? []
             guard chosen.isEmpty || chosen.contains(where: { $0.capability == nil }) else {
