@@ -20,6 +20,10 @@ extension ClientFailure {
         switch self {
         case .unreachable(let nodes) where nodes.contains { $0.reason == .speaksHTTP }:
             "Pass the node's base port to --node: \(Endpoint.standardPort) unless it was configured, and usually one below the HTTP port."
+        case .unreachable(let nodes) where nodes.contains { $0.reason == .speaksRedis }:
+            "Pass the node's base port to --node: \(Endpoint.standardPort) unless it was configured, and usually two below the Redis port."
+        case .unreachable(let nodes) where nodes.contains { $0.reason == nil || $0.reason == .handshakeTimeout }:
+            "Check that a node runs there, and that --node has its base port: that is usually two below the Redis port."
         case .unreachable:
             "Start a node there, or name a running one with --node HOST[:PORT] or in TOYSTORE_NODE."
         case .noAnswer:

@@ -62,6 +62,8 @@ struct CommandParser {
             guard let first = byte(at: 0) else { return nil }
             // A page can put commands into the handshake of TLS too, as a session ticket.
             guard first != Self.handshakeRecord else { throw .http }
+            // The greeting of RPC begins with its length, and may lack the newline that would end an inline command.
+            guard first != 0 || byte(at: 1) != 0 else { throw .malformed("this port speaks the Redis protocol") }
             guard let arguments = try first == UInt8(ascii: "*") ? nextArray() : nextInline() else { return nil }
             finishCommand()
             // Like Redis, it ignores empty lines and empty arrays.

@@ -25,6 +25,10 @@ public enum ConnectionCloseReason: Error, Equatable, Sendable {
     case malformed(DecodingFailure)
     /// No sign of life within the keepalive limit: a half-open connection, a stopped process or a network partition.
     case unresponsive
+
+    /// The remote end speaks the Redis protocol, so this end uses the wrong port.
+    package static let speaksRedis = Self.transport(
+        "the remote end speaks the Redis protocol; RPC uses a node's base port, and Redis a port of its own")
 }
 
 extension ConnectionCloseReason: CustomStringConvertible {

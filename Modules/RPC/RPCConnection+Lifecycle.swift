@@ -24,7 +24,7 @@ extension RPCConnection {
     func received(_ bytes: ByteBuffer) {
         heardSinceTick = true
         guard phase != .closed else { return }
-        guard phase != .handshaking || !meetsHTTP(in: bytes) else { return }
+        guard phase != .handshaking || !meetsOtherProtocol(in: bytes) else { return }
         decoder.append(bytes)
         do throws(DecodingFailure) {
             while phase != .closed, let frame = try decoder.next() {
@@ -43,14 +43,14 @@ extension RPCConnection {
         }
     }
 
-    /// Closes the connection and returns `true` if its first bytes are HTTP, because one end uses the wrong port. They
-    /// cannot be a frame: as its length, this text would be far over the limit.
-    private func meetsHTTP(in bytes: ByteBuffer) -> Bool {
+    /// Closes the connection and returns `true` if its first bytes are HTTP or an error of Redis, because one end uses
+    /// the wrong port. They cannot be a frame: as its length, this text would be far over the limit.
+    private func meetsOtherProtocol(in bytes: ByteBuffer) -> Bool {
         guard let context, let start = bytes.getString(at: bytes.readerIndex, length: 4) else { return false }
         switch side {
         case .initiator:
-            guard start == "HTTP" else { return false }
-            abort(.speaksHTTP)
+            guard start == "HTTP" || start == "-ERR" else { return false }
+            abort(start == "HTTP" ? .speaksHTTP : .speaksRedis)
         case .acceptor:
             guard ["GET ", "PUT ", "POST", "DELE", "HEAD", "OPTI"].contains(start) else { return false }
             end(.speaksHTTP)
