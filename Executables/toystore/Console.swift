@@ -24,6 +24,8 @@ struct Console: Sendable {
     var outputSize: @Sendable () -> Screen.Size? = { nil }
     /// Whether a program reads the standard error, and expects nothing there but a failure as JSON.
     var isErrorOutputJSON = false
+    /// What a signal does to the command.
+    let interruption = Interruption()
 
     /// Why input could not be read.
     enum ReadFailure: Error {

@@ -1,4 +1,5 @@
 import Glibc
+import ProcessOutput
 
 /// The whole terminal, for a display that replaces itself. There may be only one at a time.
 ///
@@ -17,8 +18,7 @@ struct FullScreen {
         for number in Self.endingSignals {
             signal(number) { number in
                 FullScreen.restore()
-                signal(number, SIG_DFL)
-                raise(number)
+                EndingSignals.end(by: number)
             }
         }
         // A suspended process would leave the shell with a terminal in this state.

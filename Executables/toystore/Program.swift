@@ -110,7 +110,7 @@ enum Program {
             !word.hasPrefix("-"), word != "help", !names.contains(word)
         else { return }
         throw CommandFailure(
-            .usage, "there is no command “\(word)”. There are \(names.joined(separator: ", ")); see toystore help.")
+            .usage, "there is no command “\(word)”. \(VerbSuggestion.sentence(for: word, among: names))")
     }
 
     /// Returns advice if a key or a value was taken for an option; otherwise an empty text.

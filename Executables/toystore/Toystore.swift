@@ -1,5 +1,4 @@
 import ArgumentParser
-import Glibc
 import ProcessOutput
 import StateMachines
 
@@ -22,6 +21,7 @@ struct Toystore: ParsableCommand {
               2  wrong usage
               3  the cluster cannot serve the request, or cannot be reached
               4  not all of the output could be written
+            SIGINT and SIGTERM end a command; a shell then reports 130 or 143.
 
             EXAMPLES:
               toystore put greeting hello
@@ -54,10 +54,8 @@ struct Toystore: ParsableCommand {
         ])
 
     static func main() async {
-        OutputDescriptor.prepareStandardDescriptors()
-        let arguments = (1..<max(1, Int(CommandLine.argc))).compactMap { index in
-            CommandLine.unsafeArgv[index].map { Array(UnsafeRawBufferPointer(start: $0, count: strlen($0))) }
-        }
+        let arguments = ProgramStart.argumentBytes(of: "toystore")
+        Console.system.interruption.listen()
         let status = await Program.run(bytes: arguments, on: .system)
         ProgramEnd.exit(status.rawValue, of: "toystore")
     }

@@ -81,10 +81,12 @@ final class BackupService: Sendable {
         case .contexts(let keys):
             perform(completion) { reader.contexts(of: keys, in: view.ring.tokenSpace) }
         case .merge(let entries, let generation):
+            let heldKeys = Set(entries.suffix(request.heldCount).map(\.key))
             screen(entries, for: .objects, completion) { entries, completion in
                 // The ring is read again, so that the merge is queued before any transfer that a later one causes.
                 let view = self.control.machine.view
-                switch reader.admit(entries, readUnder: generation, at: view.own, in: view.ring) {
+                let heldCount = entries.count { heldKeys.contains($0.key) }
+                switch reader.admit(entries, heldCount: heldCount, readUnder: generation, at: view.own, in: view.ring) {
                 case .merge(let admitted): self.write(.merge(admitted), completion)
                 case .reject(let response): completion(response)
                 }

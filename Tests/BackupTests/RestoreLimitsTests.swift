@@ -78,11 +78,13 @@ import Testing
         #expect(tally.merged == 1 && tally.tooLarge.map(\.text) == ["large"])
     }
 
-    @Test func `a key is left out unless a majority of its owners have stored it`() {
-        let entries = ["a", "b", "c"].map { entry($0) }
+    @Test func `a key counts as left out only if no owner has stored it`() {
+        let entries = ["a", "b", "c", "d"].map { entry($0) }
         var batch = RestoreBatch(entries, mode: .merge(readUnder: nil), keeper: .zero, time: 1)
         let isAnswered = batch.handle(
-            [.overLimit([0, 0, 1, 9]), .overLimit([1]), .done], in: cluster.description.makeRing())
-        #expect(isAnswered && batch.isDone && batch.tally.merged == 2 && batch.tally.tooLarge.map(\.text) == ["b"])
+            [.overLimit([0, 0, 1, 3, 9]), .overLimit([1, 3]), .overLimit([3])], in: cluster.description.makeRing())
+        #expect(isAnswered && batch.isDone && batch.tally.merged == 2)
+        #expect(batch.tally.belowQuorum.map(\.text) == ["b"] && batch.tally.tooLarge.map(\.text) == ["d"])
+        #expect(batch.tally.incomplete == Set(cluster.members.prefix(2).map(\.id)))
     }
 }

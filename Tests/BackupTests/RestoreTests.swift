@@ -58,6 +58,32 @@ import VirtualDisk
         #expect(try directory.values(damaged: Set(cluster.members.map(\.id)))["doubtful"] == ["value"])
     }
 
+    @Test(arguments: [(1, 0), (2, 1), (3, 0)])
+    func `copies at damaged members are counted if no quorum stands in for them`(count: Int, expected: Int) throws {
+        try cluster.write("changed", "new", at: [0])
+        let manifest = try cluster.backUp(into: directory).0
+        var reader = try BackupReader(manifest, in: directory, damaged: Set(cluster.members.prefix(count).map(\.id)))
+        while try reader.nextBatch() != nil {}
+        #expect(reader.passedOverCount == expected && reader.unreadCount == 0)
+    }
+
+    @Test(arguments: [true, false])
+    func `records that are needed and cannot be read are counted`(failsAfterOpening: Bool) throws {
+        let (single, disk) = (try TestCluster(1), VirtualFileSystem())
+        let directory = try BackupDirectory(on: disk)
+        for key in ["a", "b", "c"] { try single.write(key, "value of \(key)") }
+        let manifest = try single.backUp(into: directory).0
+        let path = "backup/segments/" + manifest.members[0].files[0].name
+        let bytes = Array(try #require(disk.contents(of: path)).readableBytesView)
+        let offset = try #require(bytes.firstRange(of: Array("value of b".utf8))).lowerBound
+        if !failsAfterOpening { _ = disk.flipBits(1, in: path, at: offset) }
+        var reader = try BackupReader(manifest, in: directory, damaged: [single.members[0].id])
+        if failsAfterOpening { disk.setUnreadable(offset..<offset + 1, in: path) }
+        var keys: [String] = []
+        while let batch = try reader.nextBatch() { keys += batch.map(\.key.text) }
+        #expect(keys.sorted() == ["a", "c"] && reader.unreadCount == 1)
+    }
+
     @Test func `a new cluster with another ring gets everything, and a repetition writes nothing`() throws {
         let manifest = try cluster.backUp(into: directory).0
         let other = try TestCluster(2, id: 2, partitions: 32, hash: .md5)

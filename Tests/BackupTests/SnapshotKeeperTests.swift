@@ -102,4 +102,10 @@ import VirtualDisk
         }
         #expect(try !member.snapshot().isSound)
     }
+
+    @Test func `a file system without hard links is named as the cause`() {
+        let refused = StorageFailure.inputOutput(code: 1, "cannot link a to b: Operation not permitted (EPERM)")
+        #expect(SnapshotKeeper.reason(for: refused).contains("does not allow hard links"))
+        #expect(!SnapshotKeeper.reason(for: .inputOutput(code: 5, "cannot link a to b")).contains("hard links"))
+    }
 }

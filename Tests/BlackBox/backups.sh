@@ -28,6 +28,20 @@ contents() {
 each PUT 'a[1-60]' "$(printf '%02000d' 1)"
 each PUT 'b[1-60]' small
 
+# A signal releases the snapshots.
+"$toystore" backup "$backup" --rate 64KiB >/dev/null 2>"$folder/interrupted.log" &
+started+=($!)
+eventually compgen -G "$backup/segments/*.part"
+kill -STOP "${started[-1]}"
+exits 4 'another backup or restore uses' backup "$backup"
+kill -TERM "${started[-1]}"
+kill -CONT "${started[-1]}"
+ends "${started[-1]}" 60
+((status == 143)) || fail "SIGTERM ends a backup with $status" "$folder/interrupted.log"
+says interrupted 'Run the backup again' 0
+compgen -G "$folder/n?/snapshot-*/*" && fail "SIGTERM has left a snapshot"
+rm -r "$backup"
+
 # An interrupted backup does not look finished, and the next start removes a node's snapshot.
 "$toystore" backup "$backup" --rate 64KiB >/dev/null 2>&1 &
 started+=($!)
@@ -88,6 +102,10 @@ start single --port "$single" --engine memory --partitions 16 --hash md5
 says single '^ready ' 60
 exits 0 'merged at the owners' restore "$folder/damaged" --accept-damage --node "127.0.0.1:$single"
 contents "$single" | cmp -s - "$folder/expected" || fail "one new node has other data" "$folder/out"
+# With the same flip at all members, no copy of a record is left.
+for file in "$folder"/damaged/segments/*; do sed -i s/changed/chanGed/ "$file"; done
+exits 1 'at least [0-9]+ records of the backup could not be read' restore "$folder/damaged" --accept-damage \
+    --node "127.0.0.1:$single"
 exits 3 'a store in memory' backup "$folder/memory" --node "127.0.0.1:$single"
 kill_now "$pid"
 
@@ -99,6 +117,20 @@ exits 1 '' get a9 --node "127.0.0.1:$port"
 exits 0 '^small$' get b9 --node "127.0.0.1:$port"
 kill_now "$pid"
 echo "a restore does not exceed the limits of a node"
+
+new_port
+start used --port "$port" --engine memory
+says used '^ready ' 60
+used=(--node "127.0.0.1:$port")
+exits 0 stored put own value "${used[@]}"
+exits 2 'has data of its own, so nothing was restored. Check' restore "$backup" "${used[@]}"
+exits 0 stored put b9 own "${used[@]}"
+exits 2 '1 key of the backup would get siblings' restore "$backup" "${used[@]}"
+exits 1 'not found' get b10 "${used[@]}"
+exits 0 '^1 key also written or deleted in this cluster' restore "$backup" --revive "${used[@]}"
+exits 0 'merged at the owners' restore "$backup" "${used[@]}"
+kill_now "$pid"
+echo "another cluster that is in use needs a flag"
 
 new_port
 first=$port

@@ -5,6 +5,7 @@ import FoundationEssentials
 import ReplicaHandoff
 import Ring
 import StateMachines
+import Storage
 import Testing
 
 @testable import Backup
@@ -65,6 +66,35 @@ import Testing
             #expect(output.complaint.contains("n1: it has handed over partitions") == (after < before))
             let releases = node.backupOperations.count { if case .snapshot(_, .release) = $0 { true } else { false } }
             #expect(releases == 1)
+        }
+    }
+
+    @Test func `a cancelled backup releases its snapshot, and commits nothing`() async throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "toystore-test-\(UUID().uuidString)")
+        defer { try? FileManager.default.removeItem(at: folder) }
+        try await StoringNode.run { node in
+            let (takes, report) = AsyncStream.makeStream(of: Void.self)
+            // A number, a nonce, a fingerprint and the length.
+            var fields = ByteBuffer(repeating: 1, count: 20)
+            fields.writeVarint(1 << 20)
+            let segment = try SealedSegment(decoding: &fields)
+            node.answerBackups { asked in
+                switch asked.last {
+                case .describe: return Self.cluster()
+                case .snapshot(_, .take):
+                    return .snapshot(StoreSnapshot(generation: .first, isSound: true, segments: [segment]))
+                case .snapshot(_, .read):
+                    report.finish()
+                    return .bytes(ByteBuffer(repeating: 0, count: BackupRequest.chunkByteCount))
+                default: return .done
+                }
+            }
+            let backup = Task { await node.toystore("backup", folder.path(), "--partial", "--rate", "64KiB") }
+            for await _ in takes {}
+            backup.cancel()
+            #expect(await backup.value.status != .success)
+            #expect(node.backupOperations.contains { if case .snapshot(_, .release) = $0 { true } else { false } })
+            #expect(!FileManager.default.fileExists(atPath: folder.path() + "/manifest"))
         }
     }
 

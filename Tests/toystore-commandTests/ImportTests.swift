@@ -13,15 +13,8 @@ import Testing
 
         """
 
-    private func withFile(_ text: String, _ body: (String) async throws -> Void) async throws {
-        let file = FileManager.default.temporaryDirectory.appending(path: "toystore-test-\(UUID().uuidString)")
-        try Data(text.utf8).write(to: file)
-        defer { try? FileManager.default.removeItem(at: file) }
-        try await body(file.path())
-    }
-
     @Test func `an import adds the values that a key lacks, and replaces others only on request`() async throws {
-        try await withFile(Self.keys) { file in
+        try await withFile(Self.keys.utf8) { file in
             try await StoringNode.run { node in
                 node.write("a", at: "cart", seconds: 1, type: "text/plain")
                 node.write("other", at: "cart", seconds: 2)
@@ -43,15 +36,16 @@ import Testing
         (#"{"checkpoint":{"keys":2,"next":"9"}}"#, .no), (#"{"key":"cu"#, .no), ("{}\n", .usage),
     ])
     func `an import notices missing and malformed lines`(end: String, status: toystore.ExitStatus) async throws {
-        try await withFile(ExportLine(export: Self.header).jsonLine + Self.keys + end) { file in
+        try await withFile((ExportLine(export: Self.header).jsonLine + Self.keys + end).utf8) { file in
             try await StoringNode.run { node in
                 #expect(await node.toystore("import", file).status == status)
             }
         }
     }
 
-    @Test func `an empty file is not an export`() async throws {
-        try await withFile("") { file in
+    @Test(arguments: ["", "\u{FEFF}\r\n\n"])
+    func `an empty file is not an export`(text: String) async throws {
+        try await withFile(text.utf8) { file in
             try await StoringNode.run { node in #expect(await node.toystore("import", file).status == .no) }
         }
     }

@@ -1,11 +1,13 @@
 import Backup
 import Causality
 import Coordinator
+import FoundationEssentials
 import NIOCore
 import NIOPosix
 import NodeCore
 import ProcessOutput
 import RPC
+import Ring
 import StateMachines
 import Synchronization
 import WireFormat
@@ -24,12 +26,21 @@ final class StoringNode: Sendable {
     private let refusal = Mutex<RequestFailure?>(nil)
     private let listing = Mutex<(count: Int, keys: @Sendable (Int) -> [String])>((0, { _ in [] }))
     private let faults = Mutex<(count: Int, byNumber: [Int: Fault])>((0, [:]))
-    private let backups = Mutex<(asked: [BackupRequest.Operation], answer: BackupAnswer)>(([], { _ in .busy }))
+    private let backups = Mutex<(asked: [BackupRequest.Operation], answer: BackupAnswer)>(
+        ([], { _ in StoringNode.cluster() }))
     private let json: @Sendable (ClusterRequest) -> String
     let listener: Mutex<RPCListener?> = Mutex(nil)
 
     private init(json: @escaping @Sendable (ClusterRequest) -> String) {
         self.json = json
+    }
+
+    /// Returns the description of a cluster with an ID, at a time in milliseconds since 1970.
+    static func cluster(id: UInt64 = 1, time: UInt64 = 1_000_000) -> BackupResponse {
+        .cluster(
+            ClusterDescription(
+                name: "toys", configuration: RingConfiguration(clusterID: id) ?? .standard, membership: Membership(),
+                reporter: .zero, generation: .first, time: time))
     }
 
     /// Runs a test with a node. `json` is its answer to every request about the cluster.
@@ -159,6 +170,14 @@ final class StoringNode: Sendable {
 
         func connectionClosed(_ connection: RPCConnection, reason: ConnectionCloseReason) {}
     }
+}
+
+/// Runs a test with the path of a file that has these bytes.
+func withFile(_ bytes: some Sequence<UInt8>, _ body: (String) async throws -> Void) async throws {
+    let file = FileManager.default.temporaryDirectory.appending(path: "toystore-test-\(UUID().uuidString)")
+    try Data(bytes).write(to: file)
+    defer { try? FileManager.default.removeItem(at: file) }
+    try await body(file.path())
 }
 
 /// The result of a run of the program.

@@ -11,7 +11,17 @@ import Testing
 @Suite(.timeLimit(.minutes(1))) struct WrongCallTests {
     /// Wrong calls, each with a part of its message.
     static let calls: [([String], String)] = [
-        (["gte", "k"], "there is no command “gte”. There are get, put, delete,"),
+        (["gte", "k"], "there is no command “gte”. Did you mean get?"),
+        (["frobnicate"], "There are get, put, delete,"),
+        (["set", "k", "v"], "Use toystore put KEY VALUE."),
+        (["DEL", "k"], "Use toystore delete KEY."),
+        (["ls"], "Use toystore keys."),
+        (["GET", "k"], "Did you mean get?"),
+        (["statuss"], "Did you mean status?"),
+        (["rep"], "Did you mean replace or repair or reap?"),
+        (["serve"], "toystore-node"),
+        (["export", "/"], "is a directory"),
+        (["export", "/dev/full", "--resume"], "--resume needs a file"),
         (["help", "gte"], "there is no command “gte”"),
         (["put", "k", "-5"], "toystore put … -- -5"),
         (["get", "-x"], "toystore get … -- -x"),

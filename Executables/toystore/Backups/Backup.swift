@@ -15,7 +15,7 @@ struct Backup: Verb {
             when it is finished; to keep that, run cp -al first. An interrupted backup keeps what it has copied.
 
             Members may be down as long as the backup has a majority of the holders of every partition. Members with \
-            --engine memory have no files to copy.
+            --engine memory have no files to copy, and a data directory must allow hard links.
             """)
 
     @Argument(help: "The directory. It is created if it does not exist.", completion: .directory)
@@ -38,8 +38,12 @@ struct Backup: Verb {
             let scope = try member.map { try Self.find($0, in: links.cluster) }
             let opened = try BackupDirectory(at: directory, on: PosixFileSystem(), creating: true)
             try opened.manifest()?.checkReplacement(by: links.cluster, scope: scope)
-            var run = BackupRun(links: links, directory: opened, scope: scope, isPartial: partial, rate: rate)
-            return try await run.run(on: console)
+            let run = BackupRun(links: links, directory: opened, scope: scope, isPartial: partial, rate: rate)
+            console.ifInterrupted(say: "Run the backup again: it keeps the files that it has copied.")
+            return try await console.interruption.delaying {
+                var run = run
+                return try await run.run(on: console)
+            }
         }
         try console.write(
             cluster.json ? report.json : report.text(for: console.screen), effect: " The backup is finished.")

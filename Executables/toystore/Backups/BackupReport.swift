@@ -1,6 +1,7 @@
 import Backup
 import Ring
 import StateMachines
+import Storage
 
 /// What a backup has, as text or as JSON.
 struct BackupReport: Encodable {
@@ -44,7 +45,7 @@ struct BackupReport: Encodable {
             let copy = manifest.members.first { $0.id == id }
             var problem: String?
             if copy == nil { problem = "left out" + (problems[id].map { ": \($0)" } ?? "") }
-            if copy?.isSound == false { problem = Self.unsoundReason }
+            if let copy { problem = copy.problem }
             if damaged.contains(id) { problem = "its files in the backup are damaged" }
             return MemberRow(
                 id: id.description, name: manifest.cluster.name(of: id), included: copy != nil,
@@ -68,6 +69,14 @@ struct BackupReport: Encodable {
         let damage = damagedFiles.map { "\($0.name): \($0.problem)\n" }.joined()
         return "backup of cluster \(cluster) at \(time)\n\n\(table.text(for: screen))\n\(problems)"
             + (damage.isEmpty ? "all files were read back, and are as they were written\n" : damage) + partitions.text
+    }
+}
+
+extension BackupManifest.MemberCopy {
+    /// Why the copy is not sound, as a sentence about the member. It may not know yet that a file is damaged.
+    var problem: String? {
+        guard let file = files.first(where: { !$0.isIntact }) else { return isSound ? nil : BackupReport.unsoundReason }
+        return "\(BackupReport.unsoundReason), in store/\(file.segment.fileName)"
     }
 }
 

@@ -5,6 +5,9 @@ import Storage
 
 /// One backup: takes the snapshots, checks the files that the directory has, copies the others, and commits.
 struct BackupRun: Sendable {
+    /// The time limit for releasing the snapshot of a member that has failed, and may not answer.
+    private static let shortTimeout = Duration.seconds(2)
+
     private let links: MemberLinks
     private let directory: BackupDirectory
     private let scope: NodeID?
@@ -26,6 +29,7 @@ struct BackupRun: Sendable {
         self.rate = rate
     }
 
+    /// Makes the backup. If the task is cancelled, it commits nothing, and still releases the snapshots.
     mutating func run(on console: Console) async throws -> BackupReport {
         let began = ContinuousClock.now
         await takeSnapshots()
@@ -45,15 +49,24 @@ struct BackupRun: Sendable {
             result = .failure(error)
         }
         renewals.cancel()
-        // A member that has failed may not answer, and removes its snapshot by itself.
-        _ = await ask(snapshots.keys.sorted(), to: .release)
+        await Task { [self] in await release() }.value
         var report = BackupReport(try result.get(), problems: problems, copiedBytes: copiedBytes)
         report.snapshotSeconds = snapshotTime / .seconds(1)
         return report
     }
 
-    private func ask(_ members: [NodeID], to action: BackupRequest.SnapshotAction) async -> [BackupResponse] {
-        await links.ask(all: members.map { BackupRequest(.snapshot(id, action), to: $0) }, in: links.cluster)
+    private func ask(
+        _ members: [NodeID], to action: BackupRequest.SnapshotAction, within limit: Duration? = nil
+    ) async -> [BackupResponse] {
+        await links.ask(
+            all: members.map { BackupRequest(.snapshot(id, action), to: $0) }, in: links.cluster, within: limit)
+    }
+
+    /// Releases the snapshots. A member that was left out may have one too.
+    private func release() async {
+        async let included = ask(snapshots.keys.sorted(), to: .release)
+        async let others = ask(problems.keys.sorted(), to: .release, within: Self.shortTimeout)
+        _ = await (included, others)
     }
 
     private mutating func takeSnapshots() async {
@@ -69,7 +82,6 @@ struct BackupRun: Sendable {
             }
             pending = StoreSnapshot.outdated(among: snapshots, of: links.cluster)
         }
-        _ = await ask(pending, to: .release)
         for member in pending { leaveOut(member, because: "its store has missed the reaping of tombstones") }
         await checkHoldings()
     }
@@ -85,7 +97,6 @@ struct BackupRun: Sendable {
             }
             guard links.cluster.membership[member]?.holdings.allSatisfy(held.contains) != true else { continue }
             leaveOut(member, because: "it has handed over partitions since the backup began")
-            _ = await ask([member], to: .release)
         }
     }
 
@@ -94,34 +105,42 @@ struct BackupRun: Sendable {
     }
 
     private mutating func copySnapshots(on console: Console) async throws -> BackupManifest {
-        try checkCoverage(unsound: snapshots.filter { !$0.value.isSound }.map(\.key))
-        try await copy(await findExistingFiles(on: console), on: console)
+        try checkCoverage(unsound: snapshots.compactMapValues { $0.isSound ? nil : BackupReport.unsoundReason })
+        try await copy(try await findExistingFiles(on: console), on: console)
         let members = snapshots.map { BackupManifest.MemberCopy(of: $0, $1, files: files[$0] ?? []) }
-        try checkCoverage(unsound: members.filter { !$0.isSound }.map(\.id))
+        try checkCoverage(unsound: members.reduce(into: [:]) { $0[$1.id] = $1.problem })
         let manifest = BackupManifest(cluster: links.cluster, scope: scope, members: members)
+        // The members whose requests were cancelled look like failed ones, which --partial would accept.
+        try Task.checkCancellation()
         try directory.commit(manifest)
         return manifest
     }
 
-    /// Throws if the backup is not good enough to replace an earlier one.
-    private func checkCoverage(unsound: [NodeID]) throws(CommandFailure) {
-        let sound = Set(snapshots.keys).subtracting(unsound)
+    /// Throws if the backup is not good enough to replace an earlier one. `unsound` has the damaged members, with
+    /// the reasons.
+    private func checkCoverage(unsound: [NodeID: String]) throws(CommandFailure) {
+        let sound = Set(snapshots.keys).subtracting(unsound.keys)
         let coverage = Coverage(of: links.cluster.makeRing(), by: sound)
         let isEnough = isPartial ? !snapshots.isEmpty : scope.map(sound.contains) ?? coverage.isComplete
         guard !isEnough else { return }
-        let reasons = problems.map { ($0.key, $0.value) } + unsound.map { ($0, BackupReport.unsoundReason) }
+        let reasons = problems.merging(unsound) { first, _ in first }
         let causes = reasons.map { "\n  \(links.cluster.name(of: $0)): \($1)" }.sorted().joined()
         let lacking = coverage.quorum.capacity - coverage.quorum.count
         let subject = scope == nil ? "a majority of the holders of \(lacking) partitions" : "a sound copy of the member"
-        let advice = snapshots.isEmpty ? "" : ", or accept such a backup with --partial"
+        var advice = snapshots.isEmpty ? "." : ", or accept such a backup with --partial."
+        if !unsound.isEmpty {
+            advice += " toystore repair shows the damage, and toystore export copies what is served."
+        }
         throw CommandFailure(
             .cannotServe,
-            "the backup lacks \(subject):\(causes)\nAn earlier backup in the directory is unchanged. Try again\(advice)."
-        )
+            """
+            the backup lacks \(subject):\(causes)
+            An earlier backup in the directory is unchanged. Try again once that is resolved\(advice)
+            """)
     }
 
     /// Reads the files that the directory already has, and returns the segments that have to be copied.
-    private mutating func findExistingFiles(on console: Console) async -> [NodeID: [SealedSegment]] {
+    private mutating func findExistingFiles(on console: Console) async throws -> [NodeID: [SealedSegment]] {
         var missing: [NodeID: [SealedSegment]] = [:]
         var present: [(member: NodeID, segment: SealedSegment)] = []
         for (member, snapshot) in snapshots {
@@ -145,6 +164,7 @@ struct BackupRun: Sendable {
             progress.advance(by: segment.byteCount)
             // The renewals need a thread too.
             await Task.yield()
+            try Task.checkCancellation()
         }
         return missing
     }

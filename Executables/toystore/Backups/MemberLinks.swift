@@ -32,7 +32,10 @@ final class MemberLinks: Sendable {
     }
 
     /// Sends a request to a member of `cluster`. A failure to reach it is a response too.
-    func ask(_ request: BackupRequest, in cluster: ClusterDescription) async -> BackupResponse {
+    func ask(
+        _ request: BackupRequest, in cluster: ClusterDescription, within limit: Duration? = nil
+    ) async -> BackupResponse {
+        let timeout = limit ?? timeout
         do throws(ClientFailure) {
             return try await Self.send(request, through: try client(of: request.member, in: cluster), timeout: timeout)
         } catch .unreachable(let nodes) {
@@ -45,10 +48,12 @@ final class MemberLinks: Sendable {
     }
 
     /// Sends requests at the same time, and returns the responses in their order.
-    func ask(all requests: [BackupRequest], in cluster: ClusterDescription) async -> [BackupResponse] {
+    func ask(
+        all requests: [BackupRequest], in cluster: ClusterDescription, within limit: Duration? = nil
+    ) async -> [BackupResponse] {
         await withTaskGroup(of: (Int, BackupResponse).self) { group in
             for (index, request) in requests.enumerated() {
-                group.addTask { (index, await self.ask(request, in: cluster)) }
+                group.addTask { (index, await self.ask(request, in: cluster, within: limit)) }
             }
             var responses = [BackupResponse](repeating: .busy, count: requests.count)
             for await (index, response) in group { responses[index] = response }
@@ -72,7 +77,8 @@ final class MemberLinks: Sendable {
         }
     }
 
-    private static func describe(
+    /// Returns the cluster of a client's nodes.
+    static func describe(
         through client: ToystoreClient, timeout: Duration
     ) async throws(ClientFailure) -> ClusterDescription {
         let response = try await send(BackupRequest(.describe, to: .zero), through: client, timeout: timeout)

@@ -12,11 +12,14 @@ struct Restore: Verb {
         abstract: "Bring a backup into a cluster of any size.",
         usage: "toystore restore <directory> [--as-writes <prefix>] [<options>]",
         discussion: """
-            Each key goes to its owners with its versions. So newer writes and deletes win, and you can repeat a restore.
+            Each key goes to its owners with its versions, so you can repeat a restore. Newer writes and deletes win if \
+            they descend from the backup: in its own cluster, or in one that it was restored into.
 
-            A new cluster gets everything. In the cluster of the backup, a value that the members do not know was \
-            probably deleted if they have reaped tombstones since. It then goes to the quarantine of the node that \
-            --node names: see toystore quarantine.
+            An empty cluster gets everything. Another one with keys of its own needs --revive or --no-revive. In the \
+            cluster of the backup, a value that the members do not know was probably deleted if they have reaped \
+            tombstones since. It then goes to the quarantine of the node that --node names: see toystore quarantine.
+
+            Exits with 1 if a key is too large for its owners, or if damage has left something unread.
 
             To undo deletes, use --as-writes. It writes the backup's values again for the keys that have none now.
             """)
@@ -31,7 +34,7 @@ struct Restore: Verb {
     @Flag(
         inversion: .prefixedNo,
         help:
-            "For another cluster that has reaped tombstones: serve the values that it does not know, or quarantine them."
+            "For another cluster that is in use: serve the values that it does not know, or quarantine them."
     )
     var revive: Bool?
     @Flag(help: "Restore a damaged backup from the members whose files are intact, or else from the intact records.")
@@ -56,33 +59,29 @@ struct Restore: Verb {
         let report = try await cluster.withMembers(on: console, to: "restore \(directory)") { links in
             let backup = try CheckedBackup(at: directory, on: console)
             try checkDamage(of: backup)
+            var reader = try BackupReader(backup.manifest, in: backup.directory, damaged: backup.damagedMembers)
             var report = RestoreReport(backup)
+            let advice = "What was restored stays. Run the command again."
             if let prefix {
                 var rewrite = Rewrite(prefix: prefix, client: links.contact, time: links.cluster.time)
-                try await forEachBatch(of: backup, on: console) { try await rewrite.write($0) }
+                console.ifInterrupted(say: advice)
+                try await forEachBatch(of: &reader, "restoring", at: rate, on: console) { try await rewrite.write($0) }
                 (report.written, report.present) = (rewrite.written, rewrite.present)
             } else {
-                var run = RestoreRun(
-                    links: links, mode: try await mode(for: backup, through: links),
-                    isSameCluster: backup.manifest.isOf(links.cluster))
-                try await forEachBatch(of: backup, on: console) { try await run.restore($0) }
+                var run = try await prepareRun(of: backup, reader, through: links, on: console)
+                console.ifInterrupted(say: advice)
+                try await forEachBatch(of: &reader, "restoring", at: rate, on: console) { try await run.restore($0) }
                 report.add(run)
                 isMergedIntoItsCluster = backup.manifest.isOf(links.cluster) && run.tally.merged > 0
             }
+            report.add(reader)
             return report
         }
         try console.write(cluster.json ? report.json : report.text, effect: " The restore is finished.")
         if isMergedIntoItsCluster {
             console.remark("keys that were deleted since the backup stay deleted: --as-writes brings them back\n")
         }
-        guard let large = report.tooLarge else { return }
-        let names = large.prefix(3).joined(separator: ", ") + (large.count > 3 ? " and \(large.count - 3) more" : "")
-        throw CommandFailure(
-            .no,
-            """
-            left out for their size: \(names); --json has all. If the values are too large, raise --max-value-size of \
-            the nodes, and restore again. If a key has too many, --as-writes brings back those that fit.
-            """)
+        if let shortfall = report.shortfall { throw CommandFailure(.no, shortfall) }
     }
 
     private func checkDamage(of backup: CheckedBackup) throws(CommandFailure) {
@@ -95,21 +94,36 @@ struct Restore: Verb {
             """)
     }
 
-    private func mode(for backup: CheckedBackup, through links: MemberLinks) async throws -> RestoreMode {
-        let status = try await links.contact.status()
-        let isEmpty = status.members.filter(\.isPresent).allSatisfy {
-            $0.answered && $0.keys == 0 && $0.tombstones == 0
-        }
-        return try RestoreMode(
+    /// Chooses the mode. Another cluster that is not empty is compared with the backup first.
+    private func prepareRun(
+        of backup: CheckedBackup, _ reader: BackupReader, through links: MemberLinks, on console: Console
+    ) async throws -> RestoreRun {
+        let members = try await links.contact.status().members.filter(\.isPresent)
+        let isEmpty = members.allSatisfy { $0.answered && $0.keys == 0 && $0.tombstones == 0 }
+        let mode = try RestoreMode(
             for: backup.manifest, damaged: backup.damagedMembers, into: links.cluster, isEmpty: isEmpty, revives: revive
         )
+        let isSameCluster = backup.manifest.isOf(links.cluster)
+        var run = RestoreRun(links: links, mode: mode, isSameCluster: isSameCluster)
+        guard !isSameCluster, !isEmpty, mode != .quarantine else { return run }
+        var reader = reader
+        try await forEachBatch(of: &reader, "comparing", at: nil, on: console) { try await run.compare($0) }
+        guard revive == nil, run.survey.mixesHistories(hasKeys: members.contains { $0.keys > 0 }) else { return run }
+        let count = run.survey.conflictCount
+        let effect = count == 0 ? "" : " \(Quantity.keys(count)) of the backup would get siblings there, or come back."
+        throw CommandFailure(
+            .usage,
+            """
+            this is not the cluster of the backup, and it has data of its own, so nothing was restored.\(effect) Check \
+            --node. Pass --revive to merge the backup into it, or --no-revive to quarantine what it does not know.
+            """)
     }
 
     private func forEachBatch(
-        of backup: CheckedBackup, on console: Console, _ body: ([TransferEntry]) async throws -> Void
+        of reader: inout BackupReader, _ activity: String, at rate: ByteRate?, on console: Console,
+        _ body: ([TransferEntry]) async throws -> Void
     ) async throws {
-        var reader = try BackupReader(backup.manifest, in: backup.directory, damaged: backup.damagedMembers)
-        let progress = BackupProgress("restoring", byteCount: reader.byteCount, on: console)
+        let progress = BackupProgress(activity, byteCount: reader.byteCount, on: console)
         defer { progress.end() }
         var (began, shown) = (ContinuousClock.now, 0)
         while let entries = try reader.nextBatch() {

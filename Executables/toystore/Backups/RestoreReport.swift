@@ -19,6 +19,13 @@ struct RestoreReport: Encodable {
     var incompleteMembers: [String]?
     /// The keys that were left out for their size, in quotes. Absent if there are none.
     var tooLarge: [String]?
+    /// The keys that too few of their owners have stored, for their size. Absent if there are none.
+    var belowQuorum: [String]?
+    /// The keys that another cluster had written or deleted itself, so that they have both histories now.
+    var conflicts: Int?
+    /// The numbers of ``BackupReader``. Absent if they are 0.
+    var unreadRecords: Int?
+    var passedOver: Int?
     /// The numbers of ``Rewrite``. Only present after `--as-writes`.
     var written: Int?
     var present: Int?
@@ -31,11 +38,54 @@ struct RestoreReport: Encodable {
 
     mutating func add(_ run: RestoreRun) {
         (merged, known, quarantined) = (run.tally.merged, run.tally.known, run.tally.quarantined)
-        incompleteMembers = run.incomplete.map(run.cluster.name(of:)).sorted()
+        incompleteMembers = run.tally.incomplete.map(run.cluster.name(of:)).sorted()
         if !run.tally.tooLarge.isEmpty { tooLarge = run.tally.tooLarge.map { Key(bytes: $0).quoted } }
+        if !run.tally.belowQuorum.isEmpty { belowQuorum = run.tally.belowQuorum.map { Key(bytes: $0).quoted } }
+        conflicts = run.survey.conflictCount
         guard run.tally.quarantined > 0 else { return }
         quarantinedAt = run.cluster.name(of: run.keeper)
         quarantineAddress = run.cluster.membership[run.keeper]?.endpoint.description
+    }
+
+    /// Adds what a reader that has come to its end has left unread.
+    mutating func add(_ reader: BackupReader) {
+        if reader.unreadCount > 0 { unreadRecords = reader.unreadCount }
+        if reader.passedOverCount > 0 { passedOver = reader.passedOverCount }
+    }
+
+    /// What the backup has, and the cluster may lack. `nil` if everything was restored.
+    var shortfall: String? {
+        func list(_ keys: [String]) -> String {
+            keys.prefix(3).joined(separator: ", ") + (keys.count > 3 ? " and \(keys.count - 3) more" : "")
+        }
+        let sentences = [
+            tooLarge.map {
+                """
+                left out for their size: \(list($0)); --json has all. If the values are too large, raise \
+                --max-value-size of the nodes, and restore again. If a key has too many, --as-writes brings back those \
+                that fit.
+                """
+            },
+            belowQuorum.map {
+                """
+                stored by only some of their owners, because they are too large for the others: \(list($0)); --json has \
+                all. Reads can miss them until repair has spread them. Give all nodes the same --max-value-size.
+                """
+            },
+            unreadRecords.map {
+                """
+                at least \(Wording.count($0, "record")) of the backup could not be read, in partitions without a sound \
+                copy. Their keys may be missing, or have earlier values.
+                """
+            },
+            passedOver.map {
+                """
+                damaged members have other copies of \(Quantity.keys($0)) than the sound ones, which are not a majority. \
+                These copies were not restored, and may have been the latest.
+                """
+            },
+        ].compactMap(\.self)
+        return sentences.isEmpty ? nil : sentences.joined(separator: "\n")
     }
 
     var text: String {
@@ -47,6 +97,10 @@ struct RestoreReport: Encodable {
         }
         if let merged, merged > 0 || known == 0 && quarantined == 0 {
             lines.append("\(Quantity.keys(merged)) merged at the owners, including deleted ones")
+        }
+        if let conflicts, conflicts > 0 {
+            lines.append(
+                "\(Quantity.keys(conflicts)) also written or deleted in this cluster: they got siblings, or came back")
         }
         if let known, known > 0 { lines.append("\(Quantity.keys(known)) without a value that the cluster lacks") }
         if let quarantined, let quarantinedAt {

@@ -3,7 +3,8 @@ import ReplicaHandoff
 import Ring
 import StateMachines
 
-/// Carries out the steps of each ``RestoreBatch``, and repeats them while too few members answer.
+/// Carries out the steps of a ``RestoreSurvey`` and of each ``RestoreBatch``, and repeats them while too few members
+/// answer.
 struct RestoreRun {
     private let links: MemberLinks
     private let isSameCluster: Bool
@@ -14,8 +15,7 @@ struct RestoreRun {
     private var failing: [NodeID: String] = [:]
     private(set) var cluster: ClusterDescription
     private(set) var tally = RestoreBatch.Tally()
-    /// The owners that have not stored everything that the others have.
-    private(set) var incomplete: Set<NodeID> = []
+    private(set) var survey = RestoreSurvey()
 
     /// The member whose quarantine is used.
     var keeper: NodeID { links.cluster.reporter }
@@ -28,28 +28,43 @@ struct RestoreRun {
         ring = links.cluster.makeRing()
     }
 
+    /// Adds keys to the ``survey``. Writes nothing.
+    mutating func compare(_ entries: [TransferEntry]) async throws {
+        var deadline: ContinuousClock.Instant?
+        while true {
+            let responses = await ask(survey.requests(for: entries, in: ring))
+            if survey.handle(responses, for: entries, in: ring) { return }
+            try await prepareRetry(by: &deadline)
+        }
+    }
+
     mutating func restore(_ entries: [TransferEntry]) async throws {
         var batch = RestoreBatch(entries, mode: mode, keeper: keeper, time: cluster.time)
         var deadline: ContinuousClock.Instant?
         while !batch.isDone {
-            let requests = batch.requests(in: ring)
-            if batch.handle(await ask(requests), in: ring) {
-                guard isSameCluster || batch.mode == mode else { throw RestoreMode.Refusal.undecided }
-                if batch.mode != .quarantine { incomplete.formUnion(requests.map(\.member).filter(isFailing)) }
+            let responses = await ask(batch.requests(in: ring))
+            // If the ring has changed, a quorum of the former one would leave out the new owners.
+            let isOutdated = deadline == nil && responses.contains(.notOwner)
+            guard !isOutdated, batch.handle(responses, in: ring) else {
+                try await prepareRetry(by: &deadline)
                 continue
             }
-            if let deadline {
-                guard ContinuousClock.now < deadline else { throw failure }
-                // The first retry is immediate. Later ones give the members time to return or to learn the ring.
-                try await Task.sleep(for: .milliseconds(500))
-            }
-            deadline = deadline ?? .now + links.timeout
-            // The owners may have changed.
-            cluster = try await links.describe()
-            (ring, failing) = (cluster.makeRing(), [:])
+            guard isSameCluster || batch.mode == mode else { throw RestoreMode.Refusal.undecided }
         }
         mode = batch.mode
         tally.add(batch.tally)
+    }
+
+    /// Asks for the ring again, because the owners may have changed. The first call sets the deadline.
+    private mutating func prepareRetry(by deadline: inout ContinuousClock.Instant?) async throws {
+        if let deadline {
+            guard ContinuousClock.now < deadline else { throw failure }
+            // The first retry is immediate. Later ones give the members time to return or to learn the ring.
+            try await Task.sleep(for: .milliseconds(500))
+        }
+        deadline = deadline ?? .now + links.timeout
+        cluster = try await links.describe()
+        (ring, failing) = (cluster.makeRing(), [:])
     }
 
     private func isFailing(_ member: NodeID) -> Bool { failing[member] != nil }
@@ -69,11 +84,13 @@ struct RestoreRun {
 
     private var failure: CommandFailure {
         let causes = failing.map { "\n  \(cluster.name(of: $0)): \($1)" }.sorted().joined()
+        let isMoving = failing.values.contains(BackupResponse.notOwner.problem)
+        let advice = isMoving ? "Run toystore wait until the partitions have moved" : "See toystore status"
         return CommandFailure(
             .cannotServe,
             """
             the restore has stopped, because it lacks a majority of the replicas of some keys:\(causes)
-            What was restored stays. See toystore status, and run the command again.
+            What was restored stays. \(advice), and run the command again.
             """)
     }
 }

@@ -1,3 +1,4 @@
+import Backup
 import ClusterClient
 import Coordinator
 import StateMachines
@@ -25,6 +26,13 @@ struct BulkClient: Sendable {
                 guard error.isTransient, let pause = pauses.popFirst(), (try? await Task.sleep(for: pause)) != nil
                 else { throw CommandFailure(error.status, "cannot \(purpose()): \(error). \(error.advice)") }
             }
+        }
+    }
+
+    /// Returns the cluster's identity and its time.
+    func describeCluster() async throws(CommandFailure) -> ClusterDescription {
+        try await attempt(to: "ask for the cluster's ID and time") { (client) async throws(ClientFailure) in
+            try await MemberLinks.describe(through: client, timeout: client.configuration.timeout)
         }
     }
 

@@ -1,9 +1,10 @@
 import ArgumentParser
+import Backup
 import ClusterClient
 import Coordinator
 import FoundationEssentials
-import Glibc
 import NodeCore
+import Ring
 import StateMachines
 
 /// Writes keys and their values to a file.
@@ -17,17 +18,28 @@ struct Export: Verb {
             as it was at some time during the export.
             """)
 
-    @Argument(help: "A file that does not exist yet, or - for the standard output.", completion: .file())
+    @Argument(help: "A file that does not exist yet, a pipe, or - for the standard output.", completion: .file())
     var file: String
     @Option(help: "Only keys that begin with this.") var prefix = ""
     @Option(help: "How the prefix is written.") var keyEncoding = KeyEncoding.text
-    @Flag(help: "Continue the export in the file, if there is one.") var resume = false
+    @Flag(help: "Continue the export in the file, if there is one. A finished one stays as it is.") var resume = false
 
     @OptionGroup(title: "Read") var read: ReadOptions
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
     private struct Report: Encodable {
-        let exported: Int
+        var exported = 0
+        /// Whether the file had a finished export, so that the cluster's keys were not read. Absent if not.
+        var wasComplete: Bool?
+        /// Whether the file was continued although it does not have the ID of its cluster. Absent if not.
+        var clusterIsUnchecked: Bool?
+
+        var text: String {
+            let keys = Quantity.keys(exported)
+            guard wasComplete == nil else { return "the export of \(keys) was complete already, nothing was read\n" }
+            let doubt = "the file does not have the ID of its cluster, so only the name and the hash were compared\n"
+            return "exported \(keys)\n" + (clusterIsUnchecked == nil ? "" : doubt)
+        }
     }
 
     func validate() throws {
@@ -36,49 +48,45 @@ struct Export: Verb {
 
     func run(on console: Console) async throws(CommandFailure) {
         let prefix = try keyEncoding.decode(prefix).bytes
-        var count = 0
+        let kind = try ExportTarget.Kind(of: file, resuming: resume)
+        var report = Report()
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
             let header = try await header(for: prefix, with: bulk)
-            let output = file == "-" ? nil : try LineFile(file, flags: O_RDWR | O_CREAT | (resume ? 0 : O_EXCL))
-            func write(_ text: String) throws(CommandFailure) {
-                if let output { try output.write(text) } else { try console.write(text) }
+            let target = try ExportTarget(file, kind, resuming: resume, on: console)
+            let start = try target.begin(with: header)
+            report.exported = start.checkpoint.keys
+            guard let cursor = start.checkpoint.next.flatMap({ UInt64($0) }) else {
+                report.wasComplete = true
+                return try target.finish()
             }
-            var start = ExportLine.Checkpoint(keys: 0, next: "0")
-            if let checkpoint = try output?.rewindExport(with: header) {
-                start = checkpoint
-            } else {
-                try write(ExportLine(export: header).jsonLine)
-            }
-            count = start.keys
+            if start.isClusterUnchecked { report.clusterIsUnchecked = true }
+            let advice = kind == .file ? "Continue the export with --resume." : "The export is incomplete."
+            console.ifInterrupted(say: advice)
             do throws(CommandFailure) {
-                if let cursor = start.next.flatMap({ UInt64($0) }) {
-                    let request = ListRequest(prefix: prefix, cursor: cursor, options: read.options)
-                    count = try await export(request, after: count, with: bulk, on: console, write)
-                }
-                try output?.sync()
+                let request = ListRequest(prefix: prefix, cursor: cursor, options: read.options)
+                report.exported = try await export(
+                    request, after: report.exported, with: bulk, on: console, target.write)
+                try target.finish()
             } catch {
-                throw output == nil ? error : error.adding("Continue the export with --resume.")
+                throw error.adding(advice)
             }
         }
-        let report = cluster.json ? Report(exported: count).json : "exported \(Quantity.keys(count))\n"
-        if file == "-" {
-            console.remark(report)
+        let text = cluster.json ? report.json : report.text
+        if kind == .standardOutput {
+            console.remark(text)
         } else {
-            try console.write(report, effect: " The export is complete.")
+            try console.write(text, effect: " The export is complete.")
         }
     }
 
     private func header(for prefix: ByteBuffer, with bulk: BulkClient) async throws(CommandFailure) -> ExportLine.Header
     {
-        let status = try await bulk.attempt(to: "export") { (client) async throws(ClientFailure) in
-            try await client.status()
-        }
-        let name = status.cluster
+        let cluster = try await bulk.describeCluster()
         let location = try await bulk.attempt(to: "export") { (client) async throws(ClientFailure) in
-            try await client.locate(name)
+            try await client.locate(cluster.name)
         }
         return ExportLine.Header(
-            cluster: name, clusterToken: location.token,
+            cluster: cluster.name, clusterID: "\(cluster.configuration.clusterID)", clusterToken: location.token,
             prefixBase64: Data(prefix.readableBytesView))
     }
 
@@ -111,28 +119,5 @@ struct Export: Verb {
             try await client.get(key.bytes, options: options)
         }
         return read.values.isEmpty ? nil : ExportLine(key, read.values).jsonLine
-    }
-}
-
-extension LineFile {
-    /// Truncates an export after its last checkpoint up to which all lines are intact, and returns that checkpoint.
-    /// Returns `nil` if the file is empty. Fails without a change if it is not an export with this header.
-    func rewindExport(with header: ExportLine.Header) throws(CommandFailure) -> ExportLine.Checkpoint? {
-        guard let first = try nextLine() else { return nil }
-        guard ExportLine(decoding: first)?.export == header, first.last == UInt8(ascii: "\n") else {
-            throw CommandFailure(.usage, "\(name) is not an export of this cluster with this prefix. Use another file.")
-        }
-        var last = (checkpoint: ExportLine.Checkpoint(keys: 0, next: "0"), end: offset)
-        var keys = 0
-        while let bytes = try nextLine(), bytes.last == UInt8(ascii: "\n"), let line = ExportLine(decoding: bytes) {
-            guard let checkpoint = line.checkpoint else {
-                keys += 1
-                continue
-            }
-            guard checkpoint.keys == keys, UInt64(checkpoint.next ?? "0") != nil else { break }
-            last = (checkpoint, offset)
-        }
-        try truncate(at: last.end)
-        return last.checkpoint
     }
 }

@@ -5,13 +5,13 @@ import StateMachines
 
 /// A line of an export, which is one JSON object. It has the fields of one of these kinds:
 ///
-///     {"export":{"cluster":"toystore","clusterToken":"8312…","prefixBase64":"","version":1}}
+///     {"export":{"cluster":"toystore","clusterID":"5921…","clusterToken":"8312…","prefixBase64":"","version":1}}
 ///     {"key":"cart","values":[{"contentType":"text/plain","value":"bWlsaw==","writtenMilliseconds":1763800000123}]}
 ///     {"checkpoint":{"keys":1000,"next":"1844…"}}
 ///
 /// The header is the first line. A checkpoint follows the keys of each page, and the last one has no `next`. So an
 /// interrupted export can continue, and an import notices if lines are missing.
-struct ExportLine: Codable {
+struct ExportLine: Encodable {
     /// What is exported, and from where.
     struct Header: Codable, Equatable {
         static let currentVersion = 1
@@ -19,13 +19,15 @@ struct ExportLine: Codable {
         var version = Header.currentVersion
         /// The name of the cluster.
         let cluster: String
+        /// Its ID in decimal. The exports of release 0.3.0 lack it.
+        var clusterID: String?
         /// The token of that name as a key. It identifies the hash function, on which cursors depend.
         let clusterToken: String
         let prefixBase64: Data
     }
 
     /// One sibling.
-    struct Value: Codable {
+    struct Value: Encodable {
         /// In Base64.
         let value: Data
         var contentType: String?
@@ -69,13 +71,5 @@ extension ExportLine {
                 value: Data($0.bytes.readableBytesView), contentType: $0.contentType.isEmpty ? nil : $0.contentType,
                 writtenMilliseconds: $0.written.milliseconds, expiresMilliseconds: $0.expiry)
         }
-    }
-
-    /// Decodes a line. Returns `nil` if it is not one of the three kinds.
-    init?(decoding bytes: [UInt8]) {
-        guard let line = try? JSONDecoder().decode(ExportLine.self, from: Data(bytes)) else { return nil }
-        let isKey = line.values != nil && (line.key == nil) != (line.keyBase64 == nil)
-        guard [isKey, line.export != nil, line.checkpoint != nil].count(where: { $0 }) == 1 else { return nil }
-        self = line
     }
 }

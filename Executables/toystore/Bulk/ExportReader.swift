@@ -6,6 +6,9 @@ import StateMachines
 struct ExportReader {
     private static let keyLimit = 1000
     private static let byteLimit = 16 << 20
+    /// The maximum number of names in ``unknownFields``, and what stands for the others.
+    private static let unknownFieldLimit = 16
+    private static let otherFields = "…"
 
     let file: LineFile
     private let prefix: ByteBuffer
@@ -13,6 +16,14 @@ struct ExportReader {
     /// The number of keys since the header; `nil` if there is no header, or its export has ended.
     private var keyCount: Int?
     private var lacksLines = false
+    /// Why reading has ended. It is thrown once the keys before it were returned.
+    private var failure: CommandFailure?
+    /// Whether all lines so far were blank.
+    private(set) var isEmpty = true
+    /// The number of lines whose keys were returned, or are not wanted.
+    private(set) var lineCount = 0
+    /// The number of returned keys whose lines have a field that means nothing here, by the field's name.
+    private(set) var unknownFields: [String: Int] = [:]
 
     init(file: LineFile, prefix: ByteBuffer, skippedLines: Int) {
         self.file = file
@@ -27,20 +38,56 @@ struct ExportReader {
     mutating func nextKeys() throws(CommandFailure) -> [ImportedKey]? {
         var keys: [ImportedKey] = []
         var byteCount = 0
-        while keys.count < Self.keyLimit, byteCount < Self.byteLimit, let bytes = try file.nextLine() {
-            guard let line = ExportLine(decoding: bytes) else {
-                // An export that was interrupted may end within a line.
-                if keyCount != nil, bytes.last != UInt8(ascii: "\n") { break }
-                throw CommandFailure(.usage, "line \(file.lineCount) of \(file.name) is not a line of an export.")
+        do throws(CommandFailure) {
+            while failure == nil, keys.count < Self.keyLimit, byteCount < Self.byteLimit,
+                let bytes = try file.nextLine()
+            {
+                if let key = try key(in: bytes) {
+                    keys.append(key)
+                    byteCount += bytes.count
+                }
+                lineCount = file.lineCount
             }
-            try follow(line)
-            guard file.lineCount > skippedLines, let key = line.keyBytes, let values = line.values,
-                key.readableBytesView.starts(with: prefix.readableBytesView)
-            else { continue }
-            keys.append(ImportedKey(key: key, values: values))
-            byteCount += bytes.count
+        } catch {
+            failure = error
         }
+        if keys.isEmpty, let failure { throw failure }
         return keys.isEmpty ? nil : keys
+    }
+
+    /// Returns the failure for a line that cannot be imported. `cause` has whole sentences.
+    static func failure(ofLine number: Int, _ cause: String, status: ExitStatus = .usage) -> CommandFailure {
+        let correction = number == 1 ? "import again" : "continue with --skip \(number - 1)"
+        let earlier = number == 1 ? "" : " The lines before it are imported."
+        return CommandFailure(
+            status, "\(cause)\(earlier) Correct it and \(correction), or leave it out with --skip \(number).")
+    }
+
+    /// Returns the key of a line, if it has one that is wanted.
+    private mutating func key(in bytes: [UInt8]) throws(CommandFailure) -> ImportedKey? {
+        guard !ExportLine.isBlank(bytes) else { return nil }
+        if isEmpty, let flaw = LineFlaw(ofFileBeginningWith: bytes) {
+            throw CommandFailure(.usage, "\(file.name) \(flaw.predicate)")
+        }
+        isEmpty = false
+        let isSkipped = file.lineCount <= skippedLines
+        let parsed: ExportLine.Parsed
+        do throws(LineFlaw) {
+            parsed = try ExportLine.Parsed(bytes)
+        } catch {
+            // An export that was interrupted may end within a line.
+            guard !isSkipped, keyCount == nil || bytes.last == UInt8(ascii: "\n") else { return nil }
+            throw Self.failure(ofLine: file.lineCount, "line \(file.lineCount) of \(file.name) \(error.predicate)")
+        }
+        try follow(parsed.line)
+        guard !isSkipped, let key = parsed.line.keyBytes, let values = parsed.line.values,
+            key.readableBytesView.starts(with: prefix.readableBytesView)
+        else { return nil }
+        for name in parsed.unknownFields.map({ String($0.prefix(64)) }).sorted() {
+            let hasRoom = unknownFields[name] != nil || unknownFields.count < Self.unknownFieldLimit
+            unknownFields[hasRoom ? name : Self.otherFields, default: 0] += 1
+        }
+        return ImportedKey(line: file.lineCount, key: key, values: values)
     }
 
     private mutating func follow(_ line: ExportLine) throws(CommandFailure) {

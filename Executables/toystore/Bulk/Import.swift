@@ -1,7 +1,6 @@
 import ArgumentParser
 import ClusterClient
 import Coordinator
-import FoundationEssentials
 import Glibc
 import StateMachines
 
@@ -11,10 +10,14 @@ struct Import: Verb {
         abstract: "Write the keys of an export into the cluster.",
         usage: "toystore import [--prefix <prefix>] [--replace] [--skip <lines>] [<options>] <file>",
         discussion: """
+            The file is UTF-8, and has one JSON object on each line, with the values in Base64:
+              {"key":"cart","values":[{"value":"bWlsaw==","contentType":"text/plain"}]}
+            What toystore get --json prints is such an object too. The lines of one key take effect in their order.
+
             Values that a key has already are not written again, so you can repeat an import that was interrupted; \
             --skip saves the time to compare them. Other values of a key stay as siblings, unless you give --replace. \
-            Values keep their time of expiry, and are left out if that has passed. Exits with 1 if the export is \
-            incomplete, after its keys were written.
+            Values keep their time of expiry, and are left out if that has passed by the cluster's clock. Exits with 1 \
+            if the export is incomplete, after its keys were written.
             """)
 
     @Argument(help: "A file of toystore export, or - for the standard input.", completion: .file())
@@ -22,7 +25,7 @@ struct Import: Verb {
     @Option(help: "Only keys that begin with this.") var prefix = ""
     @Option(help: "How the prefix is written.") var keyEncoding = KeyEncoding.text
     @Flag(help: "Replace the other values of the imported keys.") var replace = false
-    @Option(help: ArgumentHelp("Skip the keys in this many lines, which the progress shows.", valueName: "lines"))
+    @Option(help: ArgumentHelp("Skip this many lines, as the progress counts them.", valueName: "lines"))
     var skip = 0
     @Option(
         name: .customLong("w"), help: ArgumentHelp("Replicas that must acknowledge.", valueName: "replicas"),
@@ -36,11 +39,17 @@ struct Import: Verb {
         var reader = ExportReader(
             file: try LineFile(file, flags: O_RDONLY), prefix: try keyEncoding.decode(prefix).bytes, skippedLines: skip)
         var report = ImportReport()
+        defer { warn(of: reader.unknownFields, on: console) }
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
-            try await importKeys(from: &reader, with: bulk, on: console, counting: &report)
+            report = try await importKeys(from: &reader, with: bulk, on: console)
         }
         // Even the export of no keys has a header, so this is probably a pipe from an export that has failed.
-        guard reader.file.lineCount > 0 else { throw CommandFailure(.no, "\(reader.file.name) is empty.") }
+        guard !reader.isEmpty else { throw CommandFailure(.no, "\(reader.file.name) is empty.") }
+        guard skip <= reader.lineCount else {
+            let lines = Wording.count(reader.lineCount, "line")
+            throw CommandFailure(.usage, "nothing was imported: \(reader.file.name) has only \(lines). Check --skip.")
+        }
+        if !reader.unknownFields.isEmpty { report.ignoredFields = reader.unknownFields }
         try console.write(cluster.json ? report.json : report.text, effect: " The keys are imported.")
         guard reader.isComplete else {
             throw CommandFailure(
@@ -49,59 +58,29 @@ struct Import: Verb {
     }
 
     private func importKeys(
-        from reader: inout ExportReader, with bulk: BulkClient, on console: Console, counting report: inout ImportReport
-    ) async throws(CommandFailure) {
-        let (file, replace, options) = (reader.file, replace, RequestOptions(write: write))
+        from reader: inout ExportReader, with bulk: BulkClient, on console: Console
+    ) async throws(CommandFailure) -> ImportReport {
+        let file = reader.file
+        var run = ImportRun(bulk: bulk, replaces: replace, options: RequestOptions(write: write))
         var progress: BulkProgress?
         defer { progress?.clear() }
         func part() -> Double? { file.size.map { Double(file.offset) / Double(max($0, 1)) } }
-        var doneLines = max(skip, 0)
-        do throws(CommandFailure) {
-            while let keys = try reader.nextKeys() {
-                let now = UInt64(max(Date().timeIntervalSince1970, 0) * 1000)
-                try await bulk.forEach(keys) { (key) async throws(CommandFailure) -> ImportedKey.Outcome in
-                    try await bulk.attempt(to: "write \(Key(bytes: key.key).quoted)") {
-                        (client) async throws(ClientFailure) in
-                        try await key.write(to: client, replacing: replace, options: options, at: now)
-                    }
-                } collect: { (outcome) throws(CommandFailure) in
-                    report.count(outcome)
-                }
-                doneLines = file.lineCount
-                // The estimate begins after the first keys, because skipped lines take hardly any time.
-                progress = progress ?? BulkProgress(on: console, from: part() ?? 0)
-                progress?.show("\(doneLines) lines imported", part: part())
-            }
-        } catch {
-            throw doneLines == 0 ? error : error.adding("Continue the import with --skip \(doneLines).")
-        }
-    }
-}
-
-/// The numbers of keys by what an import did with them.
-private struct ImportReport: Encodable {
-    var imported = 0
-    /// Those of the imported keys that had other values.
-    var withSiblings = 0
-    var unchanged = 0
-    var expired = 0
-
-    mutating func count(_ outcome: ImportedKey.Outcome) {
-        switch outcome {
-        case .written(let hasOtherValues):
-            imported += 1
-            withSiblings += hasOtherValues ? 1 : 0
-        case .unchanged: unchanged += 1
-        case .expired: expired += 1
+        while true {
+            let doneLines = max(skip, reader.lineCount)
+            let advice = doneLines > 0 ? "Continue the import with --skip \(doneLines)." : "You can repeat the import."
+            console.ifInterrupted(say: advice)
+            guard let keys = try reader.nextKeys() else { return run.report }
+            try await run.write(keys, advice: advice)
+            // The estimate begins after the first keys, because skipped lines take hardly any time.
+            progress = progress ?? BulkProgress(on: console, from: part() ?? 0)
+            progress?.show("\(reader.lineCount) lines imported", part: part())
         }
     }
 
-    var text: String {
-        let notes = [
-            (withSiblings, "of them beside other values, as siblings"), (unchanged, "already there"),
-            (expired, "expired"),
-        ]
-        let details = notes.filter { $0.0 > 0 }.map { "; \(Quantity.count(UInt64($0.0))) \($0.1)" }
-        return "imported \(Quantity.keys(imported))\(details.joined())\n"
+    private func warn(of fields: [String: Int], on console: Console) {
+        for (name, count) in fields.sorted(by: { $0.key < $1.key }) {
+            let quoted = Key(bytes: ByteBuffer(string: name)).quoted
+            console.remark("toystore: ignored the unknown field \(quoted) in \(Wording.count(count, "line")).\n")
+        }
     }
 }

@@ -13,19 +13,23 @@ struct ImportedKey: Sendable {
         case unchanged
         /// All of its values have expired.
         case expired
+        /// Its line has no value, as `get --json` prints for an absent key.
+        case empty
     }
 
+    /// The number of its line, from 1.
+    let line: Int
     let key: ByteBuffer
     /// The newest first.
     let values: [ExportLine.Value]
 
     /// Writes the values that the key lacks, the oldest first, so that the latest one stays the latest. Repeating this
-    /// adds no siblings. `time` is in milliseconds since 1970.
+    /// adds no siblings. `time` is the cluster's, in milliseconds since 1970.
     func write(
         to store: some KeyValueStore, replacing: Bool, options: RequestOptions, at time: UInt64
     ) async throws(ClientFailure) -> Outcome {
         let live = Array(values.filter { $0.expiresMilliseconds.map { $0 > time } ?? true }.reversed())
-        guard !live.isEmpty else { return .expired }
+        guard !live.isEmpty else { return values.isEmpty ? .empty : .expired }
         let read = try await store.get(key)
         var others = read.values
         var lacking: [ExportLine.Value] = []

@@ -44,13 +44,21 @@ final class LineFile {
             line += chunk[unread.lowerBound..<end]
             unread = end..<unread.upperBound
             guard line.count <= ExportLine.byteLimit else {
-                throw CommandFailure(.usage, "line \(lineCount + 1) of \(name) is too long for an export.")
+                let cause = LineFlaw(ofFileBeginningWith: line).map { " The file \($0.predicate)" } ?? ""
+                throw CommandFailure(.usage, "line \(lineCount + 1) of \(name) is too long for an export.\(cause)")
             }
         }
         guard !line.isEmpty else { return nil }
         offset += line.count
         lineCount += 1
         return line
+    }
+
+    /// Locks the file until it is closed, so that a second export cannot write to it.
+    func lock() throws(CommandFailure) {
+        // Other failures mean that the file system has no locks.
+        guard flock(descriptor, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK else { return }
+        throw CommandFailure(.usage, "another export writes to \(name). Wait until it has ended.")
     }
 
     /// Removes everything from an offset on, and writes there next.

@@ -28,6 +28,7 @@ struct PrefixDeletion {
                 guard count > 0 else { return }
                 try confirm(count, on: console)
             }
+            console.ifInterrupted(say: "Some keys may be deleted. Repeat the command for the others.")
             deleted = try await delete(with: bulk, on: console)
         }
         try console.write(

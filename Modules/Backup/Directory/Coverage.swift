@@ -32,11 +32,6 @@ public struct Coverage: Equatable, Sendable {
 }
 
 extension HashRing {
-    func ownerIDs(of partition: PartitionID) -> [NodeID] {
-        let replicas = replicas(of: partition)
-        return replicas.prefix(replicas.ownerCount).map { members[Int($0)].id }
-    }
-
     func holderIDs(of partition: PartitionID) -> [NodeID] {
         let replicas = replicas(of: partition)
         return replicas.indices.filter { replicas.holds(at: $0) }.map { members[Int(replicas[$0])].id }

@@ -40,6 +40,9 @@ public struct BackupRequest: Equatable, Sendable {
     public var member: NodeID
     /// What the member is to do.
     public var operation: Operation
+    /// The number of entries at the end of a merge that the member is sent as a former owner which still holds them. It
+    /// has to own the others, so that the sender does not count it as an owner by mistake.
+    package var heldCount = 0
 
     /// Creates a request.
     public init(_ operation: Operation, to member: NodeID) {
@@ -53,6 +56,8 @@ extension BackupRequest {
         case describe = 1
         case take, read, renew, release, merge, contexts, quarantine
     }
+
+    private static let heldCountTag = ExtensionTag(rawValue: 1)
 
     /// Writes the request. The module's page has the layout.
     public func encode(into buffer: inout ByteBuffer) {
@@ -81,6 +86,7 @@ extension BackupRequest {
             buffer.writeInteger(Tag.quarantine.rawValue)
             Self.encode(entries, into: &buffer)
         }
+        if heldCount > 0 { buffer.writeExtension(Self.heldCountTag) { $0.writeVarint(UInt64(heldCount)) } }
     }
 
     /// Decodes a request that fills the buffer; keys and values are slices of it.
@@ -109,7 +115,12 @@ extension BackupRequest {
         case .quarantine: operation = .quarantine(try Self.decodeEntries(from: &buffer))
         case nil: throw .invalid("backup request")
         }
-        try buffer.decodeExtensions("backup request")
+        var count = 0
+        try buffer.decodeExtensions("backup request") { (tag, field) throws(DecodingFailure) in
+            guard tag == Self.heldCountTag else { return }
+            count = try field.decodeCount(limit: HandoffLimits.batchEntries, "count of held entries")
+        }
+        heldCount = count
     }
 
     private static func encode(_ entries: [TransferEntry], into buffer: inout ByteBuffer) {

@@ -22,6 +22,9 @@ public enum BackupResponse: Equatable, Sendable {
     case busy
     /// The request failed. The reason is a sentence in which the member is "it".
     case failed(String)
+
+    /// The response of a member whose ring differs from that of the sender.
+    package static let notOwner = BackupResponse.failed("it does not own all keys that it was sent")
 }
 
 extension BackupResponse {

@@ -22,15 +22,24 @@ extension ObjectReader {
     public func admit(
         _ entries: [TransferEntry], readUnder generation: ReapGeneration?, at member: NodeID, in ring: HashRing
     ) -> MergeAdmission {
+        admit(entries, heldCount: 0, readUnder: generation, at: member, in: ring)
+    }
+
+    /// Decides the same for a merge whose last `heldCount` entries the member need not own, if it holds them.
+    package func admit(
+        _ entries: [TransferEntry], heldCount: Int, readUnder generation: ReapGeneration?, at member: NodeID,
+        in ring: HashRing
+    ) -> MergeAdmission {
         let own = self.generation
         let stamp = generation ?? own
         guard stamp.overlaps(own) || stamp > own else { return .reject(.tooOld) }
         guard stamp.overlaps(own), !isSuspended else { return .reject(Self.outOfService) }
         guard let index = ring.index(of: member),
-            entries.allSatisfy({
-                ring.replicas(of: ring.partition(of: ring.tokenSpace.token(of: $0.key))).isOwner(index)
+            entries.enumerated().allSatisfy({ place, entry in
+                let replicas = ring.replicas(of: ring.partition(of: ring.tokenSpace.token(of: entry.key)))
+                return replicas.isOwner(index) || place >= entries.count - heldCount && replicas.isHolder(index)
             })
-        else { return .reject(.failed("it does not own all keys that it was sent")) }
+        else { return .reject(.notOwner) }
         return .merge(entries.map { TransferEntry(key: $0.key, object: $0.object, generation: stamp) })
     }
 

@@ -94,9 +94,21 @@ public final class SnapshotKeeper: Sendable {
                 return .snapshot(StoreSnapshot(generation: generation, isSound: isSound, segments: segments))
             } catch {
                 Self.clear(path, on: fileSystem)
-                return .failed("it cannot take a snapshot: \(error)")
+                return .failed(Self.reason(for: error))
             }
         }
+    }
+
+    /// Returns why a snapshot has failed, as a sentence about the member.
+    static func reason(for failure: StorageFailure) -> String {
+        // EPERM, ENOSYS and EOPNOTSUPP are what `link` returns on FAT, and on some shares and FUSE file systems.
+        guard case .inputOutput(let code, let sentence) = failure, [1, 38, 95].contains(code),
+            sentence.hasPrefix("cannot link ")
+        else { return "it cannot take a snapshot: \(failure)" }
+        return """
+            its data directory does not allow hard links, which a backup needs. Move it to a file system that has them, \
+            or use toystore export: \(failure)
+            """
     }
 
     private func renew(_ id: UInt64, until deadline: Instant) -> (slot: Int, segments: [SealedSegment])? {

@@ -18,24 +18,37 @@ public struct BackupReader: Sendable {
         let member: NodeID
         let reader: ObjectReader
         let isSound: Bool
+        /// The number of records that were found damaged when the index was built, if the member is needed.
+        let damagedCount: Int
+        var failedReadCount = 0
     }
 
     /// The sound members come first.
-    private let sources: [Source]
+    private var sources: [Source]
     private let space: TokenSpace
     /// The partitions without a sound holder. A damaged log may have lost the record that hid a deleted value, so it is
     /// read only for these.
     private let salvaged: PartitionSet
+    /// The partitions with sound holders, but not a majority. A damaged log may have writes that they lack.
+    private let thin: PartitionSet
     private var cursor: UInt64? = 0
 
     /// The size of all members' copies in bytes.
     public let byteCount: Int
     /// The part of ``byteCount`` that the batches so far have covered.
     public private(set) var bytesRead = 0
+    /// The number of keys so far of which a damaged member has another copy than the sound ones, although these are
+    /// not a majority. That copy is not read.
+    package private(set) var passedOverCount = 0
+
+    /// A lower bound on the records so far that were needed from damaged members, and could not be read.
+    package var unreadCount: Int { sources.reduce(0) { $0 + max($1.damagedCount, $1.failedReadCount) } }
 
     /// Reads all files of a backup to build the indexes. `damaged` has the members for whose files
     /// ``BackupDirectory/damage(of:)`` has found something.
     public init(_ manifest: BackupManifest, in directory: BackupDirectory, damaged: Set<NodeID>) throws(BackupFailure) {
+        let (coverage, ring) = (manifest.coverage(damaged: damaged), manifest.cluster.makeRing())
+        let needed = Set(coverage.missing.flatMap { ring.holderIDs(of: $0) })
         var sources: [Source] = []
         for member in manifest.members {
             let copies = member.files.map { ($0.segment, directory.path(of: $0.segment, at: member.id)) }
@@ -46,11 +59,12 @@ public struct BackupReader: Sendable {
             guard !isSound || reader.isComplete && reader.damagedRecords == 0 else {
                 throw .misread("a file of \(manifest.cluster.name(of: member.id)), or too many files are open")
             }
-            sources.append(Source(member: member.id, reader: reader, isSound: isSound))
+            let damagedCount = needed.contains(member.id) ? reader.damagedRecords : 0
+            sources.append(Source(member: member.id, reader: reader, isSound: isSound, damagedCount: damagedCount))
         }
         self.sources = sources.filter(\.isSound) + sources.filter { !$0.isSound }
         space = manifest.cluster.configuration.tokenSpace
-        salvaged = manifest.coverage(damaged: damaged).missing
+        (salvaged, thin) = (coverage.missing, coverage.minority)
         byteCount = sources.reduce(0) { $0 + $1.reader.usage(of: 0...UInt64.max).bytes }
     }
 
@@ -59,11 +73,13 @@ public struct BackupReader: Sendable {
         guard let first = cursor else { return nil }
         var positions: [ByteBuffer: Int] = [:]
         var merged: [(token: UInt64, entry: TransferEntry)] = []
-        for (source, entries) in zip(sources, chooseCopies(from: first)) {
+        for (index, entries) in chooseCopies(from: first).enumerated() {
+            let source = sources[index]
             let copies = try BackupFailure.converting { () throws(StorageFailure) in
                 try source.reader.objects(of: entries)
             }
             guard !source.isSound || !copies.contains(nil) else { throw .misread("a file of \(source.member)") }
+            sources[index].failedReadCount += copies.count { $0 == nil }
             for case let copy? in copies {
                 if let position = positions[copy.key] {
                     merged[position].entry.object.merge(copy.object)
@@ -91,6 +107,7 @@ public struct BackupReader: Sendable {
         var chosen = [[IndexEntry]](repeating: [], count: sources.count)
         var (count, size) = (0, 0)
         var token: UInt64?
+        var passedOverToken: UInt64?
         var soundHashes: [UInt64] = []
         for (source, entry) in copies {
             if entry.token != token {
@@ -103,8 +120,13 @@ public struct BackupReader: Sendable {
             }
             bytesRead += entry.byteCount
             let isSound = sources[source].isSound
-            guard isSound || salvaged.contains(space.partition(of: entry.token)), !soundHashes.contains(entry.hash)
-            else { continue }
+            guard !soundHashes.contains(entry.hash) else { continue }
+            let partition = space.partition(of: entry.token)
+            guard isSound || salvaged.contains(partition) else {
+                if thin.contains(partition), passedOverToken != entry.token { passedOverCount += 1 }
+                passedOverToken = entry.token
+                continue
+            }
             if isSound { soundHashes.append(entry.hash) }
             chosen[source].append(entry)
             count += 1

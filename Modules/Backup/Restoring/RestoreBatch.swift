@@ -1,5 +1,4 @@
 import Causality
-import Hashing
 public import ReplicaHandoff
 public import Ring
 public import StateMachines
@@ -9,9 +8,10 @@ public import StateMachines
 /// ```
 ///   merge ── stored ──────────────────────────────────────────► done
 ///     └── too old ──► compare ── unknown values ──► quarantine ──► done
-///    owners           holders                       one member
+///   owners and        holders                       one member
+///    holders
 /// ```
-/// A step needs a majority of each key's owners or holders, and can be repeated until it has that.
+/// A step needs a quorum for each key (`RestoreStep`), and can be repeated until it has that.
 public struct RestoreBatch: Sendable {
     /// The keys by what has happened to them.
     public struct Tally: Equatable, Sendable {
@@ -21,8 +21,12 @@ public struct RestoreBatch: Sendable {
         public var known = 0
         /// The keys that went to the quarantine.
         public var quarantined = 0
-        /// The keys that do not fit into a request, or exceed the ``RestoreLimits`` of their members.
+        /// The keys that no member has stored, because they do not fit into a request or exceed its ``RestoreLimits``.
         public var tooLarge: [ByteBuffer] = []
+        /// The keys that some members have stored, but not a quorum, because they exceed the limits of the others.
+        package var belowQuorum: [ByteBuffer] = []
+        /// The members that have not stored a key which others have.
+        package var incomplete: Set<NodeID> = []
 
         /// Creates a tally of no keys.
         public init() {}
@@ -33,16 +37,10 @@ public struct RestoreBatch: Sendable {
             known += other.known
             quarantined += other.quarantined
             tooLarge += other.tooLarge
-        }
-
-        fileprivate mutating func leaveOut(_ entry: TransferEntry) {
-            // The key is copied, because a slice would keep the values in memory.
-            tooLarge.append(ByteBuffer(bytes: entry.key.readableBytesView))
+            belowQuorum += other.belowQuorum
+            incomplete.formUnion(other.incomplete)
         }
     }
-
-    /// The keys that one member is asked about, as indices of the entries.
-    private typealias Share = (member: NodeID, indices: [Int])
 
     private let keeper: NodeID
     private let time: UInt64
@@ -64,7 +62,7 @@ public struct RestoreBatch: Sendable {
         for entry in entries {
             // An object that several coordinators have added to can be larger than any that a client writes.
             let fits = [entry].storedByteCount <= RestoreLimits.entryBytes
-            if fits { self.entries.append(entry) } else { tally.leaveOut(entry) }
+            if fits { self.entries.append(entry) } else { tally.tooLarge.append(entry.copiedKey) }
         }
     }
 
@@ -73,14 +71,15 @@ public struct RestoreBatch: Sendable {
 
     /// Returns the requests of the next step, which can be sent at the same time.
     public func requests(in ring: HashRing) -> [BackupRequest] {
-        shares(of: replicas(in: ring)).map { member, indices in
-            let share = indices.map { entries[$0] }
-            let operation: BackupRequest.Operation =
-                switch mode {
-                case .merge(let generation): .merge(share, readUnder: generation)
-                case .quarantine: isCompared ? .quarantine(share) : .contexts(share.map(\.key))
-                }
-            return BackupRequest(operation, to: member)
+        step(in: ring).shares.map { share in
+            let entries = share.indices.map { self.entries[$0] }
+            guard case .merge(let generation) = mode else {
+                return BackupRequest(
+                    isCompared ? .quarantine(entries) : .contexts(entries.map(\.key)), to: share.member)
+            }
+            var request = BackupRequest(.merge(entries, readUnder: generation), to: share.member)
+            request.heldCount = share.held.count
+            return request
         }
     }
 
@@ -91,32 +90,23 @@ public struct RestoreBatch: Sendable {
             mode = .quarantine
             return true
         }
-        let isComparing = mode == .quarantine && !isCompared
-        let replicas = replicas(in: ring)
-        var answerCounts = [Int](repeating: 0, count: entries.count)
-        var refusalCounts = answerCounts
-        var known = [CausalContext](repeating: CausalContext(), count: isComparing ? entries.count : 0)
-        for (share, response) in zip(shares(of: replicas), responses) {
-            if isComparing {
-                guard case .contexts(let contexts) = response, contexts.count == share.indices.count else { continue }
-                for (index, context) in zip(share.indices, contexts) { known[index].merge(context) }
-            } else if case .overLimit(let places) = response {
-                for place in Set(places) where share.indices.indices.contains(place) {
-                    refusalCounts[share.indices[place]] += 1
-                }
-            } else {
-                guard response == .done else { continue }
-            }
-            for index in share.indices { answerCounts[index] += 1 }
-        }
-        guard zip(answerCounts, replicas).allSatisfy({ 2 * $0 > $1.count }) else { return false }
-        if isComparing {
-            keepUnknown(to: known)
+        let step = step(in: ring)
+        if mode == .quarantine, !isCompared {
+            guard let contexts = step.contexts(in: responses) else { return false }
+            keepUnknown(to: contexts)
             return true
         }
+        guard let stored = step.storingMembers(in: responses) else { return false }
         for (index, entry) in entries.enumerated() {
-            if 2 * (answerCounts[index] - refusalCounts[index]) <= replicas[index].count {
-                tally.leaveOut(entry)
+            guard !stored[index].isEmpty else {
+                tally.tooLarge.append(entry.copiedKey)
+                continue
+            }
+            // Anti-entropy spreads what one member has stored, whatever the limits of the others are.
+            let quorum = step.quorums[index]
+            tally.incomplete.formUnion(quorum.members.filter { !stored[index].contains($0) })
+            if !quorum.isMet(by: stored[index]) {
+                tally.belowQuorum.append(entry.copiedKey)
             } else if isCompared {
                 tally.quarantined += 1
             } else {
@@ -135,20 +125,13 @@ public struct RestoreBatch: Sendable {
         (entries, isCompared) = (unknown.map(\.0), true)
     }
 
-    /// Returns the members that the next step asks about each entry.
-    private func replicas(in ring: HashRing) -> [[NodeID]] {
-        entries.map { entry in
-            guard !isCompared else { return [keeper] }
-            let partition = ring.partition(of: ring.tokenSpace.token(of: entry.key))
-            return mode == .quarantine ? ring.holderIDs(of: partition) : ring.ownerIDs(of: partition)
-        }
+    private func step(in ring: HashRing) -> RestoreStep {
+        guard mode == .quarantine else { return RestoreStep(merging: entries, in: ring) }
+        return isCompared ? RestoreStep(storing: entries, at: keeper) : RestoreStep(comparing: entries, in: ring)
     }
+}
 
-    private func shares(of replicas: [[NodeID]]) -> [Share] {
-        var indices: [NodeID: [Int]] = [:]
-        for (index, members) in replicas.enumerated() {
-            for member in members { indices[member, default: []].append(index) }
-        }
-        return indices.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
-    }
+extension TransferEntry {
+    /// A copy of the key. A slice would keep the values in memory.
+    var copiedKey: ByteBuffer { ByteBuffer(bytes: key.readableBytesView) }
 }

@@ -1,0 +1,107 @@
+import Glibc
+
+/// Where an export goes. Only a regular file can be continued, and it is locked meanwhile.
+struct ExportTarget {
+    enum Kind {
+        case standardOutput
+        /// A pipe or a device.
+        case stream
+        case file
+
+        init(of path: String, resuming: Bool) throws(CommandFailure) {
+            var (named, output) = (stat(), stat())
+            guard path != "-", stat(path, &named) == 0 else {
+                self = path == "-" ? .standardOutput : .file
+                return
+            }
+            guard named.st_mode & S_IFMT != S_IFDIR else {
+                throw CommandFailure(.usage, "\(path) is a directory. Give the name of a file, or use toystore backup.")
+            }
+            // Such as /dev/stdout. The report must not end up in the export.
+            let isOutput =
+                fstat(STDOUT_FILENO, &output) == 0 && (named.st_dev, named.st_ino) == (output.st_dev, output.st_ino)
+            self = isOutput ? .standardOutput : named.st_mode & S_IFMT == S_IFREG ? .file : .stream
+            guard self == .file || !resuming else {
+                throw CommandFailure(.usage, "--resume needs a file, and \(path) is a pipe, a device or the output.")
+            }
+        }
+    }
+
+    /// Where the export begins or continues.
+    struct Start {
+        var checkpoint = ExportLine.Checkpoint(keys: 0, next: "0")
+        /// Whether keys are kept from a file whose header does not have the ID of its cluster.
+        var isClusterUnchecked = false
+    }
+
+    private let kind: Kind
+    private let file: LineFile?
+    private let console: Console
+
+    init(_ path: String, _ kind: Kind, resuming: Bool, on console: Console) throws(CommandFailure) {
+        self.kind = kind
+        self.console = console
+        switch kind {
+        case .standardOutput: file = nil
+        case .stream: file = try LineFile(path, flags: O_WRONLY | O_NOCTTY)
+        case .file:
+            file = try LineFile(path, flags: O_RDWR | O_CREAT | (resuming ? 0 : O_EXCL))
+            try file?.lock()
+        }
+    }
+
+    /// Writes the header, unless the file has one. Fails without a change if the file has something else.
+    func begin(with header: ExportLine.Header) throws(CommandFailure) -> Start {
+        let line = ExportLine(export: header).jsonLine
+        if kind == .file, let file, let first = try file.nextLine() {
+            // An export can be interrupted within its header.
+            guard first.count < line.utf8.count, line.utf8.starts(with: first) else {
+                return try Self.rewind(file, after: first, expecting: header)
+            }
+            try file.truncate(at: 0)
+        }
+        try write(line)
+        return Start()
+    }
+
+    func write(_ text: String) throws(CommandFailure) {
+        if let file { try file.write(text) } else { try console.write(text) }
+    }
+
+    /// Waits until a file is on the disk.
+    func finish() throws(CommandFailure) {
+        if kind == .file { try file?.sync() }
+    }
+
+    /// Truncates an unfinished export after its last checkpoint up to which all lines are intact.
+    private static func rewind(
+        _ file: LineFile, after first: [UInt8], expecting header: ExportLine.Header
+    ) throws(CommandFailure) -> Start {
+        if let flaw = LineFlaw(ofFileBeginningWith: first) {
+            throw CommandFailure(.usage, "cannot continue \(file.name), because it \(flaw.predicate)")
+        }
+        let found = (try? ExportLine.Parsed(first))?.line.export
+        var expected = header
+        if found?.clusterID == nil { expected.clusterID = nil }
+        guard found == expected, first.last == UInt8(ascii: "\n") else {
+            throw CommandFailure(
+                .usage,
+                "\(file.name) is not an export of this cluster with this prefix. Check --node, or use another file.")
+        }
+        var (start, end, keys) = (Start(), file.offset, 0)
+        while let bytes = try file.nextLine() {
+            if ExportLine.isBlank(bytes) { continue }
+            guard let line = try? ExportLine.Parsed(bytes).line, line.export == nil else { break }
+            guard let checkpoint = line.checkpoint else {
+                keys += 1
+                continue
+            }
+            guard checkpoint.keys == keys else { break }
+            guard let next = checkpoint.next else { return Start(checkpoint: checkpoint) }
+            guard UInt64(next) != nil, bytes.last == UInt8(ascii: "\n") else { break }
+            (start, end) = (Start(checkpoint: checkpoint, isClusterUnchecked: expected.clusterID == nil), file.offset)
+        }
+        try file.truncate(at: end)
+        return start
+    }
+}

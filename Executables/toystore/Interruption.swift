@@ -1,0 +1,70 @@
+import Glibc
+import ProcessOutput
+import Synchronization
+
+/// What SIGINT and SIGTERM do to a command. They end it at once, unless it has something to give back to the cluster.
+/// Either way it says how to continue, and the process ends by the signal, so that a shell's loop ends too.
+final class Interruption: Sendable {
+    /// The time in seconds for which ``delaying(_:)`` can delay the end.
+    private static let patience: UInt32 = 5
+
+    private struct State {
+        var message = ""
+        var cancel: (@Sendable () -> Void)?
+        var signal: Int32?
+    }
+
+    private let state = Mutex(State())
+
+    /// Handles the signals of this process from now on.
+    func listen() {
+        EndingSignals.handle { [self] signal in
+            let cancel = state.withLock { state in
+                state.signal = signal
+                return state.cancel
+            }
+            if let cancel {
+                cancel()
+                sleep(Self.patience)
+            }
+            endIfInterrupted()
+        }
+    }
+
+    /// Runs `body`. A signal cancels it, and ends the process once it has returned.
+    func delaying<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
+        let task = Task(operation: body)
+        state.withLock { $0.cancel = { task.cancel() } }
+        let result = await withTaskCancellationHandler {
+            await task.result
+        } onCancel: {
+            task.cancel()
+        }
+        state.withLock { $0.cancel = nil }
+        endIfInterrupted()
+        return try result.get()
+    }
+
+    fileprivate func setMessage(_ message: String) {
+        state.withLock { $0.message = message }
+    }
+
+    private func endIfInterrupted() {
+        state.withLock { state in
+            guard let signal = state.signal else { return }
+            // A reader that has stalled must not keep the process alive.
+            var request = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
+            if poll(&request, 1, 0) > 0, request.revents == Int16(POLLOUT) {
+                OutputDescriptor.standardError.write(state.message)
+            }
+            EndingSignals.end(by: signal)
+        }
+    }
+}
+
+extension Console {
+    /// Sets what the command advises if a signal ends it from now on.
+    func ifInterrupted(say advice: String) {
+        if !isErrorOutputJSON { interruption.setMessage("toystore: interrupted. \(advice)\n") }
+    }
+}

@@ -1,0 +1,107 @@
+import Causality
+import Hashing
+import ReplicaHandoff
+import Ring
+import StateMachines
+
+/// One round of requests of a restore: which members are asked about each entry, and whose answers suffice.
+struct RestoreStep {
+    /// The members that are asked about one entry.
+    struct Quorum {
+        /// A majority of these has to answer: the owners for a merge, the holders for a comparison.
+        let voters: [NodeID]
+        /// The holders, for a merge. Reads ask them, and they differ from the owners while partitions move.
+        var holders: [NodeID] = []
+
+        var members: [NodeID] { voters + holders.filter { !voters.contains($0) } }
+
+        /// Returns whether these members are enough. A merge needs the joint quorum of a write (`QuorumRequirement` in
+        /// `Coordinator`), so that every later read of a majority finds it.
+        func isMet(by members: [NodeID]) -> Bool {
+            let majority = voters.count / 2 + 1
+            let needed = min(majority + max(holders.count - voters.count, 0), holders.count)
+            return voters.count(where: members.contains) >= majority && holders.count(where: members.contains) >= needed
+        }
+    }
+
+    /// The entries that one member is asked about.
+    struct Share {
+        let member: NodeID
+        /// The indices of those for which it is a voter, and of those that it only holds.
+        var voted: [Int] = []
+        var held: [Int] = []
+
+        var indices: [Int] { voted + held }
+    }
+
+    /// The quorum of each entry.
+    let quorums: [Quorum]
+    /// The share of each member, in the order of the requests and the responses.
+    let shares: [Share]
+
+    init(merging entries: [TransferEntry], in ring: HashRing) {
+        self.init(
+            entries.map {
+                let partition = ring.partition(of: ring.tokenSpace.token(of: $0.key))
+                return Quorum(voters: ring.ownerIDs(of: partition), holders: ring.holderIDs(of: partition))
+            })
+    }
+
+    init(comparing entries: [TransferEntry], in ring: HashRing) {
+        self.init(
+            entries.map { Quorum(voters: ring.holderIDs(of: ring.partition(of: ring.tokenSpace.token(of: $0.key)))) })
+    }
+
+    init(storing entries: [TransferEntry], at member: NodeID) {
+        self.init(entries.map { _ in Quorum(voters: [member]) })
+    }
+
+    private init(_ quorums: [Quorum]) {
+        var shares: [NodeID: Share] = [:]
+        for (index, quorum) in quorums.enumerated() {
+            for member in quorum.voters { shares[member, default: Share(member: member)].voted.append(index) }
+            for member in quorum.holders where !quorum.voters.contains(member) {
+                shares[member, default: Share(member: member)].held.append(index)
+            }
+        }
+        self.quorums = quorums
+        self.shares = shares.values.sorted { $0.member < $1.member }
+    }
+
+    /// Returns the writes of each entry's key that the members know, or `nil` if too few have answered.
+    func contexts(in responses: [BackupResponse]) -> [CausalContext]? {
+        var known = [CausalContext](repeating: CausalContext(), count: quorums.count)
+        var answered = [[NodeID]](repeating: [], count: quorums.count)
+        for (share, response) in zip(shares, responses) {
+            guard case .contexts(let contexts) = response, contexts.count == share.indices.count else { continue }
+            for (index, context) in zip(share.indices, contexts) {
+                known[index].merge(context)
+                answered[index].append(share.member)
+            }
+        }
+        return areEnough(answered) ? known : nil
+    }
+
+    /// Returns the members that have stored each entry, or `nil` if too few have either stored it or rejected its size.
+    func storingMembers(in responses: [BackupResponse]) -> [[NodeID]]? {
+        var answered = [[NodeID]](repeating: [], count: quorums.count)
+        var stored = answered
+        for (share, response) in zip(shares, responses) {
+            var rejected: Set<Int> = []
+            switch response {
+            case .done: break
+            case .overLimit(let places): rejected = Set(places)
+            default: continue
+            }
+            for (place, index) in share.indices.enumerated() {
+                answered[index].append(share.member)
+                if !rejected.contains(place) { stored[index].append(share.member) }
+            }
+        }
+        return areEnough(answered) ? stored : nil
+    }
+
+    private func areEnough(_ members: [[NodeID]]) -> Bool {
+        zip(quorums, members).allSatisfy { $0.isMet(by: $1) }
+    }
+}

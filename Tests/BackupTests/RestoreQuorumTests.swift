@@ -1,0 +1,66 @@
+import Causality
+import Hashing
+import ReplicaHandoff
+import Ring
+import StateMachines
+import Storage
+import Testing
+
+@testable import Backup
+
+/// A restore into a cluster whose partitions move.
+@Suite struct RestoreQuorumTests {
+    private let ring: HashRing
+    /// An entry of which two of the three owners have only just joined.
+    private let entry: TransferEntry
+    private let owners: [NodeID]
+    private let formerOwners: [NodeID]
+
+    init() throws {
+        let records = (1...6).map { number in
+            Member(
+                id: NodeID(high: 1, low: number), name: "n\(number)", host: "127.0.0.1", port: 7400,
+                state: number <= 3 ? .up : .joining, holdings: number <= 3 ? .all(of: 64) : .none(of: 64))
+        }
+        let configuration = try #require(RingConfiguration(partitions: 64, replicas: 3, clusterID: 1))
+        let ring = HashRing(Membership(records), configuration: configuration)
+        func ownerIDs(of key: ByteBuffer) -> [NodeID] {
+            ring.ownerIDs(of: ring.partition(of: ring.tokenSpace.token(of: key)))
+        }
+        let keys = (0..<100).map { ByteBuffer(string: "\($0)") }
+        let key = try #require(keys.first { ownerIDs(of: $0).count { $0.low > 3 } == 2 })
+        self.ring = ring
+        entry = TransferEntry(key: key, object: Object())
+        owners = ownerIDs(of: key)
+        formerOwners = records.prefix(3).map(\.id).filter { !ownerIDs(of: key).contains($0) }
+    }
+
+    private func isMerged(without down: [NodeID]) -> Bool {
+        var batch = RestoreBatch([entry], mode: .merge(readUnder: nil), keeper: .zero, time: 1)
+        let responses = batch.requests(in: ring).map { down.contains($0.member) ? BackupResponse.busy : .done }
+        return batch.handle(responses, in: ring)
+    }
+
+    @Test func `a merge needs a majority of the holders, which reads ask, and of the owners`() {
+        #expect(isMerged(without: [formerOwners[0]]))
+        #expect(!isMerged(without: formerOwners))
+        #expect(!isMerged(without: owners.filter { $0.low > 3 }))
+    }
+
+    @Test func `a former owner takes a merge only from a sender that knows its role`() throws {
+        let batch = RestoreBatch([entry], mode: .merge(readUnder: nil), keeper: .zero, time: 1)
+        let request = try #require(batch.requests(in: ring).first { $0.member == formerOwners[0] })
+        var bytes = ByteBuffer()
+        request.encode(into: &bytes)
+        #expect(try BackupRequest(decoding: &bytes) == request && request.heldCount == 1)
+
+        let reader = try TestCluster(1).members[0].store.reader
+        func admission(at member: NodeID, heldCount: Int) -> MergeAdmission {
+            reader.admit([entry], heldCount: heldCount, readUnder: nil, at: member, in: ring)
+        }
+        #expect(admission(at: formerOwners[0], heldCount: 1) == .merge([entry]))
+        #expect(admission(at: formerOwners[0], heldCount: 0) == .reject(.notOwner))
+        let stranger = try #require(ring.members.map(\.id).first { !(owners + formerOwners).contains($0) })
+        #expect(admission(at: stranger, heldCount: 1) == .reject(.notOwner))
+    }
+}

@@ -1,0 +1,59 @@
+import Causality
+import ReplicaHandoff
+import Ring
+import StateMachines
+import Testing
+
+@testable import Backup
+
+@Suite struct RestoreSurveyTests {
+    private let entries: [TransferEntry]
+    private let other: TestCluster
+
+    init() throws {
+        let (cluster, directory) = (try TestCluster(), try BackupDirectory())
+        for key in ["a", "b", "c"] { try cluster.write(key, "old") }
+        try cluster.backUp(into: directory)
+        (entries, other) = (try directory.entries(), try TestCluster(id: 2))
+    }
+
+    private func survey() throws -> RestoreSurvey {
+        var survey = RestoreSurvey()
+        let ring = other.description.makeRing()
+        let responses = try zip(other.members, survey.requests(for: entries, in: ring)).map {
+            try $0.serve($1, in: ring)
+        }
+        let isAnswered = survey.handle(responses, for: entries, in: ring)
+        try #require(isAnswered)
+        return survey
+    }
+
+    @Test func `a cluster with other keys has a history of its own, unless they are deleted`() throws {
+        try other.write("x", "own")
+        #expect(try survey().mixesHistories(hasKeys: true))
+        #expect(try !survey().mixesHistories(hasKeys: false))
+    }
+
+    @Test func `keys that would get siblings or come back are counted`() throws {
+        try other.write("a", "own")
+        try other.write("b", nil)
+        #expect(try survey().conflictCount == 2)
+        #expect(try survey().mixesHistories(hasKeys: false))
+    }
+
+    @Test func `an interrupted restore can go on, until the cluster writes a key that it has not reached`() throws {
+        _ = try other.restore(Array(entries.prefix(1)), .merge(readUnder: nil))
+        try other.write(entries[0].key.text, "later")
+        try other.write("x", "own")
+        #expect(try !survey().mixesHistories(hasKeys: true))
+        try other.write(entries[1].key.text, "own")
+        #expect(try survey().mixesHistories(hasKeys: true))
+    }
+
+    @Test func `a survey needs a majority of the holders`() {
+        var survey = RestoreSurvey()
+        let answer = BackupResponse.contexts(entries.map(\.object.context))
+        let isAnswered = survey.handle([answer, .busy, .busy], for: entries, in: other.description.makeRing())
+        #expect(!isAnswered && survey == RestoreSurvey())
+    }
+}
