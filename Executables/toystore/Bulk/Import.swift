@@ -12,7 +12,7 @@ struct Import: Verb {
         discussion: """
             The file is UTF-8, and has one JSON object on each line, with the values in Base64:
               {"key":"cart","values":[{"value":"bWlsaw==","contentType":"text/plain"}]}
-            What toystore get --json prints is such an object too. The lines of one key take effect in their order.
+            toystore get KEY --json | jq -c prints such a line too. The lines of one key take effect in their order.
 
             Values that a key has already are not written again, so you can repeat an import that was interrupted; \
             --skip saves the time to compare them. Other values of a key stay as siblings, unless you give --replace. \
