@@ -81,6 +81,13 @@ public struct RequestSpan: Sendable {
         set(.serverPort, to: server.port)
     }
 
+    /// Sets the attributes of an HTTP request that a node has received.
+    package func describe(httpMethod: String, route: String) {
+        set(.httpMethod, to: httpMethod)
+        set(.httpRoute, to: route)
+        span.attributes["url.scheme"] = "http"
+    }
+
     /// Ends the span.
     public func end(_ outcome: SpanOutcome) {
         set(.outcome, to: outcome.name)

@@ -11,6 +11,11 @@ public struct TraceParent: Hashable, Sendable {
     public let spanID: String
     /// Whether the sender records the trace.
     public let isSampled: Bool
+    /// Whether the trace's creator has promised that its ID is random, which samplers rely on (Trace Context Level 2).
+    private let isRandom: Bool
+
+    /// The flags that are passed on.
+    package var flags: UInt8 { (isSampled ? 1 : 0) | (isRandom ? 2 : 0) }
 
     /// Creates the IDs of a new, sampled span: in the trace of `parent`, or in a new trace.
     public init(childOf parent: TraceParent?, using generator: inout some RandomNumberGenerator) {
@@ -21,6 +26,7 @@ public struct TraceParent: Hashable, Sendable {
         traceID = parent?.traceID ?? (digits() + digits())
         spanID = digits()
         isSampled = true
+        isRandom = parent?.isRandom ?? false
     }
 }
 
@@ -40,8 +46,9 @@ extension TraceParent: LosslessStringConvertible {
         traceID = String(Substring(parts[1]))
         spanID = String(Substring(parts[2]))
         isSampled = bits & 1 != 0
+        isRandom = bits & 2 != 0
     }
 
     /// The value of the field, in version 00.
-    public var description: String { "00-\(traceID)-\(spanID)-\(isSampled ? "01" : "00")" }
+    public var description: String { "00-\(traceID)-\(spanID)-0\(flags)" }
 }

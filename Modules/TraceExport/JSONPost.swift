@@ -3,7 +3,7 @@ import NIOHTTP1
 import NIOPosix
 import StateMachines
 
-/// One HTTP request on a connection of its own, of whose response only the status is read.
+/// One HTTP request on a connection of its own.
 final class JSONPost: ChannelInboundHandler {
     typealias InboundIn = HTTPClientResponsePart
     typealias OutboundOut = HTTPClientRequestPart
@@ -17,16 +17,19 @@ final class JSONPost: ChannelInboundHandler {
 
     private let head: HTTPRequestHead
     private let body: ByteBuffer
-    private let status: EventLoopPromise<UInt>
+    private let result: EventLoopPromise<CollectorResponse>
+    /// What has arrived of the response.
+    private var response: CollectorResponse?
+    private var timer: Scheduled<Void>?
 
-    private init(head: HTTPRequestHead, body: ByteBuffer, status: EventLoopPromise<UInt>) {
+    private init(head: HTTPRequestHead, body: ByteBuffer, result: EventLoopPromise<CollectorResponse>) {
         self.head = head
         self.body = body
-        self.status = status
+        self.result = result
     }
 
-    /// Posts JSON, and returns the status of the response. Throws if there is no connection or no response in time.
-    static func send(_ json: ByteBuffer, to server: Endpoint, path: String) async throws -> UInt {
+    /// Posts JSON, and returns the response. Throws if there is no connection or no response in time.
+    static func send(_ json: ByteBuffer, to server: Endpoint, path: String) async throws -> CollectorResponse {
         let head = HTTPRequestHead(
             version: .http1_1, method: .POST, uri: path,
             headers: [
@@ -35,36 +38,45 @@ final class JSONPost: ChannelInboundHandler {
             ])
         let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
             .connectTimeout(timeout).connect(host: server.host, port: server.port).get()
-        let status = channel.eventLoop.makePromise(of: UInt.self)
-        let timer = channel.eventLoop.scheduleTask(in: timeout) { status.fail(NoResponse()) }
-        defer {
-            timer.cancel()
-            channel.close(promise: nil)
-        }
+        let result = channel.eventLoop.makePromise(of: CollectorResponse.self)
+        defer { channel.close(promise: nil) }
         channel.eventLoop.submit {
             try channel.pipeline.syncOperations.addHTTPClientHandlers()
-            try channel.pipeline.syncOperations.addHandler(JSONPost(head: head, body: json, status: status))
-        }.cascadeFailure(to: status)
-        return try await status.futureResult.get()
+            try channel.pipeline.syncOperations.addHandler(JSONPost(head: head, body: json, result: result))
+        }.cascadeFailure(to: result)
+        return try await result.futureResult.get()
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
+        timer = context.eventLoop.assumeIsolated().scheduleTask(in: Self.timeout) { self.finish() }
         context.write(wrapOutboundOut(.head(head)), promise: nil)
         context.write(wrapOutboundOut(.body(.byteBuffer(body))), promise: nil)
         context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        if case .head(let response) = unwrapInboundIn(data) {
-            status.succeed(response.status.code)
+        switch unwrapInboundIn(data) {
+        case .head(let head):
+            response = CollectorResponse(status: head.status.code)
+        case .body(let bytes):
+            let room = CollectorResponse.bodyByteLimit - (response?.body.count ?? 0)
+            response?.body += bytes.readableBytesView.prefix(room)
+        case .end:
+            finish()
         }
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        status.fail(error)
+        finish(or: error)
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        status.fail(NoResponse())
+        finish()
+    }
+
+    /// Returns what has arrived of the response, or an error if not even its status has.
+    private func finish(or error: any Error = NoResponse()) {
+        timer.take()?.cancel()
+        result.completeWith(response.map { .success($0) } ?? .failure(error))
     }
 }

@@ -4,9 +4,10 @@ public import Tracing
 /// The tracer of `toystore-node`: it propagates W3C Trace Context, records every span that it starts, and passes each
 /// finished one to a closure. `RequestTracer` decides which requests get spans.
 public struct NodeTracer: Tracer {
-    /// The span of a context, and the `tracestate` of its trace, which is passed on unchanged.
+    /// The span of a context, the `tracestate` of its trace, which is passed on unchanged, and whether the span is one
+    /// of another process.
     private enum Key: ServiceContextKey {
-        typealias Value = (span: TraceParent, state: String?)
+        typealias Value = (span: TraceParent, state: String?, isRemote: Bool)
     }
 
     private let export: @Sendable (SpanRecord) -> Void
@@ -25,10 +26,11 @@ public struct NodeTracer: Tracer {
         var generator = SystemRandomNumberGenerator()
         let parent = context[Key.self]
         let id = TraceParent(childOf: parent?.span, using: &generator)
-        context[Key.self] = (id, parent?.state)
+        context[Key.self] = (id, parent?.state, false)
         let record = SpanRecord(
             name: operationName, kind: kind, traceID: id.traceID, spanID: id.spanID, parentID: parent?.span.spanID,
-            start: instant().nanosecondsSinceEpoch)
+            start: instant().nanosecondsSinceEpoch, traceFlags: id.flags, traceState: parent?.state,
+            hasRemoteParent: parent?.isRemote ?? false)
         return NodeSpan(record, context: context, export: export)
     }
 
@@ -38,14 +40,14 @@ public struct NodeTracer: Tracer {
     ) where Extract.Carrier == Carrier {
         guard let text = extractor.extract(key: TraceParent.fieldName, from: carrier), let parent = TraceParent(text)
         else { return }
-        context[Key.self] = (parent, extractor.extract(key: TraceParent.stateFieldName, from: carrier))
+        context[Key.self] = (parent, extractor.extract(key: TraceParent.stateFieldName, from: carrier), true)
     }
 
     /// Writes `traceparent`, and `tracestate` if the trace has one.
     public func inject<Carrier, Inject: Injector>(
         _ context: ServiceContext, into carrier: inout Carrier, using injector: Inject
     ) where Inject.Carrier == Carrier {
-        guard let (span, state) = context[Key.self] else { return }
+        guard let (span, state, _) = context[Key.self] else { return }
         injector.inject(span.description, forKey: TraceParent.fieldName, into: &carrier)
         if let state {
             injector.inject(state, forKey: TraceParent.stateFieldName, into: &carrier)

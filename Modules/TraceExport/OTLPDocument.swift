@@ -19,6 +19,9 @@ struct OTLPDocument: Encodable {
         var traceId: String
         var spanId: String
         var parentSpanId: String?
+        var traceState: String?
+        /// The flags of the trace; then a bit that says that the next one is known, and whether the parent is remote.
+        var flags: Int
         var name: String
         var kind: Int
         var startTimeUnixNano: String
@@ -42,7 +45,9 @@ struct OTLPDocument: Encodable {
         ])
         let spans = records.map { record in
             EncodedSpan(
-                traceId: record.traceID, spanId: record.spanID, parentSpanId: record.parentID, name: record.name,
+                traceId: record.traceID, spanId: record.spanID, parentSpanId: record.parentID,
+                traceState: record.traceState, flags: Int(record.traceFlags) | (record.hasRemoteParent ? 0x300 : 0x100),
+                name: record.name,
                 kind: Self.encode(record.kind), startTimeUnixNano: String(record.start),
                 endTimeUnixNano: String(record.start + record.duration), attributes: Self.encode(record.attributes),
                 status: record.isError ? ["code": 2] : nil)

@@ -64,12 +64,11 @@ public final class OTLPExporter: Service {
         }
     }
 
-    /// Sends spans, and returns the reason if the collector has not taken them.
+    /// Sends spans, and returns the reason if the collector has not taken all of them.
     private func send(_ spans: [SpanRecord]) async -> String? {
         do {
             let json = try OTLPDocument(spans, node: node, cluster: cluster).json()
-            let status = try await JSONPost.send(json, to: collector, path: "/v1/traces")
-            return (200..<300).contains(status) ? nil : "it has responded with status \(status)"
+            return try await JSONPost.send(json, to: collector, path: "/v1/traces").reasonForLoss
         } catch {
             return "\(error)"
         }

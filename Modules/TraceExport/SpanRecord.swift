@@ -16,6 +16,11 @@ public struct SpanRecord: Sendable {
     var duration: UInt64 = 0
     var isError = false
     var attributes = SpanAttributes()
+    /// The flags of `traceparent`, and `tracestate`.
+    var traceFlags: UInt8 = 1
+    var traceState: String?
+    /// Whether the parent is a span of another process.
+    var hasRemoteParent = false
 
     /// Logs the span as one line. Its message is the span's name, and its fields are `trace_id`, `span_id`, `kind`,
     /// `duration_ms` and `outcome`, and `parent_id`, `peer` and `missing` if the span has them.

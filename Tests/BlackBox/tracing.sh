@@ -78,7 +78,7 @@ kill_now "${pids[${victim#n}]}"
 eventually has_spans "any(.peer == \"$victim\" and .outcome != \"stored\") or any(.message == \"replica.fallback\")"
 grep secret "$folder"/n?.log && fail "a key or a value was logged"
 
-# A node whose collector is down says so, and sends its last spans when it stops.
+# A node whose collector is down or rejects spans says so, and sends its last spans when it stops.
 new_port
 collector_port=$port
 new_port
@@ -91,6 +91,10 @@ started+=($!)
 says collector listening 60
 "$toystore" get secret-key --node "127.0.0.1:$port" >/dev/null || fail "the get has failed" "$folder/exporting.log"
 exec 3<>"/dev/tcp/127.0.0.1/$((port + 2))"
+says exporting 'the collector .* gets all spans again' 60
+printf 'STRLEN secret-key\r\n' >&3
+read -r -t 30 -u 3 _ || fail "the Redis command has no reply" "$folder/exporting.log"
+says exporting 'are lost: it has rejected 1 of them' 60
 printf 'GETDEL secret-key\r\n' >&3
 read -r -t 30 -u 3 _ || fail "the Redis command has no reply" "$folder/exporting.log"
 put "$port" || fail "the put has failed" "$folder/exporting.log"

@@ -7,14 +7,14 @@ private let span = "00f067aa0ba902b7"
 
 @Suite struct TraceParentTests {
     @Test(arguments: [
-        ("00-\(trace)-\(span)-01", true), ("00-\(trace)-\(span)-00", false), ("00-\(trace)-\(span)-03", true),
-        ("00-\(trace)-\(span)-fe", false), ("01-\(trace)-\(span)-01", true),
-        ("cc-\(trace)-\(span)-01-what-the-future-brings", true),
+        ("00-\(trace)-\(span)-01", 1), ("00-\(trace)-\(span)-00", 0), ("00-\(trace)-\(span)-03", 3),
+        ("00-\(trace)-\(span)-fe", 2), ("01-\(trace)-\(span)-01", 1),
+        ("cc-\(trace)-\(span)-01-what-the-future-brings", 1),
     ])
-    func `a valid field is read, and written in version 00`(text: String, isSampled: Bool) throws {
+    func `a valid field is read, and written in version 00`(text: String, flags: Int) throws {
         let parent = try #require(TraceParent(text))
-        #expect(parent.traceID == trace && parent.spanID == span && parent.isSampled == isSampled)
-        #expect(parent.description == "00-\(trace)-\(span)-0\(isSampled ? 1 : 0)")
+        #expect(parent.traceID == trace && parent.spanID == span && parent.isSampled == (flags & 1 == 1))
+        #expect(parent.description == "00-\(trace)-\(span)-0\(flags)")
     }
 
     @Test(arguments: [
