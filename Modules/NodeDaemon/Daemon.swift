@@ -142,8 +142,10 @@ private struct NodeProcess: Service {
     private func http(
         of server: NodeServer, at endpoint: Endpoint, onListening: @escaping @Sendable () -> Void
     ) -> HTTPApplication {
+        var http = configuration.http(of: server)
+        http.onRefusal = { [logger = log.logger] in logger.warning("an HTTP request was refused: \($0)") }
         let api = HTTPAPI(
-            service: server.service, configuration: configuration.http(of: server), connections: server.clients,
+            service: server.service, configuration: http, connections: server.clients,
             tracer: server.tracer, events: events, observer: { server.observers.observe(.http($0)) })
         return api.application(host: endpoint.host, port: endpoint.port, on: server.group) { _ in onListening() }
     }

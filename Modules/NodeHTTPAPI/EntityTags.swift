@@ -24,28 +24,31 @@ enum EntityTags: Equatable {
         }
         var tags: [Tag] = []
         var rest = field.utf8[...]
-        func skipBlanks() { rest = rest.drop { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") } }
-        repeat {
-            skipBlanks()
+        while true {
+            // A list may have empty elements (RFC 9110, section 5.6.1.2).
+            rest = rest.drop { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") || $0 == UInt8(ascii: ",") }
+            if rest.isEmpty { break }
             let isWeak = rest.starts(with: "W/".utf8)
             rest = rest.dropFirst(isWeak ? 2 : 0)
             guard rest.first == UInt8(ascii: "\"") else { return nil }
             rest = rest.dropFirst()
             guard let end = rest.firstIndex(of: UInt8(ascii: "\"")) else { return nil }
             tags.append(Tag(text: String(Substring(rest[..<end])), isWeak: isWeak))
-            rest = rest[end...].dropFirst()
-            skipBlanks()
+            rest = rest[end...].dropFirst().drop { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") }
             guard rest.isEmpty || rest.first == UInt8(ascii: ",") else { return nil }
-            rest = rest.dropFirst()
-        } while !rest.isEmpty
+        }
+        guard !tags.isEmpty else { return nil }
         self = .list(tags)
     }
 
-    /// Returns whether one of the tags is `text`. Weak tags count only if `weakly` is set.
-    func contains(_ text: String, weakly: Bool) -> Bool {
-        switch self {
-        case .any: true
-        case .list(let tags): tags.contains { $0.text == text && (weakly || !$0.isWeak) }
+    /// Returns whether an object has not changed since one of the tags. Weak tags count only if `weakly` is set.
+    ///
+    /// The tag of a write lacks the writes that it has replaced unseen, so contexts are compared, not texts.
+    func match(_ object: Object, key: ByteBuffer, weakly: Bool) -> Bool {
+        guard case .list(let tags) = self else { return true }
+        return tags.contains { tag in
+            guard weakly || !tag.isWeak, let token = try? ContextToken(text: tag.text, key: key) else { return false }
+            return Precondition.unchanged(since: token.context).holds(for: object, at: 0)
         }
     }
 }

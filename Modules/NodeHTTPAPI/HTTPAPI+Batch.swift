@@ -1,6 +1,5 @@
 import ConnectionAdmission
 import Coordinator
-import FoundationEssentials
 import NIOHTTP1
 import NodeCore
 import StateMachines
@@ -14,38 +13,41 @@ extension HTTPAPI {
     ///
     /// Throws if the task is cancelled because the connection has ended. The remaining operations are not started then.
     func batch(_ body: ByteBuffer, send: PartSender) async throws -> Reply {
-        let requests: [Result<Coordinator.Request, Problem>]
+        let operations: [Result<BatchOperation.Parsed, Problem>]
         do throws(Problem) {
-            requests = try Self.requests(in: body, api: self)
+            operations = try self.operations(in: body)
         } catch {
             return Reply(error.notApplied())
         }
         var schedule = BatchSchedule(
-            keys: requests.map { try? $0.get().key }, concurrency: configuration.batchConcurrency,
+            keys: operations.map { try? $0.get().request.key }, concurrency: configuration.batchConcurrency,
             byteLimit: configuration.batchBacklogByteLimit)
         let unsent = UnsentResults(countedIn: answers)
+        // One task takes all results, because a task for each operation would cost more than a request of its own. The
+        // schedule bounds the stream's buffer.
+        let (stream, finished) = AsyncStream.makeStream(of: (place: Int, result: ByteBuffer).self)
+        var results = stream.makeAsyncIterator()
         var part = Reply(.ok)
         part.fields[.contentType] = "application/json"
         part.body.writeStaticString("[")
-        try await withThrowingTaskGroup(of: (place: Int, result: ByteBuffer).self) { tasks in
-            while true {
-                while let place = schedule.startNext(hasRoom: answers.haveRoom) {
-                    tasks.addTask {
-                        let result = Reply(.ok, json: try await answer(to: requests[place])).body
-                        unsent.change(by: result.readableBytes)
-                        return (place, result)
-                    }
+        for _ in operations.indices {
+            try Task.checkCancellation()
+            while let place = schedule.startNext(hasRoom: answers.haveRoom) {
+                start(operations[place]) { answer in
+                    let result = answer.json
+                    unsent.change(by: result.readableBytes)
+                    finished.yield((place, result))
                 }
-                guard let finished = try await tasks.next() else { return }
-                schedule.finish(finished.place, with: finished.result)
-                while let (place, result) = schedule.takeNext() {
-                    if place > 0 { part.body.writeStaticString(",") }
-                    part.body.writeImmutableBuffer(result)
-                    unsent.change(by: -result.readableBytes)
-                    if part.body.readableBytes >= configuration.batchPartByteCount {
-                        try await send(part)
-                        part.body = ByteBuffer()
-                    }
+            }
+            guard let next = await results.next() else { throw CancellationError() }
+            schedule.finish(next.place, with: next.result)
+            while let (place, result) = schedule.takeNext() {
+                if place > 0 { part.body.writeStaticString(",") }
+                part.body.writeImmutableBuffer(result)
+                unsent.change(by: -result.readableBytes)
+                if part.body.readableBytes >= configuration.batchPartByteCount {
+                    try await send(part)
+                    part.body = ByteBuffer()
                 }
             }
         }
@@ -53,34 +55,23 @@ extension HTTPAPI {
         return part
     }
 
-    private func answer(to operation: Result<Coordinator.Request, Problem>) async throws -> BatchAnswer {
+    private func start(
+        _ operation: Result<BatchOperation.Parsed, Problem>, completion: @escaping @Sendable (BatchAnswer) -> Void
+    ) {
         switch operation {
-        case .success(let request):
-            BatchAnswer(request, try await serveWithinTraceLimit(request), at: configuration.wallClock())
+        case .success(let parsed):
+            serveWithinTraceLimit(parsed.request) { [wallClock = configuration.wallClock] response in
+                completion(BatchAnswer(parsed.request, response, as: parsed.resolution, at: wallClock()))
+            }
         case .failure(let problem):
-            BatchAnswer(problem)
+            completion(BatchAnswer(problem))
         }
     }
 
-    private static func requests(
-        in body: ByteBuffer, api: HTTPAPI
-    ) throws(Problem) -> [Result<Coordinator.Request, Problem>] {
-        let limits = api.configuration
-        let decoder = JSONDecoder()
-        if let key = BatchDocument.limitKey {
-            decoder.userInfo[key] = limits.batchOperationLimit
-        }
-        guard let document = try? decoder.decode(BatchDocument.self, from: Data(body.readableBytesView)) else {
-            throw Problem(.badRequest, "malformed", "the body is not a JSON array of operations")
-        }
-        guard !document.isTooLong else {
-            throw .tooLarge("the batch", limit: limits.batchOperationLimit, unit: "operations")
-        }
-        return document.operations.map { operation in
+    private func operations(in body: ByteBuffer) throws(Problem) -> [Result<BatchOperation.Parsed, Problem>] {
+        try BatchReader.operations(in: body, limit: configuration.batchOperationLimit).map { operation in
             do throws(Problem) {
-                return .success(
-                    try operation.request(
-                        limits: limits, valueByteLimit: api.service.valueByteLimit))
+                return .success(try operation.parse(limits: configuration, valueByteLimit: service.valueByteLimit))
             } catch {
                 return .failure(error.notApplied(operation.isWrite))
             }

@@ -16,7 +16,7 @@ extension HTTPAPI {
             if !request.isWrite, reply.body.readableBytes > 0, !answers.haveRoom { return Reply(noRoom) }
             return reply
         case .absent:
-            return presentation.ifMatch == nil ? .noValue : Reply(Problem.lacksValue)
+            return .noValue
         case .written(let dot, let object):
             guard case .put(let put) = request else { return Reply(.noContent) }
             if put.returnsObject, let object {

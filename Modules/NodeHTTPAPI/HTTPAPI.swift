@@ -41,7 +41,9 @@ public struct HTTPAPI: Sendable {
         self.connections =
             connections
             ?? ConnectionBudget(limit: configuration.connectionLimit, unreadByteLimit: configuration.answerByteLimit)
-        access = HTTPAccess(hosts: configuration.allowedHosts, origins: configuration.allowedOrigins)
+        access = HTTPAccess(
+            hosts: configuration.allowedHosts, origins: configuration.allowedOrigins, onRefusal: configuration.onRefusal
+        )
         bodies = ByteBudget(configuration.bodyByteLimit)
     }
 

@@ -66,6 +66,8 @@ public struct HTTPAPIConfiguration: Sendable {
     public var wallClock: @Sendable () -> UInt64 = Self.systemWallClock
     /// Returns the metrics for `/metrics`. If it is `nil`, that route answers 404.
     public var metrics: (@Sendable () async -> MetricsSnapshot)?
+    /// Receives the reason why a host name or an origin is refused: each one once, and at most 16 in all.
+    package var onRefusal: @Sendable (String) -> Void = { _ in }
 
     /// The defaults.
     public init() {}

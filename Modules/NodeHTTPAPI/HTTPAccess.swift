@@ -1,5 +1,6 @@
 import NIOCore
 import NIOHTTP1
+import NodeDashboard
 
 /// Decides which host names requests may use for this node, and which web pages may use it.
 ///
@@ -9,10 +10,12 @@ import NIOHTTP1
 struct HTTPAccess: Sendable {
     private let hosts: Set<String>
     private let origins: Set<String>
+    private let refusals: RefusalReports
 
     /// Allows these host names, besides `localhost` and every IP address, and pages of these
-    /// origins (`https://host:port`).
-    init(hosts: [String], origins: [String]) {
+    /// origins (`https://host:port`). `onRefusal` gets the first few distinct reasons for which others are refused.
+    init(hosts: [String], origins: [String], onRefusal: @escaping @Sendable (String) -> Void) {
+        refusals = RefusalReports(to: onRefusal)
         self.hosts = Set(hosts.map { Self.name(of: $0[...]) })
         self.origins = Set(origins.map(Self.normalized))
     }
@@ -25,8 +28,8 @@ struct HTTPAccess: Sendable {
         // The authority in the target takes precedence over Host (RFC 9112, section 3.2.2).
         let authority = (head.target.authority ?? head.host?[...]) ?? ""
         if !isOpen, !authority.isEmpty, !allows(authority) {
-            throw Problem(
-                .forbidden, "foreign-host",
+            throw refusal(
+                "foreign-host",
                 "this node does not accept the host name \(Self.name(of: authority)): allow it with --allow-host, or use an address"
             )
         }
@@ -37,11 +40,19 @@ struct HTTPAccess: Sendable {
             return nil
         }
         guard origins.contains(normalized) else {
-            throw Problem(
-                .forbidden, "foreign-origin",
-                "web pages of \(origin) may not use this node: allow them with --allow-origin")
+            // The dashboard's files are public. Behind a proxy that changes Host, it has to load to show the remedy.
+            if head.method.isSafe, head.method != .OPTIONS, DashboardFile.at(head.target.path) != nil { return nil }
+            throw refusal(
+                "foreign-origin",
+                "web pages of \(origin) may not use this node: allow them with --allow-origin, or if that is a proxy "
+                    + "for this node, have it pass on the browser's Host (nginx: proxy_set_header Host $http_host)")
         }
         return origin
+    }
+
+    private func refusal(_ kind: String, _ reason: String) -> Problem {
+        refusals.add(reason)
+        return Problem(.forbidden, kind, reason)
     }
 
     private func allows(_ authority: Substring) -> Bool {

@@ -9,7 +9,6 @@ extension HTTPConnection {
         var reply = Reply(.ok)
         reply.isStream = true
         reply.fields[.contentType] = "text/event-stream"
-        reply.fields[.cacheControl] = "no-store"
         reply.fields[.proxyBuffering] = "no"
         if !currentRequest.isHead, !isStopping {
             let connection = NIOLoopBound(self, eventLoop: eventLoop)

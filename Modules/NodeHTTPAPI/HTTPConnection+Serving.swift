@@ -33,8 +33,8 @@ extension HTTPConnection {
             api.service.serve(request, via: .http) { response in
                 respondFromAnyThread { $0.reply(to: request, response, as: presentation) }
             }
-        case .list(let request):
-            api.service.list(request) { response in respondFromAnyThread { _ in Reply(listing: response) } }
+        case .list(let request, let note):
+            api.service.list(request) { response in respondFromAnyThread { _ in Reply(listing: response, note: note) } }
         case .events(let withStatus):
             respond(with: beginStream(withStatus: withStatus, on: eventLoop))
         case .status(.dashboard(let file)):
@@ -56,9 +56,9 @@ extension HTTPConnection {
                 let reply = await api.metrics(in: format)
                 respondFromAnyThread { _ in reply }
             }
-        case .listAll(let request):
+        case .listAll(let request, let note):
             task = Task { [api, send = partSender(on: eventLoop)] in
-                guard let reply = try? await api.listAll(request, send: send) else { return }
+                guard let reply = try? await api.listAll(request, note: note, send: send) else { return }
                 respondFromAnyThread { _ in reply }
             }
         case .batch:

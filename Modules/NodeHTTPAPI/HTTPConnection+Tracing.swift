@@ -1,4 +1,3 @@
-import AsyncNodeService
 import Coordinator
 import NIOHTTP1
 import NodeCore
@@ -17,8 +16,7 @@ extension HTTPConnection {
             let span = tracer.startSpan("\(head.method.rawValue) \(route)", kind: .server, in: context)
         else { return }
         // The conventions ask for the path too, but it contains the key.
-        span.set(.httpMethod, to: head.method.rawValue)
-        span.set(.httpRoute, to: route)
+        span.describe(httpMethod: head.method.rawValue, route: route)
         currentRequest.span = span
     }
 
@@ -43,11 +41,11 @@ extension HTTPConnection {
 
 extension HTTPAPI {
     /// Serves an operation of a batch. In a traced batch, each operation counts against the limit of traces.
-    func serveWithinTraceLimit(_ request: Request) async throws -> Response {
+    func serveWithinTraceLimit(_ request: Request, completion: @escaping @Sendable (Response) -> Void) {
         guard ServiceContext.current != nil, tracer?.admitsTrace() == false else {
-            return try await service.serve(request, via: .http)
+            return service.serve(request, via: .http, completion: completion)
         }
-        return try await ServiceContext.$current.withValue(nil) { try await service.serve(request, via: .http) }
+        ServiceContext.$current.withValue(nil) { service.serve(request, via: .http, completion: completion) }
     }
 }
 

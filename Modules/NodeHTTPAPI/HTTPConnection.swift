@@ -150,14 +150,21 @@ final class HTTPConnection: ChannelDuplexHandler {
         }
     }
 
+    /// Moves the request that is being received out of `phase`. While anything else refers to its body, even the
+    /// subject of a `switch`, each further piece would copy all of it.
+    private func takeReception() -> Reception? {
+        guard case .receiving(let reception) = phase else { return nil }
+        phase = .between
+        return reception
+    }
+
     private func handle(_ item: Item) {
+        if case .body(let bytes) = item, var reception = takeReception() {
+            return collect(bytes, &reception)
+        }
         switch (item, phase) {
         case (.head(let head), .between):
             begin(head)
-        case (.body(let bytes), .receiving(var reception)):
-            // Moved out of `phase` meanwhile, so that the body grows in place.
-            phase = .between
-            collect(bytes, &reception)
         case (.end, .receiving(let reception)):
             currentRequest.isWhole = true
             finishBody(reception)

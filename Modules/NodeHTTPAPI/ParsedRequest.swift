@@ -15,9 +15,9 @@ enum ParsedRequest {
     /// Runs the operations that are in the body.
     case batch
     /// Lists a page of keys.
-    case list(ListRequest)
+    case list(ListRequest, note: String?)
     /// Lists that page and all that follow it.
-    case listAll(ListRequest)
+    case listAll(ListRequest, note: String?)
     /// Plans the changes to the membership that are in the body.
     case plan
     /// Applies the plan that is in the body.
@@ -81,8 +81,10 @@ enum ParsedRequest {
                 }
             case (.keys, _):
                 let known = QueryParameters.Name.listing
-                let request = try QueryParameters(query: target.query, known: known, limits: limits).listRequest
-                self = MediaType.prefersLines(accept: head.accept) ? .listAll(request) : .list(request)
+                let parameters = try QueryParameters(query: target.query, known: known, limits: limits)
+                let (request, note) = (parameters.listRequest, parameters.note)
+                let wantsAll = MediaType.prefersLines(accept: head.accept)
+                self = wantsAll ? .listAll(request, note: note) : .list(request, note: note)
             case (.repair, _):
                 let parameters = try Self.parameters(ofAction: head, target, known: [.local], limits)
                 let action = head.method == .POST ? try parameters.action(or: RepairRequest.Action.compare) : nil
@@ -113,6 +115,7 @@ enum ParsedRequest {
     /// Checks that the body is JSON. Web pages may send some other types to any address without a preflight request,
     /// but not this one.
     private static func checkJSON(_ head: RequestHead) throws(Problem) {
+        try checkCoding(head, because: "send the JSON uncompressed")
         let type = head.contentType?.prefix { $0 != ";" }.trimmed.lowercased()
         guard type == "application/json" else {
             var problem = Problem.invalid("Content-Type", "must be application/json")
@@ -124,8 +127,10 @@ enum ParsedRequest {
     private static func read(
         _ key: ByteBuffer, _ head: RequestHead, _ target: Target, _ limits: HTTPAPIConfiguration
     ) throws(Problem) -> ParsedRequest {
-        let parameters = try QueryParameters(query: target.query, known: QueryParameters.Name.common, limits: limits)
-        return .get(GetRequest(key: key, options: parameters.options), try presentation(head, isRead: true))
+        let parameters = try QueryParameters(query: target.query, known: QueryParameters.Name.get, limits: limits)
+        var presentation = try presentation(head, isRead: true)
+        presentation.resolution = parameters.resolution
+        return .get(GetRequest(key: key, options: parameters.options), presentation)
     }
 
     private static func write(
@@ -163,13 +168,16 @@ enum ParsedRequest {
         return tags
     }
 
+    private static func checkCoding(_ head: RequestHead, because reason: String) throws(Problem) {
+        guard let coding = head.contentEncoding, coding.lowercased() != "identity" else { return }
+        var problem = Problem.invalid("Content-Encoding", "not supported: \(reason)")
+        problem.status = .unsupportedMediaType
+        throw problem
+    }
+
     private static func contentType(of head: RequestHead) throws(Problem) -> String {
         // The store does not keep the coding, so the bytes would come back as something else.
-        if let coding = head.contentEncoding, coding.lowercased() != "identity" {
-            var problem = Problem.invalid("Content-Encoding", "not supported: values are stored as they are")
-            problem.status = .unsupportedMediaType
-            throw problem
-        }
+        try checkCoding(head, because: "values are stored as they are")
         guard head.contentRange == nil else {
             throw .invalid("Content-Range", "not supported: a value can only be written as a whole")
         }

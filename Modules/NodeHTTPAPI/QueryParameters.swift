@@ -9,7 +9,7 @@ import StateMachines
 struct QueryParameters {
     /// The names of all parameters.
     enum Name: String, CaseIterable {
-        case r, w, pr, pw, dw, timeout, sloppy, ttl
+        case r, w, pr, pw, dw, timeout, sloppy, ttl, expires, resolve
         case returned = "return"
         case action, local, from, status, quorum
         case prefix, after, limit
@@ -17,8 +17,10 @@ struct QueryParameters {
         /// The parameters of every request for a key. Reads accept and ignore those of writes, and vice versa, so that
         /// a client can use one set of options.
         static let common: [Name] = [.r, .w, .pr, .pw, .dw, .timeout, .sloppy]
+        /// The parameters of a get.
+        static let get = common + [.resolve]
         /// The parameters of a put.
-        static let put = common + [.ttl, .returned]
+        static let put = common + [.ttl, .expires, .returned]
         /// The parameters of a listing.
         static let listing: [Name] = [.prefix, .after, .limit, .r, .pr, .timeout, .sloppy]
     }
@@ -26,6 +28,8 @@ struct QueryParameters {
     var options = RequestOptions()
     /// When a written value expires.
     var expiry = Expiry.never
+    /// What a read does with siblings.
+    var resolution = Resolution.none
     /// Whether a write returns the whole object.
     var returnsObject = false
     /// Whether only the node that is asked is concerned.
@@ -36,6 +40,8 @@ struct QueryParameters {
     var needsQuorum = false
     /// The token at which a listing begins.
     var from: UInt64 = 0
+    /// How a parameter was understood, if the client may have meant something else.
+    private(set) var note: String?
     private var actionName: String?
     private var page = ListRequest()
     private var seen: Set<Name> = []
@@ -90,6 +96,10 @@ struct QueryParameters {
                 throw .invalid(name.rawValue, "must be at most \(RequestLimits.keyBytes) bytes, percent-encoded")
             }
             page.prefix = prefix
+            // Encoders for forms write a space as +, and the page would be empty without any sign of the cause.
+            if value.utf8.contains(UInt8(ascii: "+")) {
+                note = "the + in prefix was read as a plus sign; write a space as %20, and a plus sign as %2B"
+            }
         case .after:
             guard let cursor = value.isEmpty ? 0 : UInt64(value) else {
                 throw .invalid(name.rawValue, "must be the cursor that the previous page has in next, not \(value)")
@@ -97,6 +107,13 @@ struct QueryParameters {
             page.cursor = cursor
         case .limit:
             page.limit = try number(name, value, limit: ListRequest.keyLimit, of: "keys")
+        case .ttl where seen.contains(.expires), .expires where seen.contains(.ttl):
+            throw .invalid("expires", "cannot be combined with ttl")
+        case .expires:
+            expiry = .at(milliseconds: try futureTime(name, value, now: limits.wallClock()))
+        case .resolve:
+            guard value == "latest" else { throw .invalid(name.rawValue, "must be latest, not \(value)") }
+            resolution = .latest
         case .ttl:
             let time = try duration(name, value, unit: "s", limit: .seconds(limits.ttlLimit))
             expiry = .after(milliseconds: UInt64(time.nanoseconds / 1_000_000))
@@ -137,6 +154,18 @@ struct QueryParameters {
                 name.rawValue,
                 "must be from 1ms to \(DurationText.describe(limit)), as a whole number with ms, s, m, h or d "
                     + "(without a unit: \(unit)), not \(value)")
+        }
+        return time
+    }
+
+    /// Parses a time. One that has passed is rejected, so that a client with a wrong clock does not delete a value.
+    private func futureTime(_ name: Name, _ value: String, now: UInt64) throws(Problem) -> UInt64 {
+        guard let time = Timestamp.milliseconds(rfc3339: value) else {
+            throw .invalid(name.rawValue, "must be a time in UTC such as 2030-01-31T18:00:00.000Z, not \(value)")
+        }
+        guard time > now else {
+            throw .invalid(
+                name.rawValue, "\(value) has passed: the cluster's time is \(Timestamp(milliseconds: now).rfc3339)")
         }
         return time
     }

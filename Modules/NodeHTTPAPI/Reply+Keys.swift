@@ -5,10 +5,10 @@ import StateMachines
 
 extension Reply {
     /// Creates the response of `/v1/keys` for one page: a JSON document, or a line of a stream.
-    init(listing response: ListResponse, asLine: Bool = false) {
+    init(listing response: ListResponse, note: String?, asLine: Bool = false) {
         switch response {
         case .success(let page):
-            self.init(.ok, json: KeyList(page), type: asLine ? MediaType.lines : "application/json")
+            self.init(.ok, json: KeyList(page, note: note), type: asLine ? MediaType.lines : "application/json")
             if asLine { body.writeStaticString("\n") }
         case .failure(let failure): self.init(Problem(failure, isWrite: false))
         }
@@ -34,8 +34,11 @@ private struct KeyList: Encodable {
     /// A string, because readers of JSON round large numbers.
     let next: String?
     let missing: [Member]
+    /// How the request was understood, if its sender may have meant something else.
+    let note: String?
 
-    init(_ page: KeyPage) {
+    init(_ page: KeyPage, note: String?) {
+        self.note = note
         keys = page.keys.map { key in
             String(validating: key.readableBytesView, as: UTF8.self).map { Key(key: $0) }
                 ?? Key(keyBase64: Data(key.readableBytesView).base64EncodedString())

@@ -1,5 +1,4 @@
 import Causality
-import FoundationEssentials
 import NIOHTTP1
 import StateMachines
 
@@ -7,25 +6,25 @@ import StateMachines
 struct Presentation {
     /// Whether siblings are returned as a JSON array rather than as multipart.
     var prefersJSON = false
+    var resolution = Resolution.none
     /// The conditions of the read.
     var ifMatch: EntityTags?
     var ifNoneMatch: EntityTags?
 }
 
-/// A value in JSON, with its bytes in base64.
-struct SiblingValue: Encodable {
-    var value: String
-    var contentType: String
-    var written: String
-    var expires: String?
+/// What a read does with siblings.
+enum Resolution {
+    /// It returns all of them.
+    case none
+    /// It returns the last write, as the Redis protocol and `toystore get --latest` do.
+    case latest
 
-    /// Creates the JSON form of a sibling; `nil` for a tombstone.
-    init?(_ sibling: Sibling) {
-        guard case .value(let bytes, let type) = sibling.content else { return nil }
-        value = Data(bytes.readableBytesView).base64EncodedString()
-        contentType = MediaType.ofStored(type)
-        written = sibling.timestamp.text
-        expires = sibling.expiryText
+    /// Returns the values that a reader gets of an object at a wall time.
+    func values(of object: Object, at wall: UInt64) -> [Sibling] {
+        switch self {
+        case .none: object.liveSiblings(at: wall)
+        case .latest: object.latest(at: wall).map { [$0] } ?? []
+        }
     }
 }
 
@@ -34,21 +33,31 @@ extension Reply {
     /// with the object's context.
     init(_ object: Object, key: ByteBuffer, at wall: UInt64, as presentation: Presentation) {
         // Newest first, as in the Swift client.
-        let live = object.liveSiblings(at: wall).sorted { ($0.timestamp, $0.dot) > ($1.timestamp, $1.dot) }
+        let live = presentation.resolution.values(of: object, at: wall)
+            .sorted { ($0.timestamp, $0.dot) > ($1.timestamp, $1.dot) }
         let token = ContextToken(object.context, key: key).text
-        // Values disappear only by expiring. As long as none has, the context identifies what there is to read.
-        let isWhole = object.siblings.allSatisfy { $0.content == .tombstone || $0.isLive(at: wall) }
+        // A value expires without a change of the context, and the node then reports it as a tombstone. So the context
+        // identifies what there is to read only while all siblings are values.
+        let isIdentified = presentation.resolution == .latest || live.count == object.siblings.count
         if live.isEmpty {
-            let condition = presentation.ifMatch == nil ? Problem.noValue : Problem.lacksValue
-            self.init(condition)
-        } else if presentation.ifMatch?.contains(token, weakly: false) == false {
+            // Conditions do not apply to what would fail anyway (RFC 9110, section 13.2.1).
+            self = .noValue
+        } else if presentation.ifMatch?.match(object, key: key, weakly: false) == false {
             self.init(Problem.hasChanged)
-        } else if isWhole, presentation.ifNoneMatch?.contains(token, weakly: true) == true {
-            self.init(.notModified)
-            fields[.eTag] = "\"\(token)\""
         } else {
-            self.init(live, prefersJSON: presentation.prefersJSON)
+            let known = isIdentified || presentation.ifNoneMatch == .any ? presentation.ifNoneMatch : nil
+            if known?.match(object, key: key, weakly: true) == true {
+                self.init(.notModified)
+            } else {
+                self.init(live, prefersJSON: presentation.prefersJSON)
+            }
             fields[.eTag] = "\"\(token)\""
+            // A cache may keep a value if it asks before each use, but not siblings, whose two forms share a tag.
+            if live.count == 1 {
+                fields[.cacheControl] = "no-cache"
+            } else {
+                fields[.vary] = "Accept"
+            }
         }
         if !object.isEmpty {
             fields[.context] = token
@@ -58,7 +67,6 @@ extension Reply {
     private init(_ live: [Sibling], prefersJSON: Bool) {
         guard live.count == 1, let only = live.first, case .value(let bytes, let type) = only.content else {
             self.init(siblings: live, prefersJSON: prefersJSON)
-            fields[.vary] = "Accept"
             return
         }
         self.init(.ok)
@@ -75,10 +83,11 @@ extension Reply {
     }
 
     private init(siblings: [Sibling], prefersJSON: Bool) {
+        self.init(.multipleChoices)
         if prefersJSON {
-            self.init(.multipleChoices, json: siblings.compactMap(SiblingValue.init))
+            fields[.contentType] = "application/json"
+            body.writeJSON(siblings)
         } else {
-            self.init(.multipleChoices)
             let multipart = Multipart()
             body = multipart.encode(siblings)
             fields[.contentType] = multipart.mediaType

@@ -4,6 +4,7 @@ import StateMachines
 
 /// The header fields of responses.
 enum ReplyField: String {
+    case acceptEncoding = "Accept-Encoding"
     case allow = "Allow"
     case cacheControl = "Cache-Control"
     case connection = "Connection"
@@ -83,7 +84,7 @@ struct Reply {
         if self.status.code >= 400 { body.writeStaticString("\n") }
     }
 
-    /// Creates an error response, with `Retry-After` and `Allow` if the problem has them.
+    /// Creates an error response, with `Retry-After`, `Allow` and `Accept-Encoding` if the problem calls for them.
     init(_ problem: Problem) {
         self.init(problem.status, json: problem, type: "application/problem+json")
         if let milliseconds = problem.retryAfterMilliseconds {
@@ -92,10 +93,17 @@ struct Reply {
         if !problem.allowed.isEmpty {
             fields[.allow] = problem.allowed.map(\.rawValue).joined(separator: ", ")
         }
+        if problem.status == .unsupportedMediaType, problem.parameter == "Content-Encoding" {
+            fields[.acceptEncoding] = "identity"
+        }
     }
 
     /// The response for a key without a value: so common that its JSON is encoded only once.
-    static let noValue = Reply(Problem.noValue)
+    static let noValue = {
+        var reply = Reply(Problem.noValue)
+        reply.fields[.cacheControl] = "no-cache"
+        return reply
+    }()
 
     /// The response of `/healthz`: a node that answers is alive.
     static let alive = Reply(.ok, json: ["status": "alive"])
@@ -112,6 +120,10 @@ extension Reply {
         buffer.writeStaticString("\r\n")
         for (field, value) in fields.list {
             Self.write(field, value, into: &buffer)
+        }
+        // Without this field, caches choose a lifetime (RFC 9111, section 4.2.2): Chromium keeps a 300 for ever.
+        if fields[.cacheControl] == nil {
+            buffer.writeStaticString("Cache-Control: no-store\r\n")
         }
         if status.mayHaveBody, !isStream {
             Self.write(.contentLength, String(body.readableBytes), into: &buffer)

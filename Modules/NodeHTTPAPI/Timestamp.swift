@@ -36,6 +36,25 @@ struct Timestamp {
             + "T\(padded(hour, 2)):\(padded(minute, 2)):\(padded(second, 2)).\(padded(millisecond, 3))Z"
     }
 
+    /// Returns the milliseconds since 1970 of a time as ``rfc3339`` writes it, in which the milliseconds are optional.
+    /// Returns `nil` for any other text.
+    static func milliseconds(rfc3339 text: String) -> UInt64? {
+        guard text.utf8.count <= 32, text.last == "Z" else { return nil }
+        let full: String = text.contains(".") ? text : String(text.dropLast()) + ".000Z"
+        let numbers: [UInt32] = full.split { !$0.isNumber }.compactMap { UInt32($0) }
+        let parts: [Int128] = numbers.map { Int128($0) }
+        guard parts.count == 7 else { return nil }
+        let year: Int128 = parts[0] - (parts[1] <= 2 ? 1 : 0)
+        let monthFromMarch: Int128 = (parts[1] + 9) % 12
+        let dayOfYear: Int128 = (153 * monthFromMarch + 2) / 5 + parts[2] - 1
+        let leapDays: Int128 = year / 4 - year / 100 + year / 400
+        let days: Int128 = year * 365 + leapDays + dayOfYear - 719_468
+        let minutes: Int128 = (days * 24 + parts[3]) * 60 + parts[4]
+        let total: Int128 = (minutes * 60 + parts[5]) * 1000 + parts[6]
+        // The way back rejects what no calendar has, and every other spelling.
+        return UInt64(exactly: total).flatMap { Timestamp(milliseconds: $0).rfc3339 == full ? $0 : nil }
+    }
+
     /// The time in an HTTP field, in GMT: `Sat, 22 Nov 2025 18:37:00 GMT` (RFC 9110, section 5.6.7).
     var httpDate: String {
         let (hour, minute, second) = (secondOfDay / 3600, secondOfDay / 60 % 60, secondOfDay % 60)

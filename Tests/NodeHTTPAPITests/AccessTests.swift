@@ -1,4 +1,5 @@
 import NodeHTTPAPI
+import Synchronization
 import Testing
 
 /// Which requests a node accepts: those of web pages that a user visits only if they are allowed.
@@ -62,6 +63,20 @@ struct AccessTests {
         }
     }
 
+    @Test func `each refused origin and host is reported once, up to a limit`() throws {
+        let reports = Mutex<[String]>([])
+        let connection = try EmbeddedConnection { $0.onRefusal = { reason in reports.withLock { $0.append(reason) } } }
+        try connection.send("GET /v1/kv/a HTTP/1.1\r\nHost: other.example\r\n\r\n")
+        for number in [1, 1, 2, 1] + Array(3..<40) {
+            try connection.send("GET /v1/kv/a \(Self.own)Origin: http://page\(number).example\r\n\r\n")
+        }
+        let reasons = reports.withLock { $0 }
+        try #require(reasons.count == 16)
+        for (reason, name) in zip(reasons, ["other.example", "page1.example", "page2.example", "page3.example"]) {
+            #expect(reason.contains(name))
+        }
+    }
+
     @Test("A batch must have the content type of JSON, which no page may send without a preflight request")
     func batchType() async throws {
         for (type, status) in [
@@ -97,6 +112,7 @@ struct AccessTests {
         let answer = try connection.received()
         #expect(answer.contains("Access-Control-Allow-Origin: https://app.example.org\r\n"))
         #expect(answer.contains("Access-Control-Expose-Headers: ETag, Retry-After, X-Toystore-Context"))
+        #expect(answer.contains(", Date\r\n"))
         #expect(answer.contains("Vary: Origin\r\n"))
     }
 }

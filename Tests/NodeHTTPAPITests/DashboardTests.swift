@@ -14,7 +14,18 @@ struct DashboardTests {
                 #expect(response["Content-Security-Policy"]?.contains("frame-ancestors 'none'") == true)
             }
             #expect(try await server.ask("GET", "/dashboard/../openapi.json").status == 404)
-            #expect(try await server.ask("GET", "/", ["Origin": "https://example.org"]).status == 403)
+        }
+    }
+
+    @Test func `a foreign origin gets the files, but can read neither them nor any data`() async throws {
+        try await TestServer.run { server in
+            let foreign = ["Origin": "https://example.org"]
+            let script = try await server.ask("GET", "/dashboard/main.js", foreign)
+            #expect(script.status == 200 && script["Access-Control-Allow-Origin"] == nil)
+            for (method, path) in [("GET", "/v1/cluster"), ("GET", "/dashboard/none.js"), ("OPTIONS", "/")] {
+                let problem = try await server.ask(method, path, foreign).problem()
+                #expect(problem.status == 403 && problem.detail.contains("proxy_set_header Host $http_host"))
+            }
         }
     }
 

@@ -70,7 +70,8 @@ final class FakeNode: NodeService {
         }
         switch request {
         case .get(let get):
-            return state.objects[get.key].map { .found($0) } ?? .absent
+            let wall = state.wall
+            return state.objects[get.key].map { .found($0.ended(at: wall)) } ?? .absent
         case .put(let put):
             var object = state.objects[put.key] ?? Object()
             guard put.precondition.holds(for: object, at: state.wall) else { return .failed(.preconditionFailed) }

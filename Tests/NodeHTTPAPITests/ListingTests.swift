@@ -11,7 +11,7 @@ struct ListingTests {
         try await TestServer.run { server in
             let keys = [ByteBuffer(string: "a/b"), ByteBuffer(bytes: [0xff])]
             server.node.withState { $0.listResponse = .success(KeyPage(keys: keys, next: .max, missing: [Self.ann])) }
-            let page = try await server.ask("GET", "/v1/keys?prefix=%ff+&after=7&limit=2&r=all")
+            let page = try await server.ask("GET", "/v1/keys?prefix=%ff%2b&after=7&limit=2&r=all")
             #expect(
                 page.text == """
                     {"keys":[{"key":"a/b"},{"keyBase64":"/w=="}],"missing":[{"id":"\(Self.ann.id)","name":"ann"}],\
@@ -21,6 +21,16 @@ struct ListingTests {
             let first = ListRequest(
                 prefix: ByteBuffer(bytes: [0xff, 0x2b]), cursor: 7, limit: 2, options: RequestOptions(read: .all))
             #expect(server.node.withState { $0.listRequests } == [first, ListRequest()])
+        }
+    }
+
+    @Test func `a page says that a raw plus in the prefix is not a space`() async throws {
+        try await TestServer.run { server in
+            for accept in ["application/json", "application/x-ndjson"] {
+                let page = try await server.ask("GET", "/v1/keys?prefix=my+c", ["Accept": accept])
+                #expect(page.status == 200 && page.text.contains(#""note":"the + in prefix was read as a plus sign"#))
+                #expect(server.node.withState { $0.listRequests.last?.prefix } == ByteBuffer(string: "my+c"))
+            }
         }
     }
 

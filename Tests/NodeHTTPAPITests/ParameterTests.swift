@@ -53,6 +53,10 @@ struct ParameterTests {
             ("GET", "timeout=61s", "timeout"), ("GET", "timeout=s", "timeout"), ("GET", "timeout=1sec", "timeout"),
             ("PUT", "ttl=0ms", "ttl"), ("PUT", "ttl=9223372036854775807d", "ttl"),
             ("GET", "sloppy=maybe", "sloppy"), ("GET", "sloppy=0", "sloppy"),
+            ("GET", "resolve=first", "resolve"), ("PUT", "resolve=latest", "resolve"), ("PUT", "expires=60", "expires"),
+            ("PUT", "expires=2025-11-22T08:26:40.123Z", "expires"),
+            ("PUT", "ttl=1&expires=2030-01-01T00:00:00Z", "expires"),
+            ("PUT", "expires=2030-01-01T00:00:00Z&ttl=1", "expires"),
             ("GET", "r=1&r=2", "r"), ("GET", "r=%zz", "r"), ("GET", "%zz=1", "%zz"), ("GET", "r=1&=2", ""),
         ])
     func refused(method: String, query: String, parameter: String) async throws {
@@ -124,7 +128,10 @@ struct ParameterTests {
     @Test("Fields whose meaning would be lost are rejected")
     func lostMeaning() async throws {
         try await TestServer.run { server in
-            #expect(try await server.ask("PUT", "/v1/kv/a", ["Content-Encoding": "gzip"], body: "x").status == 415)
+            for (method, path) in [("PUT", "/v1/kv/a"), ("POST", "/v1/kv:batch")] {
+                let refused = try await server.ask(method, path, ["Content-Encoding": "gzip"], body: "x")
+                #expect(refused.status == 415 && refused["Accept-Encoding"] == "identity")
+            }
             #expect(try await server.ask("PUT", "/v1/kv/a", ["Content-Encoding": "identity"], body: "x").status == 204)
             #expect(try await server.ask("PUT", "/v1/kv/a", ["Content-Range": "bytes 0-0/2"], body: "x").status == 400)
             let long = try await server.ask(

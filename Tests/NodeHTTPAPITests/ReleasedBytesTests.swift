@@ -29,6 +29,21 @@ struct ReleasedBytesTests {
         #expect(connection.api.bodies.take(10))
     }
 
+    @Test func `a body grows in place, and is not copied for each piece`() throws {
+        let connection = try EmbeddedConnection()
+        let handler = try connection.channel.pipeline.syncOperations.handler(type: HTTPConnection.self)
+        func address() -> Int? {
+            guard case .receiving(let reception) = handler.phase else { return nil }
+            return reception.body.withUnsafeReadableBytes { Int(bitPattern: $0.baseAddress) }
+        }
+        try connection.send("PUT /v1/kv/key HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\n")
+        let first = try #require(address())
+        for _ in 0..<3 {
+            try connection.send("piece")
+            #expect(address() == first)
+        }
+    }
+
     @Test("A response that its client has not read does not count any more once the connection is closed")
     func unreadResponse() throws {
         let connection = try EmbeddedConnection()

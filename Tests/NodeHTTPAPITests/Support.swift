@@ -45,8 +45,10 @@ struct ReadSibling: Decodable, Equatable {
     var contentType: String
     var written: String
     var expires: String?
+    var secondsLeft: Int?
+    var storedContentType: String?
 
-    private enum CodingKeys: CodingKey { case value, contentType, written, expires }
+    private enum CodingKeys: CodingKey { case value, contentType, written, expires, secondsLeft, storedContentType }
 
     var text: String { String(decoding: value, as: UTF8.self) }
 }

@@ -30,7 +30,7 @@ import Tracing
         #expect(
             span.attributes == [
                 "http.request.method": "GET", "http.route": "/v1/kv/{key}", "http.response.status_code": 404,
-                "toystore.node": "n1", "toystore.outcome": "404",
+                "toystore.node": "n1", "toystore.outcome": "404", "url.scheme": "http",
             ])
         #expect(!span.isError)
     }

@@ -249,7 +249,6 @@ struct ValueTests {
                 ("PUT", "a", "If-Match", old, "the key has changed"),
                 ("GET", "a", "If-Match", old, "the key has changed"),
                 ("DELETE", "none", "If-Match", "*", "the key has no value"),
-                ("GET", "none", "If-Match", "*", "the key has no value"),
                 ("PUT", "none", "If-Match", old, "the tag is weak, or not an ETag of this key"),
             ] {
                 let problem = try await server.ask(method, "/v1/kv/\(key)", [header: value]).problem()
@@ -277,7 +276,7 @@ struct ValueTests {
             _ = try await server.ask("PUT", "/v1/kv/a", body: "2")
             #expect(try await server.ask("GET", "/v1/kv/a", ["If-None-Match": tag]).text == "2")
             #expect(try await server.ask("GET", "/v1/kv/a", ["If-Match": tag]).status == 412)
-            #expect(try await server.ask("GET", "/v1/kv/none", ["If-Match": "*"]).status == 412)
+            #expect(try await server.ask("GET", "/v1/kv/none", ["If-Match": "*"]).status == 404)
         }
     }
 

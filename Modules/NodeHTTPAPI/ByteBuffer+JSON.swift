@@ -1,0 +1,47 @@
+import Causality
+import FoundationEssentials
+import StateMachines
+
+extension ByteBuffer {
+    /// Writes text as a string of JSON.
+    mutating func writeJSON(_ text: String) {
+        writeStaticString("\"")
+        for byte in text.utf8 {
+            switch byte {
+            case UInt8(ascii: "\""): writeStaticString("\\\"")
+            case UInt8(ascii: "\\"): writeStaticString("\\\\")
+            case ..<0x20: writeString("\\u00\(byte >> 4)\(String(byte & 0xf, radix: 16))")
+            default: writeInteger(byte)
+            }
+        }
+        writeStaticString("\"")
+    }
+
+    /// Writes values as an array of JSON, with their bytes in base64. `JSONEncoder` would take longer than the read.
+    ///
+    /// - Parameter wall: The cluster's time, if each value that expires is to say how many seconds it has left.
+    mutating func writeJSON(_ siblings: [Sibling], at wall: UInt64? = nil) {
+        writeStaticString("[")
+        let start = writerIndex
+        for sibling in siblings {
+            guard case .value(let bytes, let stored) = sibling.content else { continue }
+            writeStaticString(writerIndex == start ? #"{"contentType":"# : #",{"contentType":"#)
+            let type = MediaType.ofStored(stored)
+            writeJSON(type)
+            if let expires = sibling.expiryText {
+                writeString(#","expires":"\#(expires)""#)
+                if let wall, sibling.expiry > wall {
+                    writeString(#","secondsLeft":\#((sibling.expiry - wall - 1) / 1000 + 1)"#)
+                }
+            }
+            if type != stored {
+                writeStaticString(#","storedContentType":"#)
+                writeJSON(stored)
+            }
+            writeStaticString(#","value":""#)
+            writeBytes(Data(bytes.readableBytesView).base64EncodedData())
+            writeString(#"","written":"\#(sibling.timestamp.text)"}"#)
+        }
+        writeStaticString("]")
+    }
+}
