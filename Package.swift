@@ -219,7 +219,7 @@ let package = Package(
             embedding: [
                 "index.html", "icon.svg", "theme.css", "parts.css", "pictures.css", "main.js", "api.js", "dom.js",
                 "format.js", "cluster.js", "summary.js", "ring.js", "charts.js", "members.js", "maintenance.js",
-                "keys.js", "explanation.js", "changes.js",
+                "keys.js", "bytes.js", "editor.js", "listing.js", "explanation.js", "changes.js",
             ].map { "Page/\($0)" }),
         module(
             "NodeHTTPAPI",

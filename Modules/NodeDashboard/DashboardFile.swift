@@ -34,6 +34,9 @@ public struct DashboardFile: Hashable, Sendable {
         script("members", PackageResources.members_js),
         script("maintenance", PackageResources.maintenance_js),
         script("keys", PackageResources.keys_js),
+        script("bytes", PackageResources.bytes_js),
+        script("editor", PackageResources.editor_js),
+        script("listing", PackageResources.listing_js),
         script("explanation", PackageResources.explanation_js),
         script("changes", PackageResources.changes_js),
     ]

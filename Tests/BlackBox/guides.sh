@@ -5,7 +5,7 @@
 #   guides.sh                       checks all documents
 #   guides.sh --transcript FILE     prints what the commands of one document print now, without checking it
 source "$(dirname "${BASH_SOURCE[0]}")/../../tools/lib/install.sh"
-require_packages curl jq python3 redis-tools || exit 1
+require_packages curl jq nodejs python3 python3-requests redis-tools || exit 1
 source "$(dirname "${BASH_SOURCE[0]}")/lib/namespace.sh"
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 cd "$root" || exit 1

@@ -1,5 +1,7 @@
 // The node's HTTP API. Paths are relative, so that a proxy may serve the page below a prefix.
 
+import { fromBase64, percentEncoded, toBase64, toBytes } from "./bytes.js";
+
 /** A request has failed. `problem` is the node's document (RFC 9457), if it has sent one. */
 export class RequestError extends Error {
   constructor(problem) {
@@ -16,7 +18,9 @@ async function request(method, path, body) {
     response = await fetch(path, { method, headers, body: JSON.stringify(body), signal: AbortSignal.timeout(30_000) });
     answer = await response.json();
   } catch {
-    throw new RequestError({ detail: "the node has not answered", outcome: method === "POST" && "unknown" });
+    const isProxy = response?.ok === false;
+    const detail = isProxy ? `a proxy has answered with ${response.status}` : "the node has not answered";
+    throw new RequestError({ detail, outcome: method === "POST" && "unknown" });
   }
   if (!response.ok) throw new RequestError(answer);
   return answer;
@@ -27,14 +31,19 @@ export const repair = (action) => request("POST", `v1/repair?action=${action}`);
 export const plan = (changes) => request("POST", "v1/cluster/plan", { changes });
 export const commit = (plan, force) => request("POST", "v1/cluster/commit", { plan, force });
 
+/** Sends a POST without any effect. A browser names its origin in that, so it reveals whether that is refused. */
+export const checkAccess = () => request("POST", "v1/kv:batch", []);
+
 // Keys and values are arrays of bytes.
 
-const toBase64 = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
-const fromBase64 = (text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
-const toPath = (key) => Array.from(key, (byte) => `%${byte.toString(16).padStart(2, "0")}`).join("");
+export const locate = (key) => request("GET", `v1/locate/${percentEncoded(key)}`);
+export const explain = (key) => request("GET", `v1/explain/${percentEncoded(key)}`);
 
-export const locate = (key) => request("GET", `v1/locate/${toPath(key)}`);
-export const explain = (key) => request("GET", `v1/explain/${toPath(key)}`);
+/** Returns a page of `keys`, and the cursor `next` unless it is the last. */
+export async function keys(prefix, after, limit) {
+  const page = await request("GET", `v1/keys?prefix=${percentEncoded(prefix)}&after=${after}&limit=${limit}`);
+  return { ...page, keys: page.keys.map(({ key, keyBase64 }) => (keyBase64 ? fromBase64(keyBase64) : toBytes(key))) };
+}
 
 /** Runs one operation as a batch, which accepts any key, and returns one value and siblings in the same form. */
 async function operate(key, operation) {
@@ -50,8 +59,8 @@ export async function get(key) {
   return { context, values: values.map((sibling) => ({ ...sibling, value: fromBase64(sibling.value) })) };
 }
 
-export const put = (key, context, { value, contentType, ttl }) =>
-  operate(key, { op: "put", context, value: toBase64(value), contentType, ttl });
+export const put = (key, context, { value, contentType, ttl, expires }) =>
+  operate(key, { op: "put", context, value: toBase64(value), contentType, ttl, expires });
 
 export const remove = (key, context) => operate(key, { op: "delete", context });
 

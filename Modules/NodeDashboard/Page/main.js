@@ -4,9 +4,10 @@ import * as api from "./api.js";
 import { ChangesView } from "./changes.js";
 import { renderCharts } from "./charts.js";
 import { Cluster } from "./cluster.js";
-import { byId, dot, render } from "./dom.js";
+import { byId, dot, html, render } from "./dom.js";
 import * as format from "./format.js";
 import { setUpKeys } from "./keys.js";
+import { setUpListing } from "./listing.js";
 import { renderEvents, renderMaintenance, setUpMaintenance } from "./maintenance.js";
 import { renderMembers } from "./members.js";
 import { RingPicture } from "./ring.js";
@@ -54,10 +55,11 @@ function showConnection(color, text) {
 
 function showView() {
   const links = [...document.querySelectorAll("nav a")];
-  const current = links.find((link) => link.hash === location.hash) ?? links[0];
+  const view = ({ hash }) => hash.slice(1).split("/")[0];
+  const current = links.find((link) => view(link) === view(location)) ?? links[0];
   for (const link of links) {
     link.ariaCurrent = link === current ? "page" : null;
-    byId(`${link.hash.slice(1)}-view`).hidden = link !== current;
+    byId(`${view(link)}-view`).hidden = link !== current;
   }
   scheduleRender();
 }
@@ -66,7 +68,7 @@ addEventListener("hashchange", showView);
 addEventListener("keydown", (event) => {
   if (event.key !== "/" || event.ctrlKey || event.metaKey || event.target.matches("input, textarea, select")) return;
   event.preventDefault();
-  location.hash = "keys";
+  location.hash = byId("keys-link").hash;
   showView();
   byId("lookup").elements.key.focus();
   byId("lookup").elements.key.select();
@@ -82,8 +84,15 @@ byId("members").addEventListener("pointerover", ({ target }) =>
 byId("members").addEventListener("pointerleave", () => ring.highlight(null));
 
 setUpKeys();
+setUpListing();
 setUpMaintenance();
 showView();
+api.checkAccess().catch(({ problem }) => {
+  if (problem.status !== 403) return;
+  const sentence = `This page cannot read keys or change anything: ${problem.detail}.`;
+  byId("refusal").hidden = false;
+  render(byId("refusal"), html("li", { class: "bad" }, sentence));
+});
 api.follow({
   opened() {
     // Every stream begins with the recent events.

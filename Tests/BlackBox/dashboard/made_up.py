@@ -102,6 +102,12 @@ class Handler(SimpleHTTPRequestHandler):
         else:
             super().do_GET()
 
+    def do_POST(self):
+        """Answers the empty batch with which the page checks its access."""
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.begin("application/json")
+        self.wfile.write(b"[]")
+
     def begin(self, media_type):
         self.send_response(200)
         self.send_header("Content-Type", media_type)

@@ -1,0 +1,37 @@
+// Keys and values are arrays of bytes. This file converts them to text and back.
+
+export const toBytes = (text) => new TextEncoder().encode(text);
+export const toBase64 = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+export const fromBase64 = (text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+export const hexadecimal = (byte) => byte.toString(16).padStart(2, "0");
+
+/** Returns bytes as text, or null if they are not UTF-8, or have control characters. A byte order mark is kept. */
+export function toText(bytes) {
+  try {
+    const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+    return /[\0-\x08\x0e-\x1f]/.test(text) ? null : text;
+  } catch {
+    return null;
+  }
+}
+
+/** Percent-encodes all bytes but those that are safe in any part of a URL. */
+export function percentEncoded(bytes) {
+  return Array.from(bytes, (byte) => String.fromCharCode(byte).replace(/[^\w.~-]/, `%${hexadecimal(byte)}`)).join("");
+}
+
+export function percentDecoded(text) {
+  // The captured digits are at the odd indices.
+  const parts = text.split(/%([0-9a-f]{2})/i);
+  return Uint8Array.from(parts.flatMap((part, index) => (index % 2 ? parseInt(part, 16) : [...toBytes(part)])));
+}
+
+/** Returns the `name` of a key as one would type it in a single line, and the `encoding` of that. */
+export function spelling(key) {
+  const text = toText(key);
+  const isTypeable = text !== null && !/[\r\n]/.test(text);
+  return isTypeable ? { name: text, encoding: "text" } : { name: percentEncoded(key), encoding: "percent" };
+}
+
+/** Returns the fragment of the page's URL that shows a key. */
+export const linkTo = (key) => `#keys/${percentEncoded(key).replaceAll("%2f", "/")}`;
