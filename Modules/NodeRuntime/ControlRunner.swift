@@ -201,7 +201,8 @@ final class ControlRunner: @unchecked Sendable {
         statistics.readRepairs = metrics.count(of: .staleCopy)
         statistics.load = metrics.load
         statistics.problems = machine.problems(
-            of: storage.reader, acceptsWrites: acceptsWrites, failure: storage.writeFailure)
+            of: storage.reader, acceptsWrites: acceptsWrites, failure: storage.writeFailure,
+            isDiskHanging: storage.isHanging)
         statistics.diskBytes = storage.diskBytes.map { UInt64($0) }
         return statistics
     }

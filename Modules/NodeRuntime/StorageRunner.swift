@@ -38,6 +38,7 @@ final class StorageRunner: Sendable {
     let time = ClusterTime()
     private let queue: Mutex<Queue>
     private let waitingReads = Atomic(0)
+    private let waitingTicks = Atomic(0)
     private let writeThread: NIOThreadPool
     private let readThreads: NIOThreadPool
     /// Transfers and comparisons have threads of their own, so that reads of clients never wait behind them.
@@ -147,8 +148,16 @@ final class StorageRunner: Sendable {
 
     /// Performs periodic maintenance. Call it once a second.
     func tick() {
-        change { _, _ in self.writer.tick() }
+        waitingTicks.wrappingAdd(1, ordering: .relaxed)
+        change { _, _ in
+            self.waitingTicks.wrappingSubtract(1, ordering: .relaxed)
+            self.writer.tick()
+        }
     }
+
+    /// Whether the write thread has been stuck for 20 seconds. It counts ticks, so a pause of the process is not taken
+    /// for a disk that hangs.
+    var isHanging: Bool { waitingTicks.load(ordering: .relaxed) >= 20 }
 
     /// Sets the function that is called with damaged files, including those found since the start.
     func whenDamaged(_ body: @escaping @Sendable ([SegmentDamage]) -> Void) {

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The checks of health fail at a node without a quorum, and at two nodes that have removed each other.
+# shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 source "$root/tools/lib/install.sh"
 require_packages curl redis-tools || exit 1

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Widespread Redis clients work with their default settings: phpredis and node-redis scan each key once, and the cluster
 # client of redis-py survives the death of its only seed. A pipeline that is too large ends with the reason.
+# shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 source "$root/tools/lib/install.sh"
 clients=$root/Tests/BlackBox/redis-clients

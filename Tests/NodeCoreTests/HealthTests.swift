@@ -74,6 +74,28 @@ extension VirtualCluster {
         #expect(try kinds(at: 0, in: cluster) == ["reaping", "reaping", "reaping"])
     }
 
+    @Test func `rounds that a reachable member keeps blocking are a problem, until they succeed`() throws {
+        let cluster = try VirtualCluster.resting(3, VirtualCluster.Options(reapPeriod: .seconds(5)))
+        _ = try cluster.ask(.put(PutRequest(key: ByteBuffer(string: "gone"), content: .tombstone)), of: 0)
+        cluster.run(.milliseconds(100))
+        cluster.hosts[2].isDiskStuck = true
+        cluster.run(.seconds(45))
+        #expect(try kinds(at: 0, in: cluster) == [])
+        cluster.run(.seconds(60))
+        let problems = try cluster.problems(at: 0)
+        #expect(!problems.isEmpty && problems.allSatisfy { $0.message.contains("reap nothing because of host-2") })
+        cluster.hosts[2].isDiskStuck = false
+        cluster.run(.seconds(60))
+        #expect(try kinds(at: 0, in: cluster) == [])
+    }
+
+    @Test func `a disk that is full or hangs is a problem of its member`() throws {
+        let node = try #require(try VirtualCluster.resting(1).hosts[0].node)
+        let full = node.control.problems(of: node.reader, acceptsWrites: true, failure: .full)
+        let hanging = node.control.problems(of: node.reader, acceptsWrites: true, failure: nil, isDiskHanging: true)
+        #expect((full + hanging).map(\.kind) == ["storage", "storage"])
+    }
+
     @Test func `reaping has stalled if its rounds have been blocked for four periods, and have removed nothing`() {
         var watch = ReapingWatch(period: .seconds(20))
         let steps = [(0, true, 0), (79, true, 0), (80, true, 0), (81, true, 5), (161, true, 5), (162, false, 5)]

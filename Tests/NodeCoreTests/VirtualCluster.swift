@@ -30,6 +30,8 @@ final class VirtualCluster {
         var commitDelay: (least: Int64, spread: UInt64) = (100_000, 900_000)
         var shards = 2
         var evictAfter: Duration?
+        /// The time between rounds of reaping; `nil` to reap only on command.
+        var reapPeriod: Duration?
     }
 
     /// Something that is scheduled for a host. It is dropped if the node stops before.
@@ -141,7 +143,7 @@ final class VirtualCluster {
         var configuration = NodeConfiguration(control: ControlConfiguration(cluster: Self.cluster, ring: ring))
         // Anti-entropy would hide what hints and transfers fail to do, so it runs only on command, like reaping.
         (configuration.control.repair.period, configuration.control.repair.scrubPeriod) = (nil, nil)
-        configuration.control.reaping.period = nil
+        configuration.control.reaping.period = options.reapPeriod
         configuration.control.evictAfter = options.evictAfter
         configuration.shards = options.shards
         configuration.hasSeeds = !seeds.isEmpty

@@ -309,6 +309,22 @@ struct StorageRunnerTests {
         await cluster.stop()
     }
 
+    @Test("The disk counts as hanging once a write has outlasted 20 ticks, and until it ends")
+    func reportedHang() async throws {
+        let fileSystem = HaltingFileSystem()
+        let storage = try runner(on: fileSystem)
+        fileSystem.gate.shut()
+        #expect(storage.submit([write(0)], from: RecordingShard()).isEmpty)
+        fileSystem.gate.waitForThread()
+        for _ in 0..<19 { storage.tick() }
+        #expect(!storage.isHanging)
+        storage.tick()
+        #expect(storage.isHanging)
+        fileSystem.gate.open()
+        #expect(await finish(storage) == .done && !storage.isHanging)
+        await storage.close()
+    }
+
     @Test("Reads beyond the limit fail immediately as busy")
     func reads() async throws {
         let fileSystem = HaltingFileSystem()

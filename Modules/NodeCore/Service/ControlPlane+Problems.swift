@@ -12,7 +12,10 @@ extension ControlPlane {
     ///   - reader: Reads this node's store.
     ///   - acceptsWrites: As in ``isServing(acceptsWrites:)``.
     ///   - failure: The failure of the disk that makes the store reject writes.
-    package func problems(of reader: ObjectReader, acceptsWrites: Bool, failure: StorageFailure?) -> [HealthProblem] {
+    ///   - isDiskHanging: Whether a write has been waiting for the disk for many seconds.
+    package func problems(
+        of reader: ObjectReader, acceptsWrites: Bool, failure: StorageFailure?, isDiskHanging: Bool = false
+    ) -> [HealthProblem] {
         guard let record = ownRecord else { return [] }
         let name = record.name
         var problems = [split, quorum(at: name), departure(of: name, reader)]
@@ -21,7 +24,7 @@ extension ControlPlane {
         }
         if isInRing {
             problems += [
-                storage(of: name, failure), damage(at: name, reader), reach(of: name),
+                storage(of: name, failure, isHanging: isDiskHanging), damage(at: name, reader), reach(of: name),
                 service(of: name, acceptsWrites: acceptsWrites), reaping(at: name, reader),
             ]
         }
@@ -52,7 +55,11 @@ extension ControlPlane {
         return HealthProblem(.unreachable, "\(name) cannot reach \(names(of: lost)): check the network between them")
     }
 
-    private func storage(of name: String, _ failure: StorageFailure?) -> HealthProblem? {
+    private func storage(of name: String, _ failure: StorageFailure?, isHanging: Bool) -> HealthProblem? {
+        if isHanging {
+            return HealthProblem(
+                .storage, "the disk of \(name) hangs: check it and the system log, or replace the member")
+        }
         if let failure {
             return HealthProblem(.storage, "\(name) cannot accept writes: \(failure); \(failure.advice)")
         }
@@ -71,7 +78,9 @@ extension ControlPlane {
             return HealthProblem(
                 .stuck, "\(name) cannot get its partitions without \(names): start or remove what is down")
         }
-        if inboundProgress.partitionsDamaged > 0 {
+        let share = publisher.latestForTransfers
+        // A member that only restores its own damage has reported that already.
+        if inboundProgress.partitionsDamaged > 0, !share.owned.subtracting(share.held).isEmpty {
             return HealthProblem(
                 .stuck,
                 "\(name) cannot get partitions that are damaged at their holders: write the damaged keys again, "

@@ -131,6 +131,14 @@ def a_plan_shows_its_moves_and_is_committed(page):
     expect(page.locator("#ring")).to_contain_text("n4")
 
 
+def a_problem_of_health_is_shown_with_its_way_out(page):
+    urlopen(Request(f"{URL}v1/repair?action=pause-reaping", method="POST"))
+    urlopen(Request(f"{URL}v1/kv/unreaped", method="DELETE"))
+    expect(page.get_by_role("heading", level=1)).to_have_text("Reaping has stopped")
+    expect(page.locator("#notes")).to_contain_text("toystore reap --resume")
+    urlopen(Request(f"{URL}v1/repair?action=resume-reaping", method="POST"))
+
+
 def a_killed_node_appears_as_down(page):
     page.get_by_label("Filter members").focus()
     os.kill(OTHER_PID, signal.SIGKILL)
@@ -209,6 +217,7 @@ with chromium() as browser:
         a_stored_page_cannot_run_scripts,
         a_risk_has_to_be_accepted,
         a_plan_shows_its_moves_and_is_committed,
+        a_problem_of_health_is_shown_with_its_way_out,
         a_killed_node_appears_as_down,
         every_view_fits_a_phone)
     os.kill(OWN_PID, signal.SIGTERM)
