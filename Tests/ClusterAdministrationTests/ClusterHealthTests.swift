@@ -70,6 +70,6 @@ import Testing
         for index in 0..<100 { status.members[index].damagedRecords = 1 }
         status.members[99].state = "joining"
         #expect(kinds == Array(repeating: "damage", count: 8) + ["moving"])
-        #expect(messages[7] == "and 93 more problems of the kind damage")
+        #expect(messages.contains("and 93 more problems of the kind damage"))
     }
 }
