@@ -1,6 +1,35 @@
+// For mremap.
+#define _GNU_SOURCE 1
 #include "CSystemMemory.h"
 
 #include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+
+static int has_own_pages(size_t byteCount) { return byteCount >= 64 << 10; }
+
+void *toystore_resize_region(void *start, size_t byteCount, size_t newByteCount) {
+    void *moved;
+    if (has_own_pages(byteCount) && has_own_pages(newByteCount)) {
+        moved = mremap(start, byteCount, newByteCount, MREMAP_MAYMOVE);
+        return moved == MAP_FAILED ? NULL : moved;
+    }
+    moved = has_own_pages(newByteCount)
+                ? mmap(NULL, newByteCount, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
+                : malloc(newByteCount);
+    if (moved == NULL || moved == MAP_FAILED) return NULL;
+    if (start != NULL) memcpy(moved, start, byteCount < newByteCount ? byteCount : newByteCount);
+    toystore_free_region(start, byteCount);
+    return moved;
+}
+
+void toystore_free_region(void *start, size_t byteCount) {
+    if (has_own_pages(byteCount)) {
+        munmap(start, byteCount);
+    } else {
+        free(start);
+    }
+}
 
 #ifdef __GLIBC__
 #include <malloc.h>

@@ -1,9 +1,10 @@
 import StateMachines
+import Synchronization
 
 /// A checkpoint that is being written: the index as it was at one position of the log, and the file so far.
 ///
-/// The draft shares the arrays of the index, which copies a leaf before it changes it. So writes can go on between the
-/// steps, and the file is the same as if it had been written at once.
+/// The draft reads snapshots of the indexes. So writes can go on between the steps, and the file has the same entries
+/// as if it had been written at once.
 struct CheckpointDraft: Sendable {
     /// The number of bytes after which the file is synced, so that no sync takes long.
     private static let syncByteCount = 1 << 20
@@ -13,23 +14,20 @@ struct CheckpointDraft: Sendable {
     /// The number of index entries.
     let entryCount: Int
     private let file: any StorageFile
-    /// The branches that are not completely written, last to first.
-    private var branches: [(space: Space, leaves: ArraySlice<TokenIndex.Leaf>)] = []
+    /// The spaces that are not completely written.
+    private var spaces = Space.allCases[...]
     /// The content of the last block: the expiry times of each segment's values.
     private var ends = ByteBuffer()
     private var blockCount = 0
     private var byteCount = 0
     private var syncedByteCount = 0
 
-    /// Creates a draft of the catalog as it is now. O(branches + segments).
-    init(_ checkpoint: Manifest.Checkpoint, of catalog: borrowing Catalog, in file: any StorageFile) {
+    /// Creates a draft of the catalog as it is now, and begins the snapshots. O(segments).
+    init(_ checkpoint: Manifest.Checkpoint, of catalog: inout Catalog, in file: any StorageFile) {
         self.checkpoint = checkpoint
         self.file = file
         entryCount = catalog.entryCount
-        for space in Space.allCases {
-            branches += catalog[space].branches.map { (space, $0.leaves[...]) }
-        }
-        branches.reverse()
+        for space in Space.allCases { catalog[space].beginSnapshot() }
         for segment in catalog.segments {
             for step in segment.ends.steps {
                 ends.writeMultipleIntegers(segment.number, step.end, UInt64(step.byteCount))
@@ -40,13 +38,15 @@ struct CheckpointDraft: Sendable {
     /// The approximate number of bytes that are still to be written.
     var bytesLeft: Int { max(CheckpointFormat.byteCount(entries: entryCount) - byteCount, 0) }
 
-    /// Writes about `budget` bytes, and at least one leaf. Returns whether the file is complete and synced.
-    mutating func write(budget: Int) throws(StorageFailure) -> Bool {
+    /// Writes about `budget` bytes, and at least 64 entries. Returns whether the file is complete and synced.
+    mutating func write(budget: Int, from catalog: borrowing Mutex<Catalog>) throws(StorageFailure) -> Bool {
         if byteCount == 0 { try append(CheckpointFormat.header(number: checkpoint.number, count: entryCount)) }
         var left = max(budget, 1)
-        while left > 0, let space = branches.last?.space {
-            let entries = takeEntries(of: space, budget: left)
+        while left > 0, let space = spaces.first {
+            let limit = min(max(left / CheckpointFormat.entryByteCount + 1, 64), CheckpointFormat.blockEntryLimit)
+            let entries = catalog.withLock { Self.takeEntries(limit, from: &$0[space]) }
             let count = entries.readableBytes / CheckpointFormat.entryByteCount
+            if count < limit { spaces.removeFirst() }
             if count > 0 { try appendBlock(entries, count: count, space: space.rawValue) }
             left -= entries.readableBytes
         }
@@ -62,22 +62,13 @@ struct CheckpointDraft: Sendable {
         return isComplete
     }
 
-    /// Removes the next leaves of a space, as many as fit into a block, and returns their encoded entries.
-    private mutating func takeEntries(of space: Space, budget: Int) -> ByteBuffer {
-        let limit = CheckpointFormat.blockEntryLimit * CheckpointFormat.entryByteCount
+    /// Returns the next entries of an index's snapshot, encoded.
+    private static func takeEntries(_ limit: Int, from index: inout TokenIndex) -> ByteBuffer {
         var entries = ByteBuffer()
-        entries.writeFields(byteLimit: limit) { writer in
-            while writer.byteCount < budget, branches.last?.space == space {
-                guard let leaf = branches[branches.count - 1].leaves.first else {
-                    branches.removeLast()
-                    continue
-                }
-                guard writer.byteCount + leaf.count * CheckpointFormat.entryByteCount <= limit else { return }
-                for entry in leaf.entries {
-                    writer.writeInteger(entry.token)
-                    entry.slot.encode(into: &writer)
-                }
-                branches[branches.count - 1].leaves.removeFirst()
+        entries.writeFields(byteLimit: limit * CheckpointFormat.entryByteCount) { writer in
+            _ = index.readSnapshot(limit) { entry in
+                writer.writeInteger(entry.token)
+                entry.slot.encode(into: &writer)
             }
         }
         return entries

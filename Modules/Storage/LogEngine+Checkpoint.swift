@@ -61,7 +61,7 @@ extension LogEngine {
         // that of new values, no write may come before the old checkpoint has given its space back.
         guard freeAfter >= reserve.floor(for: .delete) else { throw .full }
         let budget = freeAfter < reserve.floor(for: .write) ? .max : budget
-        guard try writer.draft?.write(budget: budget) == true, let draft = writer.draft else { return }
+        guard try writer.draft?.write(budget: budget, from: catalog) == true, let draft = writer.draft else { return }
         try fileSystem.syncDirectory(directory)
         (writer.checkpoint, writer.checkpointEntryCount, writer.draft) = (draft.checkpoint, draft.entryCount, nil)
         if PlantedBug.checkpointCoversLaterWrites.isPlanted {
@@ -72,6 +72,7 @@ extension LogEngine {
     /// Gives up the checkpoint that is being written, if there is one.
     func discardDraft(_ writer: inout Writer) {
         guard let draft = writer.draft.take() else { return }
+        catalog.withLock { for space in Space.allCases { $0[space].endSnapshot() } }
         // If this fails, the next checkpoint or the next start removes the file.
         try? fileSystem.unlink(path(FileName.checkpoint(draft.checkpoint.number)))
     }
@@ -85,7 +86,7 @@ extension LogEngine {
         let checkpoint = writer.checkpointAtEndOfLog(number: writer.nextCheckpoint)
         let file = try fileSystem.createFresh(path(FileName.checkpoint(checkpoint.number)))
         writer.nextCheckpoint += 1
-        writer.draft = catalog.withLock { CheckpointDraft(checkpoint, of: $0, in: file) }
+        writer.draft = catalog.withLock { CheckpointDraft(checkpoint, of: &$0, in: file) }
     }
 
     /// Removes checkpoints that the manifest no longer names. If this fails, the next start does it.

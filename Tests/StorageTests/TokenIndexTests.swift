@@ -26,7 +26,7 @@ struct TokenIndexTests {
         let tokens = (0...TokenIndex.cachedRecordLimit).map { _ in generator.next() >> shift }.sorted()
         for (sequence, token) in tokens.enumerated() { index.insert(token, slot(UInt64(sequence))) }
         index.prefetch([0, .max] + tokens.prefix(100) + tokens.suffix(100) + (0..<100).map { _ in generator.next() })
-        #expect(index.branches.allSatisfy { $0.count == $0.leaves.count })
+        #expect(entries(of: index).map(\.token) == tokens)
     }
 
     @Test("after random inserts and removals, it equals a sorted array", arguments: [0, 3, 40] as [UInt64])
@@ -69,10 +69,10 @@ struct TokenIndexTests {
         let sorted = cursors.sorted { ($0.token, $0.sequence) < ($1.token, $1.sequence) }
         var index = TokenIndex()
         for cursor in cursors { index.insert(cursor.token, slot(cursor.sequence)) }
-        #expect(index.branches.count > 2)
         #expect(entries(of: index) == sorted)
 
-        // This empties the first branch. Afterwards, entries arrive below the first one that is left.
+        // A branch has at most 16,384 entries, so this empties the first. Afterwards, entries arrive below the first
+        // one that is left.
         let lower = sorted.prefix(20_000)
         #expect(lower.allSatisfy { index.remove($0.token, sequence: $0.sequence) != nil })
         #expect(entries(of: index) == Array(sorted.dropFirst(lower.count)))
@@ -81,29 +81,41 @@ struct TokenIndexTests {
         #expect(cursors.allSatisfy { index.slot(of: $0.token, sequence: $0.sequence) != nil })
     }
 
-    @Test("entries in order fill the leaves, and random ones waste little memory")
-    func memory() {
-        var generator = SeededGenerator(seed: 4)
-        var random = TokenIndex()
-        var sorted = TokenIndex()
-        for sequence in 1...20_000 as ClosedRange<UInt64> {
-            random.insert(generator.next(), slot(sequence))
-            sorted.insert(sequence << 40, slot(sequence))
-        }
-        func bytes(_ index: borrowing TokenIndex) -> Double {
-            var bytes = 0
-            for branch in index.branches {
-                for leaf in branch.leaves {
-                    // An array has a header of 32 bytes.
-                    bytes += leaf.entries.capacity * MemoryLayout<TokenIndex.Entry>.stride + 32
-                    bytes += MemoryLayout<TokenIndex.Leaf>.stride
+    @Test(arguments: [2, 64] as [UInt64])
+    func `a snapshot has the entries of its beginning, whatever changes between its reads`(bits: UInt64) {
+        var generator = SeededGenerator(seed: bits)
+        var index = TokenIndex()
+        var present = (0..<1000).map { ScanCursor(token: generator.next() >> (64 - bits), sequence: $0) }
+        for cursor in present { index.insert(cursor.token, slot(cursor.sequence)) }
+        let expected = entries(of: index)
+        var (read, gone, sequence) = ([TokenIndex.Entry](), [ScanCursor](), 1000 as UInt64)
+        index.beginSnapshot()
+        repeat {
+            for _ in 0..<20 {
+                let place = Int(generator.below(UInt64(present.count)))
+                let some = present[place]
+                let moved = slot(some.sequence).moved(to: 9, offset: 8, oldest: 9)
+                switch generator.below(4) {
+                case 0:
+                    sequence += 1
+                    present.append(ScanCursor(token: generator.next() >> (64 - bits), sequence: sequence))
+                    index.insert(present[present.count - 1].token, slot(sequence))
+                case 1:
+                    index.remove(some.token, sequence: some.sequence)
+                    gone.append(present.remove(at: place))
+                case 2:
+                    guard let back = gone.popLast() else { break }
+                    index.insert(back.token, slot(back.sequence).shrunk(to: 8))
+                    present.append(back)
+                default:
+                    guard let position = index.position(of: some.token, sequence: some.sequence) else { break }
+                    index.replace(at: position, with: moved)
                 }
             }
-            return Double(bytes) / 20_000
-        }
-        #expect(MemoryLayout<TokenIndex.Entry>.stride == 36)
-        #expect(bytes(random) < 42)
-        #expect(bytes(sorted) < 38)
+        } while index.readSnapshot(7, { read.append($0) }) == 7
+        #expect(read.map(\.cursor) == expected)
+        #expect(read.map(\.slot) == expected.map { slot($0.sequence) })
+        #expect(entries(of: index) == present.sorted { ($0.token, $0.sequence) < ($1.token, $1.sequence) })
     }
 
     @Test("a slot keeps its values, up to the limits of its fields")
