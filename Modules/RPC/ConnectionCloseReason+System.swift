@@ -7,6 +7,8 @@ extension ConnectionCloseReason {
     /// Creates the reason for a failed connection attempt from NIO's error.
     init(connecting error: any Error) {
         switch error {
+        case let reason as ConnectionCloseReason:
+            self = reason
         case ChannelError.connectTimeout:
             self = .connectTimeout
         case let error as NIOConnectionError:

@@ -53,10 +53,14 @@ extension PeerDialer {
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture { try prepareChannel(channel) }
             }
-        // NIO would look up an address too, on a thread that may answer only after the event loop has ended.
-        guard let address = try? SocketAddress(ipAddress: endpoint.host, port: endpoint.port) else {
-            return bootstrap.connect(host: endpoint.host, port: endpoint.port)
+        if let address = try? SocketAddress(ipAddress: endpoint.host, port: endpoint.port) {
+            return bootstrap.connect(to: address)
         }
-        return bootstrap.connect(to: address)
+        let resolver = ConnectionResolver(of: endpoint.host, on: eventLoop)
+        return bootstrap.resolver(resolver).connect(host: endpoint.host, port: endpoint.port).flatMapErrorThrowing {
+            guard resolver.isAbandoned else { throw $0 }
+            throw ConnectionCloseReason.transport(
+                "cannot resolve the host name \(endpoint.host): the name server has not answered in time")
+        }
     }
 }

@@ -1,0 +1,119 @@
+import Glibc
+import NIOCore
+import Synchronization
+
+/// Resolves host names, each on a thread of its own, so that a slow name does not delay others.
+///
+/// The system's lookup blocks, and cannot be cancelled. So there is at most one for each name, which all callers share,
+/// and a caller that gives up only withdraws from it. If all have given up, the answer is kept for the next caller:
+/// otherwise, a name server that is slower than their time limit would never be heard.
+package final class NameLookups: Sendable {
+    typealias Completion = @Sendable ([SocketAddress]) -> Void
+
+    /// The lookups of this process.
+    package static let shared = NameLookups(lookUp: systemAddresses)
+
+    /// The most names that are looked up at a time, and the most answers that are kept.
+    static let nameLimit = 256
+    /// How long an answer is kept.
+    private static let lifetime = TimeAmount.seconds(10)
+
+    private struct State {
+        /// The callers that wait for each name that is being looked up, by their tickets.
+        var waiting: [String: [UInt64: Completion]] = [:]
+        var unclaimed: [String: (addresses: [SocketAddress], until: NIODeadline)] = [:]
+        var lastTicket: UInt64 = 0
+    }
+
+    private let state = Mutex(State())
+    private let lookUp: @Sendable (String) -> [SocketAddress]
+
+    init(lookUp: @escaping @Sendable (String) -> [SocketAddress]) {
+        self.lookUp = lookUp
+    }
+
+    /// The number of names that are being looked up.
+    var count: Int { state.withLock { $0.waiting.count } }
+
+    /// Returns the addresses of a host, with port 0, in the system's order. There are none if its name does not
+    /// resolve, or if the task is cancelled.
+    package func addresses(of host: String) async -> [SocketAddress] {
+        if let address = try? SocketAddress(ipAddress: host, port: 0) { return [address] }
+        let (answers, continuation) = AsyncStream.makeStream(of: [SocketAddress].self)
+        let ticket = ask(for: host) { continuation.yield($0) }
+        defer { withdraw(ticket, from: host) }
+        for await addresses in answers { return addresses }
+        return []
+    }
+
+    /// Passes the addresses of a name to `completion`, on any thread, and returns a ticket to withdraw with. The
+    /// completion must not use this object.
+    func ask(for name: String, _ completion: @escaping Completion) -> UInt64 {
+        state.withLock { state in
+            state.lastTicket += 1
+            if let answer = state.unclaimed.removeValue(forKey: name), answer.until > .now() {
+                completion(answer.addresses)
+            } else if state.waiting[name] != nil || state.waiting.count < Self.nameLimit && startLookup(of: name) {
+                state.waiting[name, default: [:]][state.lastTicket] = completion
+            } else {
+                completion([])
+            }
+            return state.lastTicket
+        }
+    }
+
+    /// Makes sure that a completion is not called after this returns. Returns whether it was still waiting.
+    @discardableResult
+    func withdraw(_ ticket: UInt64, from name: String) -> Bool {
+        state.withLock { $0.waiting[name]?.removeValue(forKey: ticket) != nil }
+    }
+
+    private func finish(_ name: String, with addresses: [SocketAddress]) {
+        state.withLock { state in
+            let completions = state.waiting.removeValue(forKey: name) ?? [:]
+            for completion in completions.values { completion(addresses) }
+            guard completions.isEmpty else { return }
+            let now = NIODeadline.now()
+            state.unclaimed = state.unclaimed.filter { $0.value.until > now }
+            if state.unclaimed.count < Self.nameLimit { state.unclaimed[name] = (addresses, now + Self.lifetime) }
+        }
+    }
+
+    /// Starts a thread that looks up a name. Returns `false` if the system refuses another thread.
+    private func startLookup(of name: String) -> Bool {
+        let work = Unmanaged.passRetained(ThreadWork { self.finish(name, with: self.lookUp(name)) })
+        var thread = pthread_t()
+        let failure = pthread_create(
+            &thread, nil,
+            { argument in
+                if let argument { Unmanaged<ThreadWork>.fromOpaque(argument).takeRetainedValue().run() }
+                return nil
+            }, work.toOpaque())
+        if failure == 0 { pthread_detach(thread) } else { work.release() }
+        return failure == 0
+    }
+
+    @Sendable private static func systemAddresses(of name: String) -> [SocketAddress] {
+        var hints = addrinfo()
+        hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
+        var list: UnsafeMutablePointer<addrinfo>?
+        guard getaddrinfo(name, nil, &hints, &list) == 0, let list else { return [] }
+        defer { freeaddrinfo(list) }
+        return sequence(first: list) { $0.pointee.ai_next }.compactMap { info -> SocketAddress? in
+            guard let address = UnsafeRawPointer(info.pointee.ai_addr) else { return nil }
+            switch info.pointee.ai_family {
+            case AF_INET: return SocketAddress(address.load(as: sockaddr_in.self), host: name)
+            case AF_INET6: return SocketAddress(address.load(as: sockaddr_in6.self), host: name)
+            default: return nil
+            }
+        }
+    }
+}
+
+private final class ThreadWork: Sendable {
+    let run: @Sendable () -> Void
+
+    init(_ run: @escaping @Sendable () -> Void) {
+        self.run = run
+    }
+}
