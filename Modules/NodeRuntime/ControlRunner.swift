@@ -66,16 +66,16 @@ final class ControlRunner: @unchecked Sendable {
 
     /// Starts the control plane, its connections and its timer.
     func start(
-        dialer: PeerDialer, shards: [ShardRunner], datagrams: GossipSocket, seeds: [GossipAddress],
+        dialer: PeerDialer, shards: [ShardRunner], datagrams: GossipSocket, seeds: GossipSeeds,
         inventory: StoreInventory, randomSeed: UInt64
     ) {
         eventLoop.execute {
             self.shards = shards
             self.datagrams = datagrams
             self.pushPullClient = PushPullClient(
-                dialer: dialer, eventLoop: self.eventLoop, observers: self.observers)
+                dialer: dialer, seeds: seeds, eventLoop: self.eventLoop, observers: self.observers)
             self.peers = PeerConnections(with: dialer, on: self.eventLoop, delegate: self, seed: randomSeed)
-            self.handle(.start(seeds: seeds))
+            self.handle(.start(seeds: seeds.addresses))
             self.handle(.transfer(.inventory(inventory)))
             self.storage.whenDamaged { reports in
                 self.eventLoop.execute {

@@ -1,5 +1,4 @@
 import NIOCore
-import NIOPosix
 import RPC
 import StateMachines
 
@@ -33,16 +32,18 @@ struct LoopbackCheck {
         }
     }
 
-    /// Resolves the names of peers on a thread that may wait for the name server. A lookup cannot be interrupted, so
-    /// the stream ends without it after ``lookupTimeout``, or if its task is cancelled.
+    /// Resolves the names of peers, all at once. The stream ends without those that take longer than ``lookupTimeout``,
+    /// or if its task is cancelled.
     private static func addresses(of peers: [Endpoint]) -> AsyncStream<(Endpoint, String)> {
         let (stream, continuation) = AsyncStream<(Endpoint, String)>.makeStream()
         let lookups = Task {
-            for peer in peers {
-                let resolved = try? await NIOThreadPool.singleton.runIfActive {
-                    try SocketAddress.makeAddressResolvingHost(peer.host, port: peer.port)
+            await withDiscardingTaskGroup { group in
+                for peer in peers {
+                    group.addTask {
+                        let first = await NameLookups.shared.addresses(of: peer.host).first
+                        if let address = first.flatMap({ Endpoint($0) })?.host { continuation.yield((peer, address)) }
+                    }
                 }
-                if let address = resolved.flatMap({ Endpoint($0) })?.host { continuation.yield((peer, address)) }
             }
             continuation.finish()
         }
@@ -63,5 +64,5 @@ struct LoopbackCheck {
         return ((try? System.enumerateDevices()) ?? []).contains { $0.address?.ipAddress == address }
     }
 
-    private static func isLoopback(_ address: String) -> Bool { address.hasPrefix("127.") || address == "::1" }
+    static func isLoopback(_ address: String) -> Bool { address.hasPrefix("127.") || address == "::1" }
 }

@@ -12,7 +12,7 @@ public struct NodeObservers: Sendable {
     public typealias Subscriber = @Sendable (ServerObservation) -> Void
 
     // The log and the metrics are not closures, because calling those would take longer than counting a request.
-    private let log: ObservationLogger?
+    let log: ObservationLogger?
     private let metrics: MetricsRecorder?
     private var subscribers: [Subscriber] = []
 

@@ -25,8 +25,8 @@ extension NodeServer {
     public static func start(
         _ configuration: ServerConfiguration, logger: Logger
     ) async throws(StartFailure) -> NodeServer {
-        let loopCount = configuration.eventLoops ?? System.coreCount
-        let threads = max(1, min(loopCount, 64))
+        let loopCount = configuration.eventLoops ?? UsableCores.current
+        let threads = max(1, min(loopCount, ServerConfiguration.eventLoopLimit))
         let minimum = DescriptorLimit.minimum(eventLoops: threads)
         guard DescriptorLimit.current >= minimum else {
             throw .configuration(
@@ -49,7 +49,7 @@ extension NodeServer {
         _ configuration: ServerConfiguration, group: MultiThreadedEventLoopGroup, observers: NodeObservers,
         metrics: MetricsRecorder
     ) async throws(StartFailure) -> NodeServer {
-        let bindHost = try literalAddress(of: configuration.host)
+        let bindHost = try await OwnAddress.bound(to: configuration.host)
         let ports = 0...Endpoint.portLimit
         guard ports.contains(configuration.port), ports.contains(configuration.respPort ?? 0),
             ports.contains(configuration.httpPort(withPort: configuration.port))
@@ -94,10 +94,14 @@ extension NodeServer {
             throw .port("\(error)")
         }
         let port = listener.endpoint.port
+        var nameWatch: Task<Void, Never>?
         do throws(StartFailure) {
             try await checkPort(configuration.httpPort, of: .http, host: bindHost, group: group)
             try await checkPort(configuration.respPort, of: .redis, host: bindHost, group: group)
-            let host = try await advertisedAddress(of: configuration, observers)
+            let own = try await OwnAddress(
+                bound: bindHost, advertising: configuration.reachableHost, observers: observers)
+            let host = own.advertised
+            nameWatch = Task { await own.watch(reportingTo: observers) }
             let inquiries = InquiryClient(
                 as: try makeHello(for: node, configuration, features: [.inquiry, .extensions]), with: dialer,
                 on: group.next())
@@ -110,8 +114,10 @@ extension NodeServer {
                 home, dialer: dialer, bindHost: bindHost, host: host, port: port, directory: directory,
                 listener: listener, clients: clients, router: router,
                 watch: SeedWatch(of: unconfirmedSeeds, by: inquiries, home, directory, observers: observers),
-                configuration, group: group, generator: &generator, observers: observers, metrics: metrics)
+                nameWatch: nameWatch, configuration, group: group, generator: &generator, observers: observers,
+                metrics: metrics)
         } catch {
+            nameWatch?.cancel()
             await listener.close()
             throw error
         }
@@ -133,7 +139,7 @@ extension NodeServer {
     private static func startRunners(
         _ home: NodeHome, dialer: PeerDialer, bindHost: String, host: String, port: Int, directory: DataDirectory,
         listener: RPCListener, clients: ConnectionBudget, router: ConnectionRouter, watch: SeedWatch,
-        _ configuration: ServerConfiguration,
+        nameWatch: Task<Void, Never>?, _ configuration: ServerConfiguration,
         group: MultiThreadedEventLoopGroup,
         generator: inout SeededGenerator, observers: NodeObservers, metrics: MetricsRecorder
     ) async throws(StartFailure) -> NodeServer {
@@ -185,7 +191,7 @@ extension NodeServer {
             shard.start(view: view, dialer: dialer, randomSeed: generator.next())
         }
         control.start(
-            dialer: dialer, shards: shards, datagrams: datagrams, seeds: addresses(of: configuration.seeds),
+            dialer: dialer, shards: shards, datagrams: datagrams, seeds: GossipSeeds(configuration.seeds),
             inventory: inventory, randomSeed: generator.next())
         loops[0].scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
             storage.tick()
@@ -200,7 +206,7 @@ extension NodeServer {
             storage: storage, directory: directory, observers: observers,
             directReader: DirectReader(
                 control: control, observers: observers, defaultRead: configuration.read, isTraced: tracer != nil),
-            seedWatch: Task { await watch.run(reportingTo: control) })
+            watches: [Task { await watch.run(reportingTo: control) }, nameWatch].compactMap { $0 })
     }
 
     private static func makeHello(
@@ -211,55 +217,5 @@ extension NodeServer {
         } catch {
             throw .configuration("the cluster's name must have 1 to 64 bytes: \(error)")
         }
-    }
-
-    /// Returns the addresses at which the gossip finds the seeds. It keeps host names and resolves them for each
-    /// attempt, because a node that moves to another address keeps its name. The gossip exchanges its state with seeds
-    /// over TCP, and does not send them datagrams.
-    private static func addresses(of seeds: [Endpoint]) -> [GossipAddress] {
-        seeds.compactMap { seed in
-            let port = UInt16(clamping: seed.port)
-            return GossipAddress(host: seed.host, port: port)
-                ?? (try? literalAddress(of: seed.host)).flatMap { GossipAddress(host: $0, port: port) }
-        }
-    }
-
-    /// Returns the IP address at which other nodes reach this one. If it is given as a name that does not resolve yet,
-    /// waits until it does, because the names of containers often appear only after their start.
-    private static func advertisedAddress(
-        of configuration: ServerConfiguration, _ observers: NodeObservers
-    ) async throws(StartFailure) -> String {
-        let name = configuration.reachableHost
-        guard !name.isEmpty, name.utf8.allSatisfy({ $0 > UInt8(ascii: " ") && $0 != 0x7f }) else {
-            throw .configuration("\"\(name)\" is not the name of a host")
-        }
-        var progress = StartProgress(observers: observers)
-        while true {
-            // A thread that may wait for the name server.
-            if let address = try? await NIOThreadPool.singleton.runIfActive({ try? literalAddress(of: name) }) {
-                return address
-            }
-            progress.waits(for: .ownName(name))
-            do {
-                // Nothing reports that a name has appeared, so it is looked up again. The pause grows.
-                try await Task.sleep(for: progress.pause(isFormingCluster: false))
-            } catch {
-                throw .cancelled
-            }
-        }
-    }
-
-    /// Returns the IP address of a host, because the gossip uses only addresses. It compares them as text, so each
-    /// address gets its canonical form, in which the system reports the senders of datagrams.
-    private static func literalAddress(of host: String) throws(StartFailure) -> String {
-        if let address = try? SocketAddress(ipAddress: host, port: 0), let endpoint = Endpoint(address) {
-            // The zone of a link-local address is not part of that form.
-            return endpoint.host + host.drop { $0 != "%" }
-        }
-        guard let address = try? SocketAddress.makeAddressResolvingHost(host, port: 0), let text = address.ipAddress
-        else {
-            throw .configuration("the host \"\(host)\" cannot be resolved; use an IP address, or a name that resolves")
-        }
-        return text
     }
 }

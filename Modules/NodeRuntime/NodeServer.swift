@@ -53,7 +53,8 @@ public final class NodeServer: Sendable {
     private let storage: StorageRunner
     /// Released when the node has stopped, so that another one can use the directory.
     private let directory: Mutex<DataDirectory?>
-    private let seedWatch: Task<Void, Never>
+    /// The tasks that watch the seeds and the advertised name.
+    private let watches: [Task<Void, Never>]
     private let lifecycle = Mutex(Lifecycle())
 
     private struct Lifecycle {
@@ -70,7 +71,7 @@ public final class NodeServer: Sendable {
         service: LocalNodeService, name: String, endpoint: Endpoint, group: MultiThreadedEventLoopGroup,
         listener: RPCListener, clients: ConnectionBudget, datagrams: GossipSocket, shards: [ShardRunner],
         control: ControlRunner, storage: StorageRunner, directory: DataDirectory, observers: NodeObservers,
-        directReader: DirectReader, seedWatch: Task<Void, Never>
+        directReader: DirectReader, watches: [Task<Void, Never>]
     ) {
         server = service
         self.directReader = directReader
@@ -85,7 +86,7 @@ public final class NodeServer: Sendable {
         self.storage = storage
         self.directory = Mutex(directory)
         self.observers = observers
-        self.seedWatch = seedWatch
+        self.watches = watches
     }
 
     /// Returns when the node serves its share of the data, or has stopped. A joining node first has to receive that
@@ -135,6 +136,14 @@ public final class NodeServer: Sendable {
         }
     }
 
+    /// Returns whether the node waits for its admission, has left, or was removed. Do not call it once the node stops.
+    package func awaitsOperator() async -> Bool {
+        let answer = control.eventLoop.submit { [control] in
+            !control.machine.isInRing || control.machine.ownRecord?.effectiveState == .waiting
+        }
+        return (try? await answer.get()) ?? false
+    }
+
     /// Returns the current metrics, without asking other nodes. After the node has stopped, it has no gauges.
     public func metrics() async -> MetricsSnapshot {
         await MetricsCollector(service: server, clients: clients).snapshot()
@@ -150,7 +159,7 @@ public final class NodeServer: Sendable {
             return true
         }
         guard isFirst else { return await whenStopped() }
-        seedWatch.cancel()
+        watches.forEach { $0.cancel() }
         await listener.close()
         await waitForRequests(grace)
         await server.close()
@@ -161,7 +170,7 @@ public final class NodeServer: Sendable {
         }
         await storage.close()
         control.metrics.forward(nil)
-        await seedWatch.value
+        for watch in watches { await watch.value }
         try? await group.shutdownGracefully()
         directory.withLock { $0 = nil }
         let waiting = lifecycle.withLock { lifecycle in

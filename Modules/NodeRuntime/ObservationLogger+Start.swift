@@ -54,6 +54,13 @@ extension ObservationLogger {
         }
     }
 
+    /// Logs that the name which the node advertises no longer has the address that it had at the start.
+    func noteMovedName(_ name: String, from advertised: String, to addresses: [String]) {
+        logger.warning(
+            "this node advertises \(advertised), but its name \"\(name)\" now resolves to \(addresses.joined(separator: ", ")), so other nodes may not reach it; restart it, and give --advertise an IP address if it moves often"
+        )
+    }
+
     /// Logs in one line what was found on the disk, and in a second one what is damaged.
     private func note(_ store: OpenedStore) {
         let recovery = store.recovery

@@ -10,13 +10,14 @@ import WireFormat
 /// rare, and because the node at an address is not always known.
 final class PushPullClient: Sendable {
     private let dialer: PeerDialer
+    private let seeds: GossipSeeds
     private let eventLoop: any EventLoop
     private let observers: NodeObservers
     private let channels: OpenChannels
     /// The exchanges in progress, by their numbers.
     private let exchanges = Mutex<(tasks: [UInt64: Task<Void, Never>], last: UInt64)>(([:], 0))
 
-    init(dialer: PeerDialer, eventLoop: any EventLoop, observers: NodeObservers) {
+    init(dialer: PeerDialer, seeds: GossipSeeds, eventLoop: any EventLoop, observers: NodeObservers) {
         let channels = OpenChannels()
         var tracking = dialer
         tracking.prepareChannel = { channel in
@@ -25,6 +26,7 @@ final class PushPullClient: Sendable {
         }
         self.channels = channels
         self.dialer = tracking
+        self.seeds = seeds
         self.eventLoop = eventLoop
         self.observers = observers
     }
@@ -60,7 +62,7 @@ final class PushPullClient: Sendable {
     ) async throws(PushPullFailure) -> GossipState {
         let frame: Frame
         do throws(RPCFailure) {
-            frame = try await call(state, at: address.endpoint)
+            frame = try await call(state, at: seeds.endpoint(of: address))
         } catch {
             throw .unanswered(error)
         }

@@ -111,7 +111,8 @@ public struct ServerConfiguration: Sendable {
     public var reapEvery = ReapConfiguration.standardPeriod
     /// Which requests are traced, and with which tracer.
     public var tracing = TracingConfiguration()
-    /// The number of event loops, each of which has a request shard, or `nil` for one for each core.
+    /// The number of event loops, each of which has a request shard, 1 to 64. If it is `nil`, there is one for each
+    /// core that the affinity and the cgroup of the process allow.
     public var eventLoops: Int?
     /// Subscribers to the node's observations, in addition to its log and its metrics (``NodeObservers``).
     public var observers: [NodeObservers.Subscriber] = []
@@ -128,6 +129,12 @@ public struct ServerConfiguration: Sendable {
 }
 
 extension ServerConfiguration {
+    /// The most event loops that a node has.
+    package static let eventLoopLimit = 64
+
+    /// Whether the node would advertise an IP address of a version on which it does not listen.
+    package var advertisesOtherIPVersion: Bool { OwnAddress.isMismatch(listening: host, advertising: reachableHost) }
+
     /// The host at which other nodes reach this one.
     package var reachableHost: String { advertisedHost ?? host }
 

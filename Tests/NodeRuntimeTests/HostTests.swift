@@ -1,0 +1,50 @@
+import Gossip
+import StateMachines
+import Testing
+
+@testable import NodeRuntime
+
+@Suite("What a node finds out about its host") struct HostTests {
+    private static let unified = [
+        "/proc/self/status": "Name:\tnode\nCpus_allowed:\tffffffff,ffffffff\nCpus_allowed_list:\t0-63\n",
+        "/proc/self/cgroup": "0::/system.slice/node.service\n",
+        "/proc/self/mountinfo": "1 0 8:1 / / rw - ext4 /dev/sda rw\n2 1 0:2 / /cg rw shared:4 - cgroup2 cgroup2 rw\n",
+        "/cg/system.slice/cpu.max": "max 100000\n",
+    ]
+    private static let container = [
+        "/proc/self/cgroup": "5:cpuset:/other\n4:cpu,cpuacct:/docker/a/b\n0::/\n",
+        "/proc/self/mountinfo": "2 1 0:2 /docker/a /cg/cpu rw - cgroup cgroup rw,cpu,cpuacct\n",
+        "/cg/cpu/cpu.cfs_period_us": "100000\n", "/cg/cpu/b/cpu.cfs_period_us": "100000\n",
+        "/cg/cpu/b/cpu.cfs_quota_us": "-1\n",
+    ]
+
+    @Test func `the cores are limited by the affinity, and by the quotas of the cgroup and its ancestors`() {
+        func cores(_ base: [String: String], _ files: [String: String] = [:]) -> Int {
+            UsableCores { files[$0] ?? base[$0] }.count(atMost: 48)
+        }
+        #expect(cores([:]) == 48 && cores(Self.unified) == 48 && cores(Self.container) == 48)
+        #expect(cores(Self.unified, ["/proc/self/status": "Cpus_allowed:\t00000001,0000000a\n"]) == 3)
+        #expect(cores(Self.unified, ["/cg/system.slice/node.service/cpu.max": "150000 100000\n"]) == 2)
+        #expect(cores(Self.unified, ["/cg/system.slice/cpu.max": "400000 100000\n"]) == 4)
+        #expect(cores(Self.unified, ["/cg/cpu.max": "1000 100000\n"]) == 1)
+        #expect(cores(Self.unified, ["/cg/user.slice/cpu.max": "1000 100000\n", "/cg/cpu.max": "5 0"]) == 48)
+        #expect(cores(Self.container, ["/cg/cpu/cpu.cfs_quota_us": "300000\n"]) == 3)
+        #expect(cores(Self.container, ["/cg/cpu/b/cpu.cfs_quota_us": "500000\n"]) == 5)
+    }
+
+    @Test func `of the addresses of its name, a node advertises one on which it listens`() {
+        let addresses = ["fd00::2", "10.0.0.1", "10.0.0.2"]
+        #expect(OwnAddress.choose(among: addresses, boundTo: "0.0.0.0") == "10.0.0.1")
+        #expect(OwnAddress.choose(among: addresses, boundTo: "10.0.0.2") == "10.0.0.2")
+        #expect(OwnAddress.choose(among: addresses.reversed(), boundTo: "fd00::9") == "fd00::2")
+        #expect(OwnAddress.choose(among: ["10.0.0.1"], boundTo: "::") == "10.0.0.1")
+        #expect(OwnAddress.choose(among: ["fd00::2"], boundTo: "0.0.0.0") == nil)
+    }
+
+    @Test func `the gossip reaches seeds whose names are longer than its addresses`() {
+        let long = String(repeating: "n", count: GossipAddress.hostByteLimit)
+        let endpoints = ["a", long, long + ".a", long + ".b"].map { Endpoint(host: $0, port: 7400) }
+        let seeds = GossipSeeds(endpoints)
+        #expect(seeds.addresses.map(seeds.endpoint) == endpoints)
+    }
+}
