@@ -20,7 +20,8 @@ extension Configurable {
     /// - Parameters:
     ///   - arguments: The values of the flags, by the keys of their settings. If a setting is not repeatable, its last
     ///     value counts.
-    ///   - environment: The environment variables of the process. Those that do not start with `TOYSTORE_` are ignored.
+    ///   - environment: The environment variables of the process. Those that do not start with `TOYSTORE_` are ignored,
+    ///     and so are those that Kubernetes sets for a service, unless one of them has the name of a setting.
     ///   - readFile: Returns the text of the file that `--config` or `TOYSTORE_CONFIG` names. It is called at most
     ///     once.
     /// - Throws: The first problem, with its place.
@@ -64,7 +65,9 @@ extension Configurable {
         var layer = SettingLayer()
         for (variable, text) in environment.sorted(by: { $0.key < $1.key }) where SettingVariable.isSetting(variable) {
             let origin = SettingOrigin.variable(variable)
-            if SettingVariable.isInjected(variable, text) {
+            if let service = SettingVariable.service(of: variable, text) {
+                // A new service beside the node must not stop its next start, unless it hides a setting.
+                guard settings.contains(where: { $0.variable == service + "_PORT" }) else { continue }
                 throw ConfigurationFailure(origin: origin, problem: .injected)
             }
             guard let setting = settings.first(where: { $0.variable == variable }) else {

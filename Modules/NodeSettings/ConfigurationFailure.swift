@@ -21,7 +21,7 @@ public struct ConfigurationFailure: Error, Hashable, Sendable {
         case unavailable(String)
         /// The value contradicts another setting.
         case conflict(String)
-        /// The variable was set by Kubernetes, for a service named `toystore`.
+        /// The variable was set by Kubernetes, for a service whose variables hide a setting, such as `toystore`.
         case injected
         /// The file cannot be read.
         case unreadable(String)
@@ -50,7 +50,7 @@ extension ConfigurationFailure.Problem: CustomStringConvertible {
         case .unavailable(let reason): reason
         case .conflict(let reason): reason
         case .injected:
-            "Kubernetes has set this variable for a service named toystore; "
+            "Kubernetes has set this variable for a service, whose name collides with a setting; "
                 + "set enableServiceLinks: false for the pod, or rename the service"
         case .unreadable(let reason): "cannot be read: \(reason)"
         case .malformed(let reason): reason

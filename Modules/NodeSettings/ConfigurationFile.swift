@@ -5,10 +5,28 @@ internal import Yams
 /// Every value is read as text, whatever type YAML gives it: `zone: no` is the zone `no`.
 struct ConfigurationFile<Configuration: Configurable> {
     let path: String
-    let text: String
+    private let text: String
+
+    init(path: String, text: String) {
+        self.path = path
+        // Files that were joined have a byte order mark at the start of each.
+        self.text = text.unicodeScalars.split(separator: "\n", omittingEmptySubsequences: false)
+            .map { String($0.drop { $0 == "\u{feff}" }) }.joined(separator: "\n")
+    }
 
     /// Returns the settings in the file. An empty file has none.
     func layer() throws(ConfigurationFailure) -> SettingLayer {
+        do throws(ConfigurationFailure) {
+            return try settings()
+        } catch {
+            guard case .line(_, let number, _) = error.origin,
+                let (line, reason) = YAMLAdvice.invisibleCharacter(in: text, near: number)
+            else { throw error }
+            throw ConfigurationFailure(origin: .line(path: path, number: line, key: nil), problem: .malformed(reason))
+        }
+    }
+
+    private func settings() throws(ConfigurationFailure) -> SettingLayer {
         guard let root = try parsed(), !isNull(root) else { return [:] }
         guard case .mapping(let mapping) = root else {
             throw malformed("a configuration file consists of lines like key: value", root)
@@ -94,7 +112,7 @@ struct ConfigurationFile<Configuration: Configurable> {
             .composer(_, let problem, let mark, _):
             ConfigurationFailure(
                 origin: .line(path: path, number: mark.line, key: nil),
-                problem: .malformed("not valid YAML: \(problem)"))
+                problem: .malformed(YAMLAdvice.reason(for: problem, in: text, line: mark.line)))
         case .reader(let problem, let offset, _, _):
             ConfigurationFailure(
                 origin: .line(path: path, number: lineNumber(at: offset ?? 0), key: nil),

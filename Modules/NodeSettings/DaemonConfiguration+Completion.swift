@@ -36,6 +36,11 @@ extension DaemonConfiguration {
                 "other nodes cannot connect to \(server.reachableHost): set advertise to an address of this host",
                 at: "advertise", "host")
         }
+        guard !server.advertisesOtherIPVersion else {
+            throw given.conflict(
+                "the node cannot be reached at \(server.reachableHost), because host \(server.host) has the other IP "
+                    + "version: set host to :: to listen on both, or advertise another address", at: "advertise")
+        }
         // A name that was given is within the limit, so this one is derived from the host.
         guard server.nodeName(atPort: server.port).utf8.count <= Member.nameByteLimit else {
             throw given.conflict(

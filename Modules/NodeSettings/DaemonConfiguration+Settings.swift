@@ -157,11 +157,14 @@ extension DaemonConfiguration: Configurable {
         ]
     }
 
-    /// The configuration file, the log, and traces.
+    /// The configuration file, threads, the log, and traces.
     package enum ProcessSettings: SettingSection {
         package static let title = ""
         package static let settings: [Setting<DaemonConfiguration>] = [
             Setting(file: "config", "A YAML file of settings. Its keys are the options without the dashes."),
+            Setting(
+                "event-loops", \.server.eventLoops, .number(in: 1...ServerConfiguration.eventLoopLimit),
+                default: "the cores that the process may use", "The number of threads that serve requests."),
             Setting("log-level", \.logLevel, .choice, "The lowest level of messages that are logged."),
             Setting("log-format", \.logFormat, .choice, "The format of the log, and of the line “ready”."),
             Setting(

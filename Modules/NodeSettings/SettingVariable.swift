@@ -10,12 +10,22 @@ enum SettingVariable {
         variable.hasPrefix(prefix) && variable != commandLine
     }
 
-    /// Returns whether Kubernetes has set a variable. It sets some for each service of the namespace, like Docker's
-    /// links: `TOYSTORE_SERVICE_HOST`, `TOYSTORE_PORT=tcp://…`, `TOYSTORE_PORT_7400_TCP_ADDR`.
-    static func isInjected(_ variable: String, _ text: String) -> Bool {
-        let name = variable.dropFirst(prefix.count)
-        return name.hasPrefix("SERVICE_") || name.hasPrefix("PORT_")
-            || (name == "PORT" && (text.hasPrefix("tcp://") || text.hasPrefix("udp://")))
+    /// If Kubernetes has set a variable, returns the part of its name that stands for a service, such as
+    /// `TOYSTORE_METRICS` for `toystore-metrics`.
+    ///
+    /// For each service of the namespace, it sets `…_PORT=tcp://…`, `…_PORT_7400_TCP` and others that begin so,
+    /// `…_SERVICE_HOST`, `…_SERVICE_PORT`, and `…_SERVICE_PORT_HTTP` for a port with a name.
+    static func service(of variable: String, _ text: String) -> String? {
+        let words = variable.split(separator: "_", omittingEmptySubsequences: false)
+        let protocols = ["TCP", "UDP", "SCTP"]
+        func start(where matches: (_ rest: [Substring]) -> Bool) -> Int? {
+            words.indices.dropFirst().last { matches(Array(words[$0...])) }
+        }
+        let end =
+            start { $0 == ["PORT"] && protocols.contains { text.hasPrefix("\($0.lowercased())://") } }
+            ?? start { $0.count > 2 && $0[0] == "PORT" && Int($0[1]) != nil && protocols.contains(String($0[2])) }
+            ?? start { $0 == ["SERVICE", "HOST"] || $0.starts(with: ["SERVICE", "PORT"]) }
+        return end.map { words[..<$0].joined(separator: "_") }
     }
 
     /// Returns the values of a repeatable setting, which are separated by commas.

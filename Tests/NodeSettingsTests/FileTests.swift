@@ -38,12 +38,26 @@ import Testing
     @Test(arguments: [
         ("port: 1\nhost: a\nport: 2\n", "node.yaml:1: port: appears more than once"),
         ("a: {b: 1, b: 2}", "node.yaml:1: b: appears more than once"),
-        ("host: a\n\tport: 1\n", "node.yaml:2: not valid YAML: found a tab character that violates indentation"),
+        ("host: a\n\tport: 1\n", "node.yaml:2: not valid YAML: the line is indented with a tab; use spaces"),
+        ("seed:\r\n\t- a\r\n", "node.yaml:2: not valid YAML: the line is indented with a tab; use spaces"),
+        ("```yaml\nport: 1\n```\n", "node.yaml:1: not valid YAML: remove the lines with ```, which belong to Markdown"),
+        (
+            "host: a\nport:\u{a0}1\nzone: b\n",
+            "node.yaml:2: the line has a no-break space, which YAML does not take for a space; type the line again"
+        ),
+        (
+            "port\u{200b}: 1\n",
+            "node.yaml:1: the line has a zero width space, which YAML does not take for a space; type the line again"
+        ),
+        ("# a\u{a0}b\nprot: 1\n", "node.yaml:2: prot: there is no such setting; did you mean port?"),
         ("host: [a\n", "node.yaml:2: not valid YAML: did not find expected ',' or ']'"),
         ("host: 'a\n", "node.yaml:2: not valid YAML: found unexpected end of stream"),
         ("host: *a\n", "node.yaml:1: not valid YAML: found undefined alias"),
         ("host: a\nzone: \u{1}\n", "node.yaml:2: not valid YAML: control characters are not allowed"),
-        ("host: a\n---\nhost: b\n", "node.yaml:2: not valid YAML: but found another document"),
+        (
+            "host: a\n---\nhost: b\n",
+            "node.yaml:2: a second document begins here; remove the line ---, and keep each key once"
+        ),
         ("- host\n", "node.yaml:1: a configuration file consists of lines like key: value"),
         ("\nhost", "node.yaml:2: a configuration file consists of lines like key: value"),
         ("host: a\n[1, 2]: b\n", "node.yaml:2: a key must be a single word"),
@@ -96,8 +110,17 @@ import Testing
         }
     }
 
-    @Test func `deep nesting is rejected`() {
-        let text = "host: " + String(repeating: "[", count: 100_000)
-        #expect(refusal(file: text)?.hasPrefix("node.yaml:1: ") == true)
+    @Test(arguments: ["[", "{a: ", "- "])
+    func `deep nesting is rejected`(_ level: String) {
+        #expect(
+            refusal(file: "host:\n  " + String(repeating: level, count: 5_000))
+                == "node.yaml:2: lists or mappings are nested too deeply; a setting has a single value, or a list of them"
+        )
+    }
+
+    @Test(arguments: ["\n", "\r\n", "\r", " \t\n\n", "\r\n\u{feff}"])
+    func `line ends and byte order marks make no difference`(_ end: String) throws {
+        let text = ["\u{feff}port:\t8000", "seed:", "  - a", "zone: b", ""].joined(separator: end)
+        #expect(try load(file: text) == load(["port": ["8000"], "seed": ["a"], "zone": ["b"]]))
     }
 }

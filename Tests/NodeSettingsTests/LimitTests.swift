@@ -79,6 +79,7 @@ import Testing
                 "http:a",
             ]),
         Limit("allow-host", accepted: ["a.example", "b"], rejected: hosts),
+        Limit("event-loops", accepted: ["1", "64"], rejected: ["0", "65", "auto"]),
         Limit(
             "log-level", accepted: ["trace", "debug", "info", "notice", "warning", "error", "critical"],
             rejected: ["", "warn", "INFO", "fatal"]),
@@ -177,6 +178,16 @@ import Testing
         let configuration = try load(["host": [host], "advertise": ["10.0.0.1"]])
         #expect(configuration.server.host == host)
         #expect(configuration.server.name == "10.0.0.1-7400")
+    }
+
+    @Test func `an address of an IP version on which the node does not listen cannot be advertised`() {
+        #expect(
+            refusal(["host": ["0.0.0.0"], "advertise": ["fd00:1::2"]])
+                == "--advertise: the node cannot be reached at fd00:1::2, because host 0.0.0.0 has the other IP version: set host to :: to listen on both, or advertise another address"
+        )
+        #expect(refusal(["host": ["fd00:1::2"], "advertise": ["10.0.0.1"]])?.contains("other IP version") == true)
+        #expect(refusal(["host": ["0.0.0.0"], "advertise": ["::ffff:10.0.0.1"]]) == nil)
+        #expect(refusal(["host": ["fd00:1::2"], "advertise": ["a.example"]]) == nil)
     }
 
     @Test func `with a very long host, the name must be set`() throws {

@@ -36,9 +36,20 @@ import Testing
 
     @Test(arguments: [
         ("TOYSTORE_SERVICE_HOST", "10.0.0.1"), ("TOYSTORE_PORT", "tcp://10.0.0.1:7400"),
-        ("TOYSTORE_PORT_7400_TCP_ADDR", "10.0.0.1"),
+        ("TOYSTORE_PORT_7400_TCP_ADDR", "10.0.0.1"), ("TOYSTORE_HTTP_PORT", "tcp://10.0.0.1:7401"),
     ])
     func `variables that Kubernetes sets have their own message`(_ variable: String, _ text: String) {
         #expect(refusal(variables: [variable: text])?.contains("enableServiceLinks") == true)
+    }
+
+    @Test(arguments: ["METRICS", "NODE", "SERVICE", "PORT_1", "HTTP_2", "SEED"])
+    func `the variables of a service that hides no setting are ignored`(_ service: String) throws {
+        let variables = [
+            "SERVICE_HOST": "10.0.0.1", "SERVICE_PORT": "80", "SERVICE_PORT_WEB_UI": "80", "PORT": "udp://10.0.0.1:80",
+            "PORT_80_UDP": "udp://10.0.0.1:80", "PORT_80_UDP_PROTO": "udp", "PORT_80_UDP_PORT": "80",
+            "PORT_80_SCTP_ADDR": "10.0.0.1",
+        ].map { ("TOYSTORE_\(service)_\($0)", $1) }
+        #expect(try load(variables: Dictionary(uniqueKeysWithValues: variables)) == load())
+        #expect(refusal(variables: ["TOYSTORE_METRICS_PORT": "7401"])?.contains("no such setting") == true)
     }
 }

@@ -42,6 +42,7 @@ import Testing
                 max-value-size: "1MiB"
                 allow-origin: []
                 allow-host: []
+                # event-loops: the cores that the process may use
                 log-level: info
                 log-format: text
                 trace: requested
@@ -94,6 +95,7 @@ import Testing
                   - "https://a.example"
                 allow-host:
                   - a.example
+                event-loops: 3
                 log-level: debug
                 log-format: json
                 trace: "0.25"

@@ -109,6 +109,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
             $0.allowedOrigins == ["https://a.example"]
         },
         Sample("allow-host", "a.example", "b") { $0.allowedHosts == ["a.example"] },
+        Sample("event-loops", "3", "64") { $0.server.eventLoops == 3 },
         Sample("log-level", "debug", "error") { $0.logLevel == .debug },
         Sample("log-format", "json", "text") { $0.logFormat == .json },
         Sample("trace", "0.25", "off") { $0.server.tracing.sampling == .fraction(0.25) },

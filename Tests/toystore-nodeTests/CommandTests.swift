@@ -72,4 +72,26 @@ private struct Kettle: Configurable, SettingSection {
         #expect(endless?.description == "it has more than 1048576 bytes")
         #expect(try TextFile.read("/dev/null") == "")
     }
+
+    @Test(arguments: ["", "\u{feff}"])
+    func `a file may be in UTF-8, UTF-16 or UTF-32, in either byte order`(_ mark: String) throws {
+        let text = mark + "zone: zürich😀\r\n"
+        func bytes(_ units: [some FixedWidthInteger]) -> [UInt8] { units.withUnsafeBytes { Array($0) } }
+        let (narrow, wide) = (Array(text.utf16), text.unicodeScalars.map(\.value))
+        let files = [
+            Array(text.utf8), bytes(narrow), bytes(narrow.map(\.byteSwapped)), bytes(wide),
+            bytes(wide.map(\.byteSwapped)),
+        ]
+        for file in files { #expect(try TextFile.text(of: file) == text) }
+    }
+
+    @Test(arguments: [
+        ([0x1f, 0x8b, 8, 0] as [UInt8], "it is compressed with gzip; unpack it first"),
+        ([0xff, 0xfe, 0x61, 0, 0x62], "it is not valid UTF-16; save the file with the encoding UTF-8"),
+        ([0x61, 10, 10, 0x7a, 0xfc, 10], "line 3 is not UTF-8 text; save the file with the encoding UTF-8"),
+    ])
+    func `the message about a file that is not text names the cause`(_ bytes: [UInt8], _ expected: String) {
+        let failure = #expect(throws: TextFile.Failure.self) { try TextFile.text(of: bytes) }
+        #expect(failure?.description == expected)
+    }
 }

@@ -109,6 +109,8 @@ let goldenHelp = """
 
     OPTIONS:
       --config <file>         A YAML file of settings. Its keys are the options without the dashes.
+      --event-loops <number>  The number of threads that serve requests. (default: the cores that the
+                              process may use)
       --log-level <trace|debug|info|notice|warning|error|critical>
                               The lowest level of messages that are logged. (default: info)
       --log-format <text|json>
