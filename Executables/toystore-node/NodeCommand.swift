@@ -69,6 +69,8 @@ struct NodeCommand: AsyncParsableCommand {
     /// Runs the command. Exits with 2 for wrong usage, like `toystore`.
     static func main() async {
         let arguments = ProgramStart.arguments(of: "toystore-node")
+        // A configuration that was not printed is not a success.
+        if !arguments.contains("--print-config") { EarlySignals.install() }
         do {
             #if PlantedBugs
             try PlantedBugVariable.apply()

@@ -41,6 +41,8 @@ public struct Daemon: Sendable {
         let logger = log.logger
         // The group stops its services in the reverse order, so the node stops after its servers.
         let group = ServiceGroup(services: [], gracefulShutdownSignals: [.sigterm, .sigint], logger: logger)
+        let interruption = StartInterruption(log: log) { Task { await group.triggerGracefulShutdown() } }
+        defer { interruption.end() }
         let tracing = DaemonTracing(configuration, logger: logger)
         var configuration = configuration
         configuration.server.tracing.tracer = tracing.tracer
@@ -49,7 +51,7 @@ public struct Daemon: Sendable {
         }
         await group.addServiceUnlessShutdown(
             .init(
-                service: NodeProcess(configuration: configuration, log: log, group: group),
+                service: NodeProcess(configuration: configuration, log: log, group: group, interruption: interruption),
                 successTerminationBehavior: .gracefullyShutdownGroup, serviceName: "node"))
         let signals = await UnixSignalsSequence(trapping: .sighup, .sigusr1, .sigusr2)
         let listening = Task {
@@ -67,6 +69,7 @@ private struct NodeProcess: Service {
     let configuration: DaemonConfiguration
     let log: NodeLog
     let group: ServiceGroup
+    let interruption: StartInterruption
     let events = EventFeed()
 
     func run() async throws {
@@ -78,23 +81,32 @@ private struct NodeProcess: Service {
                 return nil
             }
         }
+        interruption.end()
         guard let server = started else { return }
         server.onStopRequest {
             Task { await group.triggerGracefulShutdown() }
         }
         let listeners = await addListeners(of: server)
-        let announcement = Task {
-            for listening in listeners {
-                for await _ in listening {}
+        let listening = Task {
+            for listener in listeners {
+                for await _ in listener {}
             }
+        }
+        let announcement = Task {
+            await listening.value
             await server.whenServing()
             if !Task.isCancelled {
                 await announce(server)
             }
         }
+        let report = Task {
+            await listening.value
+            await SystemdReport(logger: log.logger).follow(server)
+        }
         // Throws if the task is cancelled, which stops the node too.
         try? await gracefulShutdown()
-        announcement.cancel()
+        for task in [announcement, report, listening] { task.cancel() }
+        await report.value
         SystemdNotification.stopping.send(logger: log.logger)
         await server.stop()
         log.logger.notice("stopped")
@@ -132,9 +144,12 @@ private struct NodeProcess: Service {
     /// The node's configuration, with the subscribers that the process adds to its observations.
     private var observedServer: ServerConfiguration {
         var server = configuration.server
-        server.observers.append { [events] observation in
-            guard case .node(.control(let control)) = observation else { return }
-            events.observe(control)
+        server.observers.append { [events, report = SystemdReport(logger: log.logger)] observation in
+            switch observation {
+            case .node(.control(let control)): events.observe(control)
+            case .start(.waiting(let obstacle)): report.note(obstacle)
+            default: break
+            }
         }
         return server
     }

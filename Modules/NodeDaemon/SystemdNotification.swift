@@ -2,11 +2,25 @@ import Glibc
 import Logging
 
 /// A message to systemd about the state of the process, for units of `Type=notify` (sd_notify(3)).
-enum SystemdNotification: String {
-    /// The node serves its share of the data.
-    case ready = "READY=1"
+enum SystemdNotification {
+    /// The unit has started.
+    case ready
+    /// A line for `systemctl status`.
+    case status(String)
     /// The node has begun to stop.
-    case stopping = "STOPPING=1"
+    case stopping
+
+    /// Whether a service manager has asked for messages.
+    static var isExpected: Bool { getenv("NOTIFY_SOCKET") != nil }
+
+    private var text: String {
+        switch self {
+        case .ready: "READY=1"
+        // A further line would be another message, and systemd drops those of more than 4 KiB.
+        case .status(let text): "STATUS=" + text.prefix(500).prefix { !$0.isNewline }
+        case .stopping: "STOPPING=1"
+        }
+    }
 
     /// Sends the message if a service manager has asked for it. Never blocks; a failure is only logged.
     func send(logger: Logger) {
@@ -33,7 +47,7 @@ enum SystemdNotification: String {
         defer { close(descriptor) }
         let sent = withUnsafePointer(to: address) { pointer in
             pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                sendto(descriptor, rawValue, rawValue.utf8.count, 0, $0, length)
+                sendto(descriptor, text, text.utf8.count, 0, $0, length)
             }
         }
         return sent < 0 ? errno : nil

@@ -1,0 +1,42 @@
+import Logging
+import NodeCore
+import NodeRuntime
+
+/// Tells systemd how the start of a node goes on, for `systemctl status`, and when its unit has started.
+struct SystemdReport {
+    let logger: Logger
+
+    /// Reports what a node waits for before it belongs to a cluster.
+    func note(_ obstacle: StartObstacle) {
+        let text =
+            switch obstacle {
+            case .newNodes(let reason): "waiting for new nodes: \(reason)"
+            case .seed(let problem): "waiting for a seed: \(problem)"
+            case .ownName(let name): "waiting until this node's own name \"\(name)\" resolves"
+            }
+        SystemdNotification.status(text).send(logger: logger)
+    }
+
+    /// Reports why a node does not serve, until it does or the task is cancelled.
+    ///
+    /// A node that waits for its admission, or has left, will not serve unless an operator acts. Its unit counts as
+    /// started, so that `systemctl start` returns, and units that are ordered after it can start.
+    func follow(_ server: NodeServer) async {
+        guard SystemdNotification.isExpected, !Task.isCancelled else { return }
+        var (reported, hasStarted) = ("", false)
+        repeat {
+            let readiness = await withCheckedContinuation { (done: CheckedContinuation<Readiness, Never>) in
+                server.service.readiness { done.resume(returning: $0) }
+            }
+            guard case .notReady(let reason) = readiness else {
+                return SystemdNotification.status("").send(logger: logger)
+            }
+            if reason != reported { SystemdNotification.status(reason).send(logger: logger) }
+            reported = reason
+            if !hasStarted, await server.awaitsOperator() {
+                hasStarted = true
+                SystemdNotification.ready.send(logger: logger)
+            }
+        } while (try? await Task.sleep(for: .seconds(1))) != nil
+    }
+}
