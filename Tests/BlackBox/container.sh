@@ -43,7 +43,7 @@ if ! mount -t overlay image -o "lowerdir=/,upperdir=$folder/layers/upper,workdir
 fi
 mount -t proc proc "$image/proc" && mount -t tmpfs dev "$image/dev" || fail "/proc and /dev cannot be mounted"
 for device in null urandom; do touch "$image/dev/$device" && mount --bind "/dev/$device" "$image/dev/$device"; done
-rm -f "$image/etc/hosts" && echo "127.0.0.2 $(hostname)" >"$image/etc/hosts"
+rm -f "$image/etc/hosts" && printf "%s $(hostname)\n" ::1 127.0.0.2 >"$image/etc/hosts"
 # There is no network here, and this host has the packages.
 ln -sf /bin/true "$image/usr/local/sbin/apt-get"
 
@@ -73,15 +73,34 @@ inside toystore put -q key value && [[ $(inside toystore get key) == value ]] ||
 
 # The settings and the hook of the example, for its first pod.
 /usr/bin/python3 -c '
-import sys, yaml
+import re, sys, yaml
 pod = next(each for each in yaml.safe_load_all(sys.stdin) if each["kind"] == "StatefulSet")["spec"]["template"]["spec"]
 node = pod["containers"][0]
 print(*node["lifecycle"]["preStop"]["exec"]["command"])
-for each in node["env"]: print(each["name"] + "=" + each.get("value", "toystore-0").replace("$(TOYSTORE_NAME)", "toystore-0"))
+known = {"metadata.name": "toystore-0", "metadata.namespace": "shop", "status.podIP": "10.1.2.3"}
+for each in node["env"]:
+    value = each.get("value") or known[each["valueFrom"]["fieldRef"]["fieldPath"]]
+    known[each["name"]] = re.sub(r"\$\((\w+)\)", lambda name: known[name[1]], value)
+    print(each["name"] + "=" + known[each["name"]])
 ' <"$context/container/kubernetes.yaml" >"$folder/pod" || fail "the example is not YAML"
 inside test -x "$(awk 'NR == 1 { print $1 }' "$folder/pod")" || fail "the image lacks the hook of the example"
-inside env $(tail -n +2 "$folder/pod") "$entrypoint" --print-config >"$folder/config.log" 2>&1 ||
+mapfile -s 1 -t settings <"$folder/pod"
+inside env "${settings[@]}" "$entrypoint" --print-config >"$folder/config.log" 2>&1 ||
     fail "a node rejects the settings of the example" "$folder/config.log"
+for line in 'advertise: "10.1.2.3"' '  - toystore.shop.svc.cluster.local' '  - toystore-0.toystore-peers'; do
+    grep -qxF "$line" "$folder/config.log" || fail "the settings of the example lack $line"
+done
+
+# addresses HOST ADVERTISED ARGUMENT…: checks the addresses that the entry point chooses with these arguments.
+addresses() {
+    inside "$entrypoint" --print-config "${@:3}" >"$folder/config.log" 2>&1
+    [[ $(head -n 2 "$folder/config.log" | xargs) == "host: $1 advertise: $2" ]] ||
+        fail "with the arguments ${*:3}, the node does not listen on $1 and advertise $2" "$folder/config.log"
+}
+addresses :: ::1 --host ::
+addresses :: fd00::2 --advertise=fd00::2
+echo "::1 $(hostname)" >"$image/etc/hosts"
+addresses :: ::1
 
 kill -TERM "$pid"
 ends "$pid" 20

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # systemd accepts the units of a release, and rates their protections well. A node says when it serves and when it
-# stops, and uses no system call that the units forbid.
+# stops, and uses no system call that the units forbid. A node that waits does not hold up the boot.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 source "$root/tools/lib/install.sh"
 source "$root/tools/lib/packaging.sh"
@@ -17,13 +17,26 @@ for unit in toystore-node.service toystore-node@a.service; do
     systemd-analyze security --offline=true --threshold=16 "$folder/$unit" >"$folder/security.log" 2>&1 ||
         fail "$unit is too exposed" "$folder/security.log"
 done
+grep -qx 'RequiresMountsFor=.*/toystore-%i' "$folder/toystore-node@.service" || fail "instances share a disk"
+
+# The order of a boot, which systemd works out without starting anything. It does not do that for root.
+units=$folder/units
+mkdir -p "$units/multi-user.target.wants" && cp "$folder/toystore-node.service" "$units" &&
+    ln -s ../toystore-node.service "$units/multi-user.target.wants" && chmod -R a+rX "$folder" || exit 1
+as_user=()
+((EUID == 0)) && as_user=(setpriv --reuid 65534 --regid 65534 --clear-groups)
+HOME=$folder SYSTEMD_UNIT_PATH=$units: "${as_user[@]}" /lib/systemd/systemd --test --system --unit multi-user.target 2>&1 |
+    awk '/-> Unit / { isOurs = /toystore-node.service/ } isOurs' >"$folder/order.log"
+grep -q 'WantedBy: multi-user.target' "$folder/order.log" && grep -q 'Before: shutdown.target' "$folder/order.log" ||
+    fail "the unit does not start with the boot, or does not stop with it" "$folder/order.log"
+grep -q 'Before: multi-user.target' "$folder/order.log" && fail "the boot waits for the node"
 
 /usr/bin/python3 -uc '
 import socket, sys
 manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
 manager.bind(sys.argv[1])
 print("listening")
-while True: print(manager.recv(100).decode())' "$folder/notify" >"$folder/manager.log" &
+while True: print(manager.recv(4096).decode())' "$folder/notify" >"$folder/manager.log" &
 started+=($!)
 says manager listening 30
 new_port
@@ -34,6 +47,16 @@ pid=$!
 started+=("$pid")
 says manager '^READY=1$' 60
 curl -sf -m 30 -X PUT --data value "http://127.0.0.1:$((port + 1))/v1/kv/key" || fail "the node is not ready" "$folder/node.log"
+
+# A node that only an operator can move on.
+first=$pid seed=127.0.0.1:$port
+new_port
+NOTIFY_SOCKET=$folder/notify start waiting --port "$port" --engine memory --seed "$seed" --join manual
+says manager '^STATUS=.*until an operator admits it' 60
+eventually awk '/^READY=1$/ { count++ } END { exit count < 2 }' "$folder/manager.log"
+kill_now "$pid"
+
+pid=$first
 kill -TERM "$pid"
 says manager '^STOPPING=1$' 30
 ends "$pid" 30

@@ -81,13 +81,29 @@ spec:
             - name: TOYSTORE_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-            - {name: TOYSTORE_ADVERTISE, value: $(TOYSTORE_NAME).toystore-peers}
+            # Not the pod's name in DNS: for some seconds after a restart, that has the address of its predecessor.
+            - name: TOYSTORE_ADVERTISE
+              valueFrom:
+                fieldRef: {fieldPath: status.podIP}
             - name: TOYSTORE_SEED
               value: toystore-0.toystore-peers,toystore-1.toystore-peers,toystore-2.toystore-peers
             - {name: TOYSTORE_EXPECT, value: "3"}
             # The root of a volume may have other content, such as lost+found.
             - {name: TOYSTORE_DATA_DIR, value: /var/lib/toystore/node}
-            - {name: TOYSTORE_ALLOW_HOST, value: toystore}
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
+            # The names by which HTTP clients address the service and the pod. Your cluster's domain may differ.
+            - name: TOYSTORE_ALLOW_HOST
+              value: >-
+                toystore,
+                toystore.$(NAMESPACE),
+                toystore.$(NAMESPACE).svc,
+                toystore.$(NAMESPACE).svc.cluster.local,
+                $(TOYSTORE_NAME).toystore-peers,
+                $(TOYSTORE_NAME).toystore-peers.$(NAMESPACE),
+                $(TOYSTORE_NAME).toystore-peers.$(NAMESPACE).svc,
+                $(TOYSTORE_NAME).toystore-peers.$(NAMESPACE).svc.cluster.local
             - {name: TOYSTORE_LOG_FORMAT, value: json}
           # There is no liveness probe: HTTP opens only after the node has found its seeds and read its log.
           readinessProbe:

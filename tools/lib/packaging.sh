@@ -5,8 +5,8 @@ packaging_tools=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 add_service_files() {
     cp -R "$packaging_tools"/lib/release/toystore-node.{service,conf} "$packaging_tools/container" "$1" || return
     # The template is derived from the unit, so that both have the same protections.
-    sed -E 's#(/var/lib/|StateDirectory=)toystore$#&-%i#; s#toystore-node\.env#toystore-node-%i.env#; s#^Description=.*#& %i#' \
-        "$1/toystore-node.service" >"$1/toystore-node@.service"
+    sed -E -e 's#(/var/lib/(private/)?|StateDirectory=)toystore$#&-%i#; s#toystore-node\.env#toystore-node-%i.env#' \
+        -e 's#^Description=.*#& %i#' "$1/toystore-node.service" >"$1/toystore-node@.service"
 }
 
 # add_manuals RELEASE DATE: adds manual pages and shell completions for the programs in RELEASE/bin to RELEASE/share.
