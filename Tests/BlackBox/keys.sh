@@ -42,6 +42,8 @@ kill_now "${pids[2]}"
 lists_all "without n2"
 grep -q 'listed without n2' <("$toystore" keys --limit 1 2>&1) || fail "a listing does not say that n2 is missing"
 
+prints '^ *"n2"$' "$toystore" export >(cat >/dev/null) --prefix cart --json
+
 # The limit on the size of files ends the export in its second page, within a line.
 "$toystore" export - >"$folder/whole.ndjson" 2>"$folder/out" || fail "the export fails" "$folder/out"
 kibibytes=$(($(wc -c <"$folder/whole.ndjson") / 1024 - 1))

@@ -59,6 +59,12 @@ import Testing
         #expect(output.text == "the export of 1 key was complete already, nothing was read\n" && text == before)
     }
 
+    @Test func `an unfinished export is not continued over another one`() async throws {
+        let before = "\(Self.header)\n\(Self.header)\n\(Self.page)\n\(Self.end)\n"
+        let (output, text) = try await resume(before)
+        #expect(output.complaint.contains("another export begins in line 2") && text == before)
+    }
+
     @Test func `an export without the ID of its cluster continues, and says so`() async throws {
         let (output, _) = try await resume("\(Self.header.replacing(#""clusterID":"1","#, with: ""))\n\(Self.page)\n")
         #expect(output.status == .success && output.text.hasPrefix("exported 2 keys\nthe file does not have the ID"))

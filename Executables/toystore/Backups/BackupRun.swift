@@ -129,7 +129,7 @@ struct BackupRun: Sendable {
         let subject = scope == nil ? "a majority of the holders of \(lacking) partitions" : "a sound copy of the member"
         var advice = snapshots.isEmpty ? "." : ", or accept such a backup with --partial."
         if !unsound.isEmpty {
-            advice += " toystore repair shows the damage, and toystore export copies what is served."
+            advice += " Members repair damage once a read or the scrub has met it: see toystore repair."
         }
         throw CommandFailure(
             .cannotServe,

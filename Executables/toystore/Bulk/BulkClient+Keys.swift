@@ -7,13 +7,15 @@ extension BulkClient {
     ///
     /// `work` returns `nil` if its read finds no value. Such a key was either deleted since, or is still on its way
     /// from a fallback to its owners. So it is tried again while the listing has it, and is a failure in the end.
+    /// Returns the names of the members that the listing lacked.
+    @discardableResult
     func forEachKey<Output: Sendable>(
         from first: ListRequest, on console: Console,
         work: @escaping @Sendable (ByteBuffer) async throws(CommandFailure) -> Output?,
         collect: (Output) throws(CommandFailure) -> Void, finish: (KeyPage) throws(CommandFailure) -> Void
-    ) async throws(CommandFailure) {
+    ) async throws(CommandFailure) -> [String] {
         var request = first
-        try await forEachPage(from: first, on: console) { (page) async throws(CommandFailure) in
+        return try await forEachPage(from: first, on: console) { (page) async throws(CommandFailure) in
             var keys = page.keys
             var pauses = Self.pauses[...]
             while true {

@@ -43,10 +43,11 @@ struct BulkClient: Sendable {
     }
 
     /// Passes each page of a listing to `body`, until the last one or until `body` returns `false`. Then warns if
-    /// members were missing.
+    /// members were missing, and returns their names.
+    @discardableResult
     func forEachPage(
         from first: ListRequest, on console: Console, _ body: (KeyPage) async throws(CommandFailure) -> Bool
-    ) async throws(CommandFailure) {
+    ) async throws(CommandFailure) -> [String] {
         var request = first
         var missing: Set<String> = []
         while true {
@@ -55,9 +56,10 @@ struct BulkClient: Sendable {
             guard try await body(page), let next = page.next else { break }
             request.cursor = next
         }
-        guard !missing.isEmpty else { return }
+        guard !missing.isEmpty else { return [] }
         let names = missing.sorted().joined(separator: ", ")
         console.remark("toystore: listed without \(names); a write that no other member has is not included.\n")
+        return missing.sorted()
     }
 
     /// Runs `work` for each item, several at a time, and passes the results to `collect` as they arrive. After the

@@ -33,6 +33,8 @@ struct Export: Verb {
         var wasComplete: Bool?
         /// Whether the file was continued although it does not have the ID of its cluster. Absent if not.
         var clusterIsUnchecked: Bool?
+        /// The members that have not listed their keys, which a quorum of others has done. Absent if there are none.
+        var missingMembers: [String]?
 
         var text: String {
             let keys = Quantity.keys(exported)
@@ -64,8 +66,7 @@ struct Export: Verb {
             console.ifInterrupted(say: advice)
             do throws(CommandFailure) {
                 let request = ListRequest(prefix: prefix, cursor: cursor, options: read.options)
-                report.exported = try await export(
-                    request, after: report.exported, with: bulk, on: console, target.write)
+                try await export(request, to: target, with: bulk, on: console, counting: &report)
                 try target.finish()
             } catch {
                 throw error.adding(advice)
@@ -90,25 +91,27 @@ struct Export: Verb {
             prefixBase64: Data(prefix.readableBytesView))
     }
 
-    /// Writes all pages from that of the request on. Returns the number of keys, including the earlier ones.
+    /// Writes all pages from that of the request on.
     private func export(
-        _ request: ListRequest, after earlier: Int, with bulk: BulkClient, on console: Console,
-        _ write: (String) throws(CommandFailure) -> Void
-    ) async throws(CommandFailure) -> Int {
-        var count = earlier
+        _ request: ListRequest, to target: ExportTarget, with bulk: BulkClient, on console: Console,
+        counting report: inout Report
+    ) async throws(CommandFailure) {
+        var count = report.exported
         var progress = BulkProgress(on: console, from: BulkProgress.part(before: request.cursor))
         defer { progress.clear() }
-        try await bulk.forEachKey(from: request, on: console) { (key) async throws(CommandFailure) -> String? in
+        let missing = try await bulk.forEachKey(from: request, on: console) {
+            (key) async throws(CommandFailure) -> String? in
             try await Self.line(of: Key(bytes: key), options: request.options, with: bulk)
         } collect: { (line: String) throws(CommandFailure) in
-            try write(line)
+            try target.write(line)
             count += 1
         } finish: { (page) throws(CommandFailure) in
-            try write(ExportLine(checkpoint: .init(keys: count, next: page.next.map { "\($0)" })).jsonLine)
+            try target.write(ExportLine(checkpoint: .init(keys: count, next: page.next.map { "\($0)" })).jsonLine)
             progress.show("\(Quantity.keys(count)) exported", part: BulkProgress.part(before: page.next))
             if page.next == nil { progress.clear() }
         }
-        return count
+        report.exported = count
+        if !missing.isEmpty { report.missingMembers = missing }
     }
 
     /// Returns the line of a key, or `nil` if a read finds no value.

@@ -91,7 +91,13 @@ struct ExportTarget {
         var (start, end, keys) = (Start(), file.offset, 0)
         while let bytes = try file.nextLine() {
             if ExportLine.isBlank(bytes) { continue }
-            guard let line = try? ExportLine.Parsed(bytes).line, line.export == nil else { break }
+            guard let line = try? ExportLine.Parsed(bytes).line else { break }
+            guard line.export == nil else {
+                throw CommandFailure(
+                    .usage,
+                    "another export begins in line \(file.lineCount) of \(file.name), and would be lost. Split the file."
+                )
+            }
             guard let checkpoint = line.checkpoint else {
                 keys += 1
                 continue
