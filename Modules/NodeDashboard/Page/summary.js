@@ -58,12 +58,15 @@ function figures(cluster) {
   const total = (name) => sum(members, (member) => member[name]);
   const reachable = members.filter((member) => member.reachable).length;
   const hints = total("hintsPending");
+  // By the partitions of the members that have reported, so that one that is down does not change the figure.
+  const reported = sum(members, (member) => (member.answered ? member.partitionsHeld : 0));
+  const keys = (total("keys") * status.partitions) / reported;
   const zones = cluster.zones.length > 1 ? `up, in ${cluster.zones.length} zones` : "can be reached";
   const disk = total("diskBytes") > 0 ? `${format.bytes(total("diskBytes"))} on disk` : "in all copies";
   const age = repair.asOfSeconds === undefined ? "not all compared" : `${format.duration(repair.asOfSeconds)} ago`;
   return [
     ["Members", `${reachable} of ${members.length}`, zones, reachable < members.length && "bad"],
-    ["Copies of keys", format.roughly(total("keys")), `normally ${Math.min(status.replicas, members.length)} each`],
+    ["Keys, estimated", format.roughly(keys), `${format.roughly(total("keys"))} copies reported`],
     ["Data", format.bytes(total("bytes")), disk],
     ["Hints", format.roughly(hints), "to deliver", hints > 0 && "warning"],
     ["Divergent keys", format.roughly(repair.divergentKeys), age, repair.divergentKeys > 0 && "warning"],

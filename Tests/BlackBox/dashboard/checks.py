@@ -40,6 +40,7 @@ def the_overview_shows_the_cluster(page):
     expect(page.get_by_role("heading", level=1)).to_have_text("n4 is waiting")
     expect(page.locator("#members tbody .badge")).to_have_text(["waiting", "up", "up", "up"])
     expect(page.locator("#ring")).to_contain_text("64partitions")
+    expect(page.locator("#figures")).to_contain_text("Keys, estimated2060 copies")
     for role in ("banner", "navigation", "main", "contentinfo"):
         expect(page.get_by_role(role)).to_have_count(1)
     press(page, "Compare now")
