@@ -36,17 +36,17 @@ extension Reply {
         let live = presentation.resolution.values(of: object, at: wall)
             .sorted { ($0.timestamp, $0.dot) > ($1.timestamp, $1.dot) }
         let token = ContextToken(object.context, key: key).text
-        // A value expires without a change of the context, and the node then reports it as a tombstone. So the context
-        // identifies what there is to read only while all siblings are values.
-        let isIdentified = presentation.resolution == .latest || live.count == object.siblings.count
+        // Values disappear only by expiring. As long as none has, the context identifies what there is to read.
+        let isIdentified =
+            presentation.resolution == .latest
+            || object.siblings.allSatisfy { $0.content == .tombstone || $0.isLive(at: wall) }
         if live.isEmpty {
             // Conditions do not apply to what would fail anyway (RFC 9110, section 13.2.1).
             self = .noValue
         } else if presentation.ifMatch?.match(object, key: key, weakly: false) == false {
             self.init(Problem.hasChanged)
         } else {
-            let known = isIdentified || presentation.ifNoneMatch == .any ? presentation.ifNoneMatch : nil
-            if known?.match(object, key: key, weakly: true) == true {
+            if isIdentified, presentation.ifNoneMatch?.match(object, key: key, weakly: true) == true {
                 self.init(.notModified)
             } else {
                 self.init(live, prefersJSON: presentation.prefersJSON)

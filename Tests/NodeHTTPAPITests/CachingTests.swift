@@ -49,6 +49,15 @@ struct CachingTests {
         }
     }
 
+    @Test func `a value beside a concurrent delete gets a 304`() async throws {
+        try await TestServer.run { server in
+            _ = try await server.ask("PUT", "/v1/kv/a", body: "1")
+            _ = try await server.ask("DELETE", "/v1/kv/a", Self.sibling)
+            let tag = try #require(try await server.ask("GET", "/v1/kv/a")["ETag"])
+            #expect(try await server.ask("GET", "/v1/kv/a", ["If-None-Match": tag]).status == 304)
+        }
+    }
+
     @Test func `a list of tags may have empty elements, but needs a tag`() async throws {
         try await TestServer.run { server in
             let tag = try #require(try await server.ask("PUT", "/v1/kv/a", body: "1")["ETag"])

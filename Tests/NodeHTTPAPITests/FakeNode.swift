@@ -70,8 +70,7 @@ final class FakeNode: NodeService {
         }
         switch request {
         case .get(let get):
-            let wall = state.wall
-            return state.objects[get.key].map { .found($0.ended(at: wall)) } ?? .absent
+            return state.objects[get.key].map { .found($0) } ?? .absent
         case .put(let put):
             var object = state.objects[put.key] ?? Object()
             guard put.precondition.holds(for: object, at: state.wall) else { return .failed(.preconditionFailed) }
