@@ -8,8 +8,8 @@ extension GetCoordination {
     /// The holders, and owners if their answers count, that have not answered; during a write-back, those that are not
     /// known to have the result. If no replica was asked, those that cannot be reached.
     public var missing: PositionSet {
-        (max(requirement.owners, requirement.primaries) > 0 ? map.replicas : map.holders)
-            - (asked.isEmpty ? map.reachable : contributors)
+        let owners = max(requirement.owners, requirement.primaries, result == nil ? 0 : requirement.replicas)
+        return (owners > 0 ? map.replicas : map.holders) - (asked.isEmpty ? map.reachable : contributors)
     }
 
     /// What the reply waits for: answers, and once the result is fixed, replicas that have it.
@@ -23,6 +23,7 @@ extension GetCoordination {
     /// The first count that is not reached by the replicas that are known to have the result; `nil` if all are reached.
     var copyShortfall: (required: Int, available: Int)? {
         shortfall(counted: (informed & map.holders).count, owners: (informed & map.owners).count)
+            ?? (informed.count < requirement.replicas ? (requirement.replicas, informed.count) : nil)
     }
 
     /// Returns the first count that is not reached, with the current number; `nil` if all are reached.

@@ -238,6 +238,9 @@ public struct PutCoordination: Sendable {
         if counts.holders < requirement.holders {
             return (requirement.holders, counts.holders)
         }
+        if !isSloppy, represented.count < requirement.replicas {
+            return (requirement.replicas, represented.count)
+        }
         if primaries < requirement.primaries {
             return (requirement.primaries, primaries)
         }

@@ -17,6 +17,11 @@ import PlantedBugs
 /// of the H holders, and a write min(W, H) of them in addition to W owners. This is enough except in one case: a read
 /// of all (R = N) has to meet a write of one, which may be on an owner that has only just become a holder. So such a
 /// read asks all owners, whether they hold the partition or not.
+///
+/// While an owner does not hold the partition yet, a strict majority also leaves out at most N − W of the owners and
+/// holders *together*: for a write, and for the result that a read writes back. The joint quorum alone could leave out
+/// a former owner and a new one that has pulled its data before the write. Once that one is a holder, the removal of
+/// a third would lower a read to exactly those two.
 public struct QuorumRequirement: Hashable, Sendable {
     /// The number of holders that have to answer or acknowledge.
     public var holders: Int
@@ -26,6 +31,9 @@ public struct QuorumRequirement: Hashable, Sendable {
     public var primaries: Int
     /// The number of replicas that must have the write on disk (DW).
     public var durable: Int
+    /// The number of owners and holders together that must have what a strict request writes or returns; 0 if the other
+    /// counts imply it.
+    package var replicas = 0
 
     /// Returns the requirement of a read with R and PR.
     public static func read(_ read: QuorumSize, primaries: QuorumSize?, map: ReplicaMap) -> QuorumRequirement {
@@ -34,7 +42,7 @@ public struct QuorumRequirement: Hashable, Sendable {
         let isPartial = map.holders.count < owners
         return QuorumRequirement(
             holders: among(map, wanted: wanted), owners: isPartial && wanted >= owners ? wanted : 0,
-            primaries: primaries?.resolved(owners: owners) ?? 0, durable: 0)
+            primaries: primaries?.resolved(owners: owners) ?? 0, durable: 0, replicas: together(map, wanted: wanted))
     }
 
     /// Returns the requirement of a write with W, PW and DW.
@@ -54,7 +62,13 @@ public struct QuorumRequirement: Hashable, Sendable {
                 holders: among(map, wanted: wanted), owners: 0, primaries: primaries, durable: durable)
         }
         return QuorumRequirement(
-            holders: among(map, wanted: wanted), owners: wanted, primaries: primaries, durable: durable)
+            holders: among(map, wanted: wanted), owners: wanted, primaries: primaries, durable: durable,
+            replicas: together(map, wanted: wanted))
+    }
+
+    private static func together(_ map: ReplicaMap, wanted: Int) -> Int {
+        guard map.replicas != map.holders, 2 * wanted > map.owners.count else { return 0 }
+        return wanted + map.replicas.count - map.owners.count
     }
 
     /// Returns the number of holders that are needed. If there are fewer holders than owners, the cluster is
