@@ -109,6 +109,14 @@ public struct CausalContext: Hashable, Sendable {
         }
     }
 
+    /// Returns the context without the later dots of the actor of `last`. O(n).
+    func ending(with last: Dot) -> CausalContext {
+        guard highestCounter(of: last.actor) > last.counter else { return self }
+        let entries = vector.entries.map { $0.actor == last.actor ? min($0, last) : $0 }
+        return CausalContext(
+            vector: VersionVector(sorted: entries), cloud: cloud.filter { $0.actor != last.actor || $0 <= last })
+    }
+
     /// Merges another sorted cloud into this one, and moves every dot that fits into the vector.
     private mutating func compact(_ other: [Dot]) {
         var beyond: [Dot] = []

@@ -47,6 +47,13 @@ public struct HybridLogicalClock: Sendable {
         return .followed
     }
 
+    /// Returns the clock to the wall clock if it is further ahead than it would follow any peer. That happens when a
+    /// wrong time is corrected. Until the time had caught up, its writes would hide the later ones of all other nodes
+    /// from readers of the last write.
+    package mutating func comeBack(to wall: UInt64) {
+        if lead(wall: wall) > maximumLead { last = .zero }
+    }
+
     /// Returns by how many milliseconds the clock is ahead of the wall clock, for example after that was set back.
     public func lead(wall: UInt64) -> UInt64 {
         last.milliseconds > wall ? last.milliseconds - wall : 0

@@ -44,6 +44,18 @@ extension Object {
         return dot
     }
 
+    /// Returns what this copy has to report to the coordinator of a write without a context, or `nil` if the object of
+    /// that write knows all of it. O(n + m).
+    ///
+    /// The report is a context, as an object without siblings that must never be stored. It includes replaced dots,
+    /// because a third copy may still have them as siblings. It leaves out the later writes of the same coordinator,
+    /// which have overtaken this one.
+    package func unseen(by write: Object) -> Object? {
+        guard !write.context.descends(from: context), let dot = write.siblings.last?.dot else { return nil }
+        let earlier = context.ending(with: dot)
+        return write.context.descends(from: earlier) ? nil : Object(context: earlier, siblings: [])
+    }
+
     /// Returns whether `incoming` contains a dot of `actor` that is unknown to this copy, which is `actor`'s own. Then
     /// `actor` has forgotten dots that it issued (or `incoming` is forged), and must not issue any more (riak_kv#1094).
     public func needsFreshEpoch(for actor: ActorID, incoming: CausalContext) -> Bool {

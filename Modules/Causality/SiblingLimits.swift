@@ -76,6 +76,26 @@ public struct SiblingLimits: Hashable, Sendable {
         }
         return nil
     }
+
+    /// Makes room for a write by removing dead siblings from `object`, if it needs that. Returns the reason why the
+    /// write is rejected nevertheless. The object must only be stored together with the write, which replaces them.
+    ///
+    /// - Parameters:
+    ///   - wall: The time in milliseconds since 1970. Values that have expired by then do not count against the limits.
+    ///   - certainTime: A time that has certainly passed. Only values that have expired by then are removed, so that a
+    ///     wrong clock loses none. The others may take as much again as the limits.
+    package func makeRoom(
+        for content: Sibling.Content, in object: inout Object, seeing seen: WriteContext, at wall: UInt64,
+        certainTime: UInt64
+    ) -> Refusal? {
+        guard refusal(of: content, on: object, seeing: seen) != nil else { return nil }
+        object.siblings.removeAll { !$0.isLive(at: certainTime) }
+        let live = Object(context: object.context, siblings: object.liveSiblings(at: wall))
+        if let refusal = refusal(of: content, on: live, seeing: seen) { return refusal }
+        guard object.siblings.count / 2 < siblings else { return .tooManySiblings(limit: siblings) }
+        let byteCount = object.siblings.reduce(content.byteCount) { $0 + $1.content.byteCount }
+        return byteCount / 2 > objectBytes ? .objectTooLarge(limit: objectBytes) : nil
+    }
 }
 
 extension Sibling.Content {

@@ -3,8 +3,8 @@ import PlantedBugs
 /// The writes of a key that a writer has seen, which are those that its own write replaces.
 @frozen
 public enum WriteContext: Hashable, Sendable {
-    /// The writer sent no context. Its write replaces everything that the coordinator's copy knows, so that simple
-    /// clients can ignore contexts, and siblings appear only if copies have really diverged.
+    /// The writer sent no context. Its write replaces everything that the copy knows, so that simple clients can
+    /// ignore contexts. In a cluster, it replaces everything that the replicas know which acknowledge it first.
     case everythingHere
     /// The writer has seen exactly these dots. A write with an empty context is concurrent with all others.
     case seen(CausalContext)

@@ -45,7 +45,7 @@ extension KeyValueStore {
     ///   - value: The bytes.
     ///   - key: The key.
     ///   - contentType: The media type, at most 255 bytes of UTF-8.
-    ///   - seen: What the write replaces: everything that the coordinating owner has, or only what a read returned
+    ///   - seen: What the write replaces: everything that W replicas have, or only what a read returned
     ///     (``ReadResult/seen``), so that values written since then stay as siblings.
     ///   - precondition: What must hold at the coordinating owner. Otherwise the write fails with `preconditionFailed`.
     ///   - timeToLive: How long the value exists, at least a millisecond; `nil` for ever. The clock of

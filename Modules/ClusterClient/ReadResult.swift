@@ -26,7 +26,7 @@ public struct ReadResult: Sendable, Equatable {
     /// - Parameter isFromStore: Whether the object was read in this process, so that its memory is only its own record.
     ///   Then a single value is not copied.
     package init(_ object: Object, key: ByteBuffer, wall time: @autoclosure () -> UInt64, isFromStore: Bool = false) {
-        context = ContextToken(object.context, key: key)
+        context = ContextToken(ContextAbridgement.messages.context(of: object), key: key)
         // Most keys have one sibling, which does not expire: that needs neither a clock nor an order.
         if object.siblings.count == 1, case let sibling = object.siblings[0], sibling.expiry == 0,
             let value = StoredValue(sibling, copiesBytes: !isFromStore)
@@ -83,6 +83,7 @@ public struct WriteResult: Sendable, Equatable {
     /// Creates the result of a write that was given this dot.
     package init(_ dot: Dot, of request: PutRequest) {
         self.dot = dot
-        context = ContextToken(request.seeing.following(dot), key: request.key)
+        context = ContextToken(
+            ContextAbridgement.messages.context(following: dot, seeing: request.seeing), key: request.key)
     }
 }

@@ -57,6 +57,7 @@ extension Simulation {
         load.drawStrictQuorums(seed: seed)
         load.drawSessions(seed: seed)
         load.drawValues(seed: seed)
+        load.drawSweeps(seed: seed)
         if cluster.reaping.period != nil {
             // With fewer keys, deletes more often meet an older value.
             (load.hasLastingDeletes, load.unreadKeys) = (true, load.unreadKeys >> Int(seed % 5))
@@ -165,6 +166,12 @@ extension WorkloadOptions {
             sessionClients = 2 + Int(sessions.below(3))
             sessionKeys = 2 + Int(sessions.below(4))
         }
+    }
+
+    /// Draws the sweeping client, which a quarter of the runs have.
+    fileprivate mutating func drawSweeps(seed: UInt64) {
+        var sweeps = SeededGenerator(seed: seed ^ 0x5_3ee9)
+        if sweeps.chance(1, in: 4) { sweptKeys = 8 }
     }
 
     /// Draws whether some writes have preconditions, and whether many values expire after a few seconds. Each is true

@@ -82,6 +82,7 @@ public final class Simulation {
             seed: generator.next())
         // Each node that cannot reach the others accepts up to the limit, and two nodes may join.
         answers.siblingLimit = min(answers.siblingLimit, cluster.siblingLimit * (nodes + 2))
+        answers.plainWritesReplace = cluster.earlierReleases == 0
         sampler = generator.split()
         world.tracer = options.tracer
     }

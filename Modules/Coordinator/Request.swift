@@ -55,7 +55,7 @@ public struct PutRequest: Equatable, Sendable {
     public var key: ByteBuffer
     /// The value with its content type, or a tombstone.
     public var content: Sibling.Content
-    /// The writes that the client has seen: everything that the coordinating owner has, or only those of a context.
+    /// The writes that the client has seen: everything that W replicas have, or only those of a context.
     public var seeing: WriteContext
     /// The condition at the coordinating owner under which the write is applied.
     public var precondition: Precondition
@@ -79,6 +79,12 @@ public struct PutRequest: Equatable, Sendable {
         self.expiry = expiry
         self.returnsObject = returnsObject
         self.options = options
+    }
+
+    /// Whether the write replaces what its coordinator has not seen. One that is meant for an absent or unchanged key
+    /// does not: it becomes a sibling of the values that would have failed its precondition.
+    package var replacesUnseen: Bool {
+        seeing == .everythingHere && (precondition == .none || precondition == .present)
     }
 }
 

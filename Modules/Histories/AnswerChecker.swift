@@ -15,6 +15,9 @@ package struct AnswerChecker: Sendable {
     /// Not after a node has lost writes that it had acknowledged and goes on answering: then a majority may miss them.
     /// A node that is lost for good does no harm, since it does not answer.
     package var keepsSessions = true
+    /// Whether writes without a context must replace what a majority had. Not if one of the replicas is of a release
+    /// that does not report what it has, or has lost writes.
+    package var plainWritesReplace = true
 
     /// Whether nodes replace expired values by tombstones of the same writes before they respond.
     package var hidesExpiredValues = false
@@ -97,6 +100,21 @@ package struct AnswerChecker: Sendable {
             ?? checkCauses(shown, object, history.keys[key])
             ?? (operation.options.sloppy ? nil : checkRegular(object.context, operation, history))
             ?? checkSession(object.context, operation, history)
+            ?? checkOverwritten(object, operation, history.keys[key])
+    }
+
+    /// Checks that the object has no sibling that a write without a context has to have replaced.
+    private func checkOverwritten(_ object: Object, _ operation: Operation, _ key: KeyHistory) -> Violation? {
+        guard plainWritesReplace, isRegular, keepsSessions, let overwritten = operation.overwritten else { return nil }
+        // A tombstone may have been reaped at the owners that the later write has met, and not yet at another.
+        for dot in object.siblings.map(\.dot) where overwritten.contains(dot) && !key.forgotten.contains(dot) {
+            let later = key.writes.firstIndex { $0.outcome == .done && $0.replaces?.contains(dot) ?? false }
+            return Violation(
+                .plainWritesReplace,
+                "a read shows \(dot), which had been acknowledged before a write without a context began",
+                key: key.name, writes: [key.writeOfDot[dot], later].compactMap { $0 })
+        }
+        return nil
     }
 
     /// Checks the object that a coordinator returns with an acknowledgement: it has the write, and its other siblings
@@ -118,7 +136,7 @@ package struct AnswerChecker: Sendable {
         )
     }
 
-    /// Checks that each dot belongs to one write, and each write has one dot.
+    /// Checks that each dot belongs to one write, and each write has one dot, or two if it is blind.
     private func note(_ dot: Dot, of write: Int, _ key: Int, in history: inout History) -> Violation? {
         let name = history.keys[key].name
         let known = history.keys[key].writes[write]
@@ -127,22 +145,27 @@ package struct AnswerChecker: Sendable {
                 .refusedIsNotWritten, "write \(write) was refused as not applied, and is there as \(dot)", key: name,
                 writes: [write])
         }
-        if let other = known.dot, other != dot {
+        if let other = known.dot, other != dot, !known.isBlind || known.otherDot ?? dot != dot {
             return Violation(.dotsUnique, "write \(write) is both \(other) and \(dot)", key: name, writes: [write])
         }
         if let other = history.keys[key].writeOfDot[dot], other != write {
             return Violation(
                 .dotsUnique, "\(dot) is both write \(other) and write \(write)", key: name, writes: [other, write])
         }
-        history.keys[key].writes[write].dot = dot
+        if known.dot ?? dot == dot {
+            history.keys[key].writes[write].dot = dot
+        } else {
+            history.keys[key].writes[write].otherDot = dot
+        }
         history.keys[key].writeOfDot[dot] = write
         return nil
     }
 
     /// Checks that no sibling had seen another, and that none was replaced by a write that the object knows.
-    private func checkConcurrent(_ shown: [Int], _ object: Object, _ key: KeyHistory) -> Violation? {
+    private func checkConcurrent(_ all: [Int], _ object: Object, _ key: KeyHistory) -> Violation? {
+        let shown = all.filter { !key.writes[$0].isRepeated }
         for first in shown {
-            for second in shown where key.writes[second].past.contains(first) {
+            for second in all where key.writes[second].past.contains(first) {
                 return Violation(
                     .siblingsConcurrent, "write \(second) had seen write \(first), and both are siblings",
                     key: key.name, writes: [first, second])

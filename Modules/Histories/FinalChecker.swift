@@ -36,7 +36,13 @@ package struct FinalChecker: Sendable {
                     invariant, "write \(number) (\(dot)) was acknowledged, and no owner knows of it", key: key.name,
                     writes: [number])
             }
-            if !shown.contains(number), !key.forgottenSiblings.contains(dot), !isReplaced(number, key, context) {
+            // Reaping may replace the last tombstone by one of its own, which no client has written.
+            let isDead = write.value == nil || write.timeToLive > 0
+            let isRestamped =
+                isDead && (key.forgotten.contains(dot) || object?.siblings.contains(where: \.isRestamped) ?? false)
+            if !shown.contains(number), !key.forgottenSiblings.contains(dot), !isRestamped,
+                !isReplaced(number, key, context)
+            {
                 return Violation(
                     invariant,
                     "write \(number) (\(dot)) was acknowledged, no owner has it, and no write that had seen it is known",
@@ -47,7 +53,7 @@ package struct FinalChecker: Sendable {
                     invariant, "element \(number) was added and acknowledged, and is in no sibling", key: key.name,
                     writes: [number])
             }
-            for one in write.past.intersection(shown).elements {
+            for one in write.past.intersection(shown).elements where !key.writes[one].isRepeated {
                 return Violation(
                     .overwrittenStaysGone,
                     "write \(number) was acknowledged and had replaced write \(one), which is there", key: key.name,
@@ -58,7 +64,7 @@ package struct FinalChecker: Sendable {
     }
 
     /// Whether the write was replaced: by a write whose client had seen it, or by a blind write that may have come
-    /// later.
+    /// later. Any write may replace a delete or an expired value, to stay within the limits.
     private func isReplaced(_ number: Int, _ key: KeyHistory, _ context: CausalContext) -> Bool {
         // Later writes first, because it was nearly always one of the next.
         key.writes.indices[(number + 1)...].contains { hasReplaced(number, by: $0, key, context) }
@@ -67,8 +73,13 @@ package struct FinalChecker: Sendable {
 
     /// By index, because copying each write would take longer than the check.
     private func hasReplaced(_ number: Int, by other: Int, _ key: KeyHistory, _ context: CausalContext) -> Bool {
-        guard key.writes[other].outcome != .notApplied, key.writes[other].dot.map({ context.contains($0) }) ?? true
-        else { return false }
+        guard key.writes[other].outcome != .notApplied, key.writes[other].mayBe(in: context) else { return false }
+        let lifetime = Int64(key.writes[number].timeToLive) * 1_000_000
+        if key.writes[number].value == nil || lifetime > 0,
+            key.writes[other].ended > key.writes[number].began + lifetime
+        {
+            return true
+        }
         return key.writes[other].past.contains(number)
             || key.writes[number].dot.map { key.writes[other].unnamed.contains($0) } ?? false
             || key.writes[other].isBlind && key.writes[other].ended > key.writes[number].began

@@ -40,6 +40,8 @@ package struct Operation: Sendable {
     package var shown: [Int] = []
     /// For a read: the strict writes that it must find, because enough replicas had acknowledged them before it began.
     var settled: CausalContext?
+    /// For a strict read of a majority: the writes that it must not show (``KeyHistory/overwritten``).
+    var overwritten: CausalContext?
     /// For a strict read of a majority: what its client's session must find.
     var session: Session?
     package var failure: RequestFailure?
@@ -58,14 +60,20 @@ package struct Write: Sendable {
     let unnamed: CausalContext
     /// The context that it was sent with.
     var context = CausalContext()
-    /// Whether it replaces everything that its coordinator has; clients do not know what that was.
+    /// Whether it was sent without a context. Clients do not know all that it replaces.
     package let isBlind: Bool
+    /// For a strict write to a majority without a context: such writes, with or without one, that had been acknowledged
+    /// before it began.
+    var replaces: CausalContext?
     /// For a set: its elements.
     let elements: WriteSet
     package let began: Int64
     package var ended = Int64.max
     package var outcome = Outcome.pending
+    /// The dot of its response, or else the first that a read has shown.
     package var dot: Dot?
+    /// Another dot under which it was seen. A blind write is made a second time if its coordinator was stale.
+    var otherDot: Dot?
     /// Whether it was written to a quorum of owners and holders, without fallbacks.
     package var isStrict = false
     /// The time to live of its value in milliseconds; 0 if it does not expire.
@@ -82,6 +90,14 @@ package struct Write: Sendable {
     package var copies: Int
     /// For session clients: the session in which it was written, by session key.
     var session: [Session] = []
+
+    /// Whether it was seen under two dots. Then a write that has seen one of them need not have replaced the other.
+    var isRepeated: Bool { otherDot != nil }
+
+    /// Returns whether a context has one of its dots, or may have it because none is known.
+    func mayBe(in context: CausalContext) -> Bool {
+        (dot.map(context.contains) ?? true) || (otherDot.map(context.contains) ?? false)
+    }
 }
 
 /// How clients use a key.
@@ -98,6 +114,8 @@ package enum KeyModel: String, Sendable {
     case strictSession
     /// The same, but fallbacks count.
     case sloppySession
+    /// Written strictly and without a context whenever a node stops or starts.
+    case swept
 
     /// The models of the keys that all clients read.
     static let visited: [KeyModel] = [.register, .set, .singleWriter]
@@ -114,6 +132,8 @@ package struct KeyHistory: Sendable {
     package internal(set) var writeOfDot: [Dot: Int] = [:]
     /// The dots of strict writes that at least one replica had acknowledged, then those of at least two, and so on.
     private var settled: [CausalContext] = []
+    /// The writes that acknowledged writes without a context have to have replaced (``Write/replaces``).
+    var overwritten = CausalContext()
     /// The writes that the cluster was allowed to forget, such as those that a reaped tombstone knew. Every copy counts
     /// as knowing them.
     package private(set) var forgotten = CausalContext()

@@ -21,14 +21,15 @@ public struct Invariant: Hashable, Sendable, CustomStringConvertible {
     package static let ofHistories: [Invariant] = [
         .nothingInvented, .dotsUnique, .refusedIsNotWritten, .siblingsConcurrent, .overwrittenStaysGone,
         .causesAreKnown, .preconditionsHold, .bounded, .valuesEndInTime, .readsRegular, .monotonicReads,
-        .readYourWrites,
-        .writesFollowReads, .monotonicWrites, .linearizable, .acknowledgedIsPresent, .survivesLoss,
+        .readYourWrites, .writesFollowReads, .monotonicWrites, .plainWritesReplace, .linearizable,
+        .acknowledgedIsPresent, .survivesLoss,
     ]
 }
 
 extension Invariant {
     package static let nothingInvented = Invariant("nothingInvented", "reads show only values that a client wrote")
-    package static let dotsUnique = Invariant("dotsUnique", "no dot is issued twice, and no write has two dots")
+    package static let dotsUnique = Invariant(
+        "dotsUnique", "no dot is issued twice, and a write has one dot, or at most two if it has no context")
     package static let refusedIsNotWritten = Invariant(
         "refusedIsNotWritten", "a write that was reported as not applied is never seen")
     package static let siblingsConcurrent = Invariant("siblingsConcurrent", "no sibling had seen another")
@@ -55,6 +56,10 @@ extension Invariant {
         "writesFollowReads", "a client that has read a write finds all that the writer had read before it, of any key")
     package static let monotonicWrites = Invariant(
         "monotonicWrites", "a client that has read a write finds all that the writer had written before it, to any key")
+    package static let plainWritesReplace = Invariant(
+        "plainWritesReplace",
+        "a strict write to a majority without a context replaces every such write that was acknowledged before it began"
+    )
     package static let linearizable = Invariant(
         "linearizable", "a register with one writer is linearizable if it is read and written with strict majorities")
     package static let acknowledgedIsPresent = Invariant(

@@ -30,11 +30,13 @@ extension Workload {
         options.sloppy = false
         options.timeout = self.options.timeout
         let number = begin(.read, auditor, key, node, options, cluster)
+        history.operations[number].overwritten = history.keys[key].overwritten
         cluster.submit(.get(GetRequest(key: history.keys[key].key, options: options)), operation: number, to: node)
     }
 
     mutating func read(_ client: Int, _ key: Int, _ node: Int, strict: Bool, _ cluster: some ClusterUnderTest) {
-        let options = requestOptions(for: key, strict: strict)
+        var options = requestOptions(for: key, strict: strict)
+        options.primaryRead = drawPrimaryRead()
         if strict {
             count(.strictRead)
         }
@@ -42,6 +44,7 @@ extension Workload {
         if options.isAtomicRead(of: replicas) {
             let known = clients[client].knowledge[key]
             history.operations[number].session = sessionClients.contains(client) ? known.session : known.strictSession
+            history.operations[number].overwritten = history.keys[key].overwritten
         }
         history.operations[number].settled = history.keys[key].settled(
             meeting: (options.read ?? .quorum).resolved(owners: replicas), of: replicas)
@@ -54,7 +57,7 @@ extension Workload {
     ) {
         var options = requestOptions(for: key, strict: strict)
         let number = history.keys[key].writes.count
-        let (precondition, returnsObject) = drawConditions(of: number, key, seeing, &options)
+        let (precondition, returnsObject) = drawConditions(of: number, key, seeing, by: client, &options)
         var value: ByteBuffer?
         var elements = WriteSet()
         if !isDelete {
@@ -100,6 +103,10 @@ extension Workload {
                 isStrict: !options.sloppy && options.write != .one, timeToLive: timeToLive,
                 copies: (options.write ?? .quorum).resolved(owners: replicas), session: session(of: client)))
         history.keys[key].writes[number].precondition = precondition
+        if isBlind, [.none, .present].contains(precondition), options.isMajorityWrite(of: replicas) {
+            history.keys[key].writes[number].replaces = history.keys[key].settled(
+                meeting: QuorumSize.quorum.resolved(owners: replicas), of: replicas)
+        }
         let content: Sibling.Content = value.map { .value($0, contentType: "text/plain") } ?? .tombstone
         cluster.submit(
             .put(
@@ -114,7 +121,7 @@ extension Workload {
     ///
     /// It has a generator of its own, so that the other draws are the same in all runs.
     private mutating func drawConditions(
-        of write: Int, _ key: Int, _ seeing: WriteContext, _ options: inout RequestOptions
+        of write: Int, _ key: Int, _ seeing: WriteContext, by client: Int, _ options: inout RequestOptions
     ) -> (Precondition, returnsObject: Bool) {
         guard self.options.hasConditions else { return (.none, false) }
         var generator = SeededGenerator(seed: seed ^ 0xc0_4d17 ^ UInt64(key) << 32 ^ UInt64(write) << 8)
@@ -127,10 +134,23 @@ extension Workload {
             case .seen(let context) where !context.isEmpty: precondition = .unchanged(since: context)
             default: precondition = generator.chance(1, in: 2) ? .absent : .present
             }
+            if seeing == .everythingHere, let known = clients[client].knowledge[key].context, !known.isEmpty,
+                generator.chance(1, in: 3)
+            {
+                precondition = .unchanged(since: known)
+            }
             count(.conditionalWrite)
         }
+        if options.primaryWrite != nil, generator.chance(1, in: 2) { options.primaryWrite = .quorum }
         if returnsObject { count(.returnedObject) }
         return (precondition, returnsObject)
+    }
+
+    /// Draws PR of the next read, with a generator of its own.
+    private func drawPrimaryRead() -> QuorumSize? {
+        guard options.hasConditions else { return nil }
+        var generator = SeededGenerator(seed: seed ^ 0x9_4ead ^ UInt64(history.operations.count) << 24)
+        return generator.chance(1, in: 4) ? (generator.chance(1, in: 2) ? .one : .quorum) : nil
     }
 
     /// Returns the time to live of a value in a run of short lives, in milliseconds; 0 if it does not expire.

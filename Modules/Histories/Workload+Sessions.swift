@@ -9,7 +9,7 @@ import StateMachines
 /// at once by a read of the same key at another node, which may be behind.
 extension Workload {
     /// The numbers of the session clients.
-    package var sessionClients: Range<Int> { auditor + 1..<clients.count }
+    package var sessionClients: Range<Int> { auditor + 1..<auditor + 1 + options.sessionClients }
 
     /// The keys that session clients read and write.
     package var sessionKeys: Range<Int> { history.keys.count - options.sessionKeys..<history.keys.count }
@@ -45,7 +45,7 @@ extension Workload {
         clients[client].followUp = clients[client].generator.chance(1, in: 2) ? .read : .nothing
     }
 
-    private func isStrict(_ key: Int) -> Bool { history.keys[key].model == .strictSession }
+    private func isStrict(_ key: Int) -> Bool { history.keys[key].model != .sloppySession }
 
     /// Returns any node but the one that it asked last, if there is another.
     private mutating func nextNode(for client: Int, _ cluster: some ClusterUnderTest) -> Int? {

@@ -61,6 +61,7 @@ package struct Workload {
     /// Whether clients send no new requests.
     package var isStopped = false
     var clients: [Client]
+    var sweep = Sweep()
     let padding: ByteBuffer
     let largePadding: ByteBuffer
     private let isOmitted: @Sendable (_ client: Int, _ turn: Int) -> Bool
@@ -86,6 +87,9 @@ package struct Workload {
         for index in 0..<options.unreadKeys {
             history.keys.append(KeyHistory(name: "unread-\(index)", model: .unread, hash: options.hash))
         }
+        for index in 0..<options.sweptKeys {
+            history.keys.append(KeyHistory(name: "swept-\(index)", model: .swept, hash: options.hash))
+        }
         // The name decides the partition, so another name would change all runs of a seed.
         for index in 0..<options.sessionKeys {
             history.keys.append(
@@ -94,7 +98,8 @@ package struct Workload {
                 ))
         }
         let knowledge = Array(repeating: Knowledge(), count: history.keys.count)
-        clients = Array(repeating: Client(knowledge: knowledge), count: options.clients + 1 + options.sessionClients)
+        let clientCount = options.clients + 1 + options.sessionClients + min(options.sweptKeys, 1)
+        clients = Array(repeating: Client(knowledge: knowledge), count: clientCount)
         for client in clients.indices {
             clients[client].generator = SeededGenerator(seed: seed ^ UInt64(client) << 32)
         }
@@ -144,6 +149,10 @@ package struct Workload {
             pause(client, in: cluster)
             return
         }
+        guard client != sweepingClient else {
+            turnInSweep(client, in: cluster)
+            return
+        }
         guard !sessionClients.contains(client) else {
             turnInSession(client, in: cluster)
             return
@@ -176,13 +185,13 @@ package struct Workload {
             write(client, key, node, .seen(known.context ?? CausalContext()), past: known.past, strict: true, cluster)
         case .singleWriter:
             read(client, key, node, strict: clients[client].generator.chance(2, in: 3), cluster)
-        case .strictSession, .sloppySession:
-            preconditionFailure("client \(client) has drawn \(history.keys[key].name), a key of session clients")
+        case .strictSession, .sloppySession, .swept:
+            preconditionFailure("client \(client) has drawn \(history.keys[key].name), a key of other clients")
         }
     }
 
     private mutating func anyKey(for client: Int) -> Int {
-        let count = history.keys.count - options.unreadKeys - options.sessionKeys
+        let count = history.keys.count - options.unreadKeys - options.sweptKeys - options.sessionKeys
         if options.unreadKeys > 0, clients[client].generator.chance(1, in: 8) || count == 0 {
             return count + Int(clients[client].generator.below(UInt64(options.unreadKeys)))
         }
@@ -237,6 +246,7 @@ package struct Workload {
 
     mutating func pause(_ client: Int, in cluster: some ClusterUnderTest) {
         guard !isStopped else { return }
+        guard client != sweepingClient else { return cluster.setTimer(.turn(client: client), after: sweepPause) }
         let hurry = cluster.loadFactor * (sessionClients.contains(client) ? 4 : 1)
         let longest = max(options.pause * slowdown / hurry, 1_000_000)
         cluster.setTimer(.turn(client: client), after: clients[client].generator.logUniform(1_000_000...longest))

@@ -16,6 +16,8 @@ package struct WorkloadOptions: Sendable {
     package var sessionClients = 0
     /// How many keys the session clients have. The first, third and so on are read and written strictly.
     package var sessionKeys = 0
+    /// How many keys the sweeping client has (``Workload/Sweep``); without any, there is no such client.
+    package var sweptKeys = 0
     /// The longest pause of a client after a response, in nanoseconds. The shortest is a millisecond. Each order of
     /// magnitude is equally likely, so requests come in bursts.
     package var pause: Int64 = 1_600_000_000
@@ -41,7 +43,7 @@ package struct WorkloadOptions: Sendable {
     package var largeValueRarity: UInt64 = 0
     /// The hash function of the cluster.
     package var hash = KeyHash.murmur3
-    /// Whether some writes have preconditions, PW or DW, or return the object.
+    /// Whether some writes have preconditions, PW or DW, or return the object, and some reads have PR.
     package var hasConditions = false
     /// Whether DW can be met: the nodes sync their writes.
     package var isDurable = true

@@ -57,6 +57,9 @@
     /// A write is sent to a second coordinator when the first one is lost, although that one may have applied it
     /// (riak_kv#1754).
     case unknownWriteIsRetried
+    /// A write without a context replaces only what its coordinator has, so a delete at an owner that has just
+    /// returned leaves the value.
+    case staleCoordinatorIsTrusted
     /// A request that finds too few nodes gets no response (this project's predecessor in Go).
     case tooFewNodesAreWaitedFor
     /// A replica serves requests that were made under a different view of its partition (riak_kv#1754).

@@ -5,6 +5,14 @@ import Testing
 
 /// Reading and writing one copy.
 @Suite struct ObjectTests {
+    @Test func `a replica reports live and replaced dots that a write lacks, but not its coordinator's later ones`() {
+        let write = Object([("a", 2, ["new"]), ("b", 1, [])])
+        #expect(Object([("a", 1, ["old"]), ("b", 1, [])]).unseen(by: write) == nil)
+        #expect(Object([("a", 3, ["later"]), ("b", 1, [])]).unseen(by: write) == nil)
+        #expect(Object([("b", 2, ["live"])]).unseen(by: write) == Object([("b", 2, [])]))
+        #expect(Object([("a", 3, ["later"]), ("c", 1, [])]).unseen(by: write) == Object([("a", 2, []), ("c", 1, [])]))
+    }
+
     static func sibling(
         _ name: Character, at milliseconds: UInt64, expiry: UInt64 = 0, _ content: Sibling.Content
     ) -> Sibling {

@@ -25,6 +25,28 @@ import Testing
         #expect(builder.read(Builder.object([(Builder.dot(1, epoch: 2), write: 1)])) == nil)
     }
 
+    @Test func `a write without a context may have two dots, but not three`() {
+        var builder = Builder()
+        builder.write(dot: Builder.dot(1), isBlind: true)
+        #expect(builder.read(Builder.object([(Builder.dot(2), write: 0)])) == nil)
+        #expect(builder.read(Builder.object([(Builder.dot(1), write: 0)])) == nil)
+        #expect(builder.read(Builder.object([(Builder.dot(3), write: 0)])) == .dotsUnique)
+    }
+
+    @Test func `a value that a write without a context has not replaced is found`() {
+        let (old, new) = (Builder.dot(1), Builder.dot(1, epoch: 2))
+        var builder = Builder()
+        builder.write(dot: old)
+        builder.write(dot: new, isBlind: true)
+        let number = builder.operation(.read)
+        builder.history.operations[number].overwritten = CausalContext([old])
+        func check(_ object: Object) -> Invariant? {
+            AnswerChecker().check(.found(object), to: number, in: &builder.history)?.invariant
+        }
+        #expect(check(Builder.object([(new, write: 1)])) == nil)
+        #expect(check(Builder.object([(old, write: 0), (new, write: 1)])) == .plainWritesReplace)
+    }
+
     @Test func `a write that was reported as not applied is found`() {
         var builder = Builder()
         builder.write(outcome: .notApplied)

@@ -153,6 +153,8 @@ extension KeyTrace {
 
     private func text(of response: ReplicaResponse) -> String {
         switch response {
+        case .copy(let report?) where report.siblings.isEmpty:
+            "stored, but I also knew " + report.context.vector.entries.map(name(of:)).joined(separator: ", ")
         case .copy(let object): object.map { text(of: $0) } ?? "no copy"
         case .stored(let isDurable): isDurable ? "stored on disk" : "stored in memory"
         case .coordinated(let response, _): text(of: response)

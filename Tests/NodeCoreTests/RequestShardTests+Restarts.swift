@@ -8,11 +8,43 @@ import Testing
 
 extension RequestShardTests {
     private static func merges(_ effects: [ShardEffect]) -> [CallID] {
-        effects.compactMap { if case .store(let call, .merge) = $0 { call } else { nil } }
+        effects.compactMap { effect in
+            switch effect {
+            case .store(let call, .merge): call
+            case .store(let call, .write(let write)) where write.recovered != nil: call
+            default: nil
+            }
+        }
     }
 
     private static func calls(_ effects: [ShardEffect]) -> [CallID] {
         effects.compactMap { if case .send(.store, _, let call) = $0 { call } else { nil } }
+    }
+
+    @Test func `after a restart, the coordinator's own copy reports again, because it may have become a holder`() throws
+    {
+        var run = try Run()
+        let (own, others, _) = try run.beginWrite()
+        _ = run.receive(.committed(own, nil))
+        _ = run.receive(.replicaResponse(others[0], .differentView(.zero)))
+        let again = run.wait(.milliseconds(100))
+        let merge = try #require(Self.merges(again).first)
+        var pulled = Object()
+        let dot = pulled.write(
+            .tombstone, timestamp: .zero, seeing: .everythingHere, as: ActorID(node: Self.ids[1], epoch: 1))
+        var effects = run.receive(.prepared(merge, .written(object: pulled, dot: dot)))
+        effects += run.receive(.committed(merge, nil))
+        effects += run.receive(.replicaResponse(try #require(Self.calls(again).first), .stored(durable: true)))
+        guard effects.count == 1, case .store(let second, .write(let write)) = effects[0],
+            case .seen(let seen) = write.seeing
+        else {
+            Issue.record("there is no second write, but \(effects)")
+            return
+        }
+        #expect(seen.contains(dot))
+        // The first write has taken effect, so a rejection of the second must not invite a retry.
+        let failures = Self.replies(run.receive(.prepared(second, .refused(.busy)))).map(\.failure?.outcome)
+        #expect(failures == [.unknown])
     }
 
     @Test func `a write that its store has rejected counts again after a restart`() throws {

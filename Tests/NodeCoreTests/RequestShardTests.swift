@@ -117,7 +117,7 @@ import Testing
         // The write restarts, and the object is passed to the store again.
         let again = run.wait(.milliseconds(30))
         let merges: [CallID] = again.compactMap { effect in
-            if case .store(let call, .merge) = effect { call } else { nil }
+            if case .store(let call, .write) = effect { call } else { nil }
         }
         let own = try #require(merges.first)
         var effects = run.receive(.prepared(own, .refused(.busy)))

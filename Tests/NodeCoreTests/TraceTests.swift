@@ -26,6 +26,32 @@ import VirtualDisk
             """)
     }
 
+    @Test func `a put at a stale coordinator`() throws {
+        let trace = try KeyTrace(nodes: 3)
+        trace.crash("a")
+        trace.run(.seconds(5))
+        trace.put("apples", to: "b")
+        trace.run(.seconds(1))
+        let b = try #require(trace.cluster.hosts[trace.host("b")].node)
+        for hint in try b.reader.hints(for: trace.cluster.hosts[trace.host("a")].id, from: 0, limit: 1).hints {
+            _ = b.store.prepare(
+                .dropHint(recipient: hint.recipient, token: hint.token, key: hint.key, sequence: hint.sequence), wall: 0
+            )
+        }
+        try b.store.commit()
+        try trace.start("a")
+        trace.run(.seconds(10))
+        trace.skip()
+        trace.put("pears", to: "a")
+        trace.run(.seconds(1))
+        try trace.expect(
+            matches: "stale-coordinator",
+            """
+            The first owner, a, has missed a write. It coordinates a write without a context, which has to replace that
+            one. The other owners report what the object lacked, so a writes once more before it responds.
+            """)
+    }
+
     @Test func `a put to a fallback`() throws {
         let trace = try KeyTrace(nodes: 4)
         trace.crash("c")

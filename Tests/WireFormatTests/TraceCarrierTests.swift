@@ -1,10 +1,25 @@
 import Causality
 import Coordinator
+import Ring
 import StateMachines
 import Testing
 import WireFormat
 
 @Suite struct TraceCarrierTests {
+    @Test func `the question for unseen writes is an empty field between the generation and the trace`() throws {
+        var view = PlacementView(epoch: .zero, fingerprint: 1)
+        func request() -> ReplicaRequest {
+            .store(key: ByteBuffer(string: "k"), object: Object(), purpose: .write(view), generation: ReapGeneration(2))
+        }
+        var (without, bytes) = (ByteBuffer(), ByteBuffer())
+        request().encode(into: &without)
+        view.asksForUnseen = true
+        request().encode(into: &bytes)
+        #expect(Array(bytes.readableBytesView) == Array(without.readableBytesView) + [19, 0, 0])
+        carrier.encodeField(into: &bytes)
+        #expect(try ReplicaRequest(decoding: &bytes) == request())
+    }
+
     private let get = Request.get(GetRequest(key: ByteBuffer(string: "k")))
 
     private var carrier: TraceCarrier {

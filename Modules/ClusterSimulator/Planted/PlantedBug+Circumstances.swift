@@ -33,6 +33,7 @@ extension PlantedBug {
         case .newerHintIsDropped: Circumstances(faults: [.failedSync, .lateControl], seconds: 300)
         case .valueIsNotChecked: Circumstances(faults: [.rot, .misdirectedWrite])
         case .lateWritesAreApplied: Circumstances(faults: [.slowDisk, .clogging, .longPause])
+        case .staleCoordinatorIsTrusted: Circumstances(faults: [.kill, .powerCut])
         case .staleRingIsAccepted: Circumstances(faults: [.join, .weight, .stalledControl])
         case .formerHoldersAreNotCounted: Circumstances(faults: [.weight, .lateControl, .kill], seconds: 180)
         case .holderLetsGoTooEarly:

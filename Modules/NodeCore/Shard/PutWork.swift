@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import Hashing
+import PlantedBugs
 import StateMachines
 import Storage
 
@@ -17,6 +18,11 @@ struct ReceivedPut {
     /// Whether another node has forwarded the write to this one. If this node rejects it, that node looks for another
     /// coordinator.
     let isFromPeer: Bool
+    /// If this is the second write of a ``PlainWrite``, the timestamp of the first.
+    var firstTimestamp: HybridTimestamp?
+
+    /// Whether this is the second write of a ``PlainWrite``. The first has taken effect, whatever becomes of this one.
+    var isSecond: Bool { firstTimestamp != nil }
 }
 
 /// A write that this node coordinates.
@@ -30,6 +36,7 @@ struct PutWork {
     var coordination: PutCoordination
     /// The object that the local store made for the write, and the write's dot.
     var prepared: (object: Object, dot: Dot)?
+    var plain = PlainWrite()
     var isCommitted = false
     /// Whether the local store has rejected the object that it made earlier, when the write was restarted under another
     /// view. Its next commit does not contain the object then.
@@ -40,4 +47,7 @@ struct PutWork {
     var isStale = false
     /// The nodes that rejected the write before, when they were asked to coordinate it.
     let rejectedBy: PositionSet
+
+    /// Whether replicas have to report what the object lacks (``PlainWrite``).
+    var needsReports: Bool { put.request.replacesUnseen && !PlantedBug.staleCoordinatorIsTrusted.isPlanted }
 }

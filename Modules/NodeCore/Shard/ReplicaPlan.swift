@@ -53,6 +53,12 @@ struct ReplicaPlan {
         return map.fallbacks & map.reachable
     }
 
+    /// Returns the position of this node, for which it adds the fallbacks if necessary; `nil` if it is not a member.
+    mutating func addOwnPosition(down: DownNodes) -> Int? {
+        if ownPosition == nil { addFallbacks(down: down) }
+        return ownPosition
+    }
+
     func node(at position: Int) -> NodeID {
         view.id(of: position < replicas.count ? replicas[position] : fallbacks[position - replicas.count])
     }

@@ -62,15 +62,23 @@ extension RequestShard {
         let step = puts.change(slot) { $0.coordination.begin() }
         apply(step, of: slot, at: now, into: &effects)
         guard puts[slot] != nil else { return }
-        effects.emit(
-            .store(
-                CallID(.puts, slot, position: own),
-                .write(
-                    ClientWrite(
-                        token: put.token.value, key: request.key, content: request.content, seeing: request.seeing,
-                        precondition: request.precondition, expiry: request.expiry, recovered: recovered?.object,
-                        generation: work.generation, latest: put.latest))))
+        var write = ClientWrite(
+            token: put.token.value, key: request.key, content: request.content, seeing: request.seeing,
+            precondition: request.precondition, expiry: request.expiry, recovered: recovered?.object,
+            generation: work.generation, latest: put.latest)
+        if let timestamp = put.firstTimestamp { write.stage = .second(timestamp) }
+        effects.emit(.store(CallID(.puts, slot, position: own), .write(write)))
         reportIfNotOwner(put.token, into: &effects)
+    }
+
+    /// Coordinates the second write of a ``PlainWrite``, under the current view. No other node can take it over.
+    mutating func coordinate(second put: ReceivedPut, at now: Instant, into effects: inout Effects<ShardEffect>) {
+        var plan = ReplicaPlan(view: view, token: put.token, down: down)
+        guard let own = plan.addOwnPosition(down: down) else {
+            fail(unavailable(put.request, plan), put, at: now, into: &effects)
+            return
+        }
+        coordinate(put, plan, as: own, at: now, into: &effects)
     }
 
     /// Handles the local store's result: the object with the new dot, which is now sent to the other replicas, or the
@@ -81,7 +89,11 @@ extension RequestShard {
         guard let work = puts[call.slot], call.position == work.own else { return }
         switch operation {
         case .written(let object, let dot):
-            guard work.prepared == nil else { return }
+            guard work.prepared == nil else {
+                // The write was restarted under another view, and the local copy has reported like any other.
+                puts.change(call.slot) { $0.plain.note(object) }
+                return
+            }
             let step = puts.change(call.slot) { work in
                 work.prepared = (object, dot)
                 return work.coordination.prepared()
@@ -92,6 +104,10 @@ extension RequestShard {
                 let step = puts.change(call.slot) { $0.coordination.acknowledge(work.own, isDurable: isDurable) }
                 apply(step, of: call.slot, at: now, into: &effects)
             }
+        case .refused(let refusal) where work.put.isSecond && work.prepared == nil:
+            puts.remove(call.slot)
+            let failure = Self.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)
+            fail(failure, work.put, at: now, into: &effects)
         case .refused(.tooLate) where work.put.isFromPeer:
             puts.remove(call.slot)
             effects.emit(.answerPeer(.tooLate(time(at: now)), to: work.put.caller))

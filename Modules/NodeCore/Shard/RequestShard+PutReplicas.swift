@@ -34,13 +34,20 @@ extension RequestShard {
         case .stored(let isDurable):
             let step = puts.change(call.slot) { $0.coordination.acknowledge(call.position, isDurable: isDurable) }
             apply(step, of: call.slot, at: now, into: &effects)
+        case .copy(let report?):
+            // Durability does not matter: if this counts towards the quorum, a second write follows.
+            let step = puts.change(call.slot) { work in
+                work.plain.note(report)
+                return work.coordination.acknowledge(call.position, isDurable: true)
+            }
+            apply(step, of: call.slot, at: now, into: &effects)
         case .differentView:
             guard let work = puts[call.slot] else { return }
             effects.emit(.observe(.disagreed))
             effects.emit(.exchangeNeeded(with: work.plan.node(at: call.position)))
             puts.change(call.slot) { $0.isStale = true }
             puts.setAlarm(retryTime(of: work.put.began, before: work.put.deadline, now: now), of: call.slot)
-        case .busy, .failed, .damaged, .copy, .coordinated, .tooLate, .time:
+        case .busy, .failed, .damaged, .copy(nil), .coordinated, .tooLate, .time:
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         }
     }
@@ -83,10 +90,7 @@ extension RequestShard {
             return
         }
         var plan = ReplicaPlan(view: view, token: work.put.token, down: down)
-        if plan.ownPosition == nil {
-            plan.addFallbacks(down: down)
-        }
-        guard let own = plan.ownPosition else {
+        guard let own = plan.addOwnPosition(down: down) else {
             // This node has left, and is not even a fallback of the partition now. Its copy is a stray, which is sent
             // to the owners.
             let step = puts.change(slot) { $0.coordination.expire() }
@@ -104,19 +108,17 @@ extension RequestShard {
         guard let slot = puts.insert(again, alarm: alarm) else { return }
         let step = puts.change(slot) { $0.coordination.resume() }
         apply(step, of: slot, at: now, into: &effects)
-        if work.isCommitted {
+        if work.isCommitted, !work.needsReports {
             let isDurable = configuration.isDurable
             let step = puts.change(slot) { $0.coordination.acknowledge(own, isDurable: isDurable) }
             apply(step, of: slot, at: now, into: &effects)
-        } else if puts[slot] != nil {
+        } else if puts[slot] != nil, let object = work.prepared?.object {
             // The store will report the commit for the old slot, which is ignored. Merging the same object again gives
-            // a report for the new one.
-            effects.emit(
-                .store(
-                    CallID(.puts, slot, position: own),
-                    .merge(
-                        token: work.put.token.value, key: work.put.request.key,
-                        object: work.prepared?.object ?? Object(), generation: work.generation)))
+            // a report for the new one. And if this node has only now become a holder, it may have more than it had.
+            let merge = StoreOperation(
+                merging: object, token: work.put.token.value, key: work.put.request.key, generation: work.generation,
+                reportsUnseen: work.needsReports)
+            effects.emit(.store(CallID(.puts, slot, position: own), merge))
             reportIfNotOwner(work.put.token, into: &effects)
         }
     }

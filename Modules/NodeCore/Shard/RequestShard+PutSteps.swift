@@ -15,8 +15,11 @@ extension RequestShard {
         if let object = work.prepared?.object {
             let key = work.put.request.key
             for position in step.send {
+                var placement = work.plan.placement
+                // Releases without leases do not skip unknown fields either.
+                placement.asksForUnseen = work.needsReports && work.plan.understandsLeases(at: position)
                 let request = ReplicaRequest.store(
-                    key: key, object: object, purpose: .write(work.plan.placement), generation: work.generation)
+                    key: key, object: object, purpose: .write(placement), generation: work.generation)
                 effects.emit(
                     .send(request, to: work.plan.node(at: position), call: CallID(.puts, slot, position: position)))
             }
@@ -37,13 +40,18 @@ extension RequestShard {
                 }
             }
         }
-        if let outcome = step.reply {
-            let response = response(for: outcome, of: work)
-            latencies.record(since: work.put.began, at: now, into: &effects)
-            reply(response, to: work.put, at: now, into: &effects)
-        }
         if step.isFinished {
             puts.remove(slot)
+        }
+        guard let outcome = step.reply else { return }
+        if outcome == .written, let object = work.prepared?.object,
+            let second = work.plain.second(after: work.put, made: object)
+        {
+            // The first write keeps its entry until its other replicas have answered or got their hints.
+            coordinate(second: second, at: now, into: &effects)
+        } else {
+            latencies.record(since: work.put.began, at: now, into: &effects)
+            reply(response(for: outcome, of: work), to: work.put, at: now, into: &effects)
         }
     }
 
@@ -51,6 +59,10 @@ extension RequestShard {
     private func reply(
         _ response: Response, to put: ReceivedPut, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
+        var response = response
+        if put.isSecond, case .failed(let failure) = response, failure.outcome == .notApplied {
+            response = .failed(failure.afterFirstWrite)
+        }
         if put.isFromPeer {
             effects.emit(.answerPeer(.coordinated(response, at: time(at: now)), to: put.caller))
         } else {

@@ -11,6 +11,8 @@ import Storage
 struct ServedWork {
     let caller: Caller
     let began: Instant
+    /// What the object of a write without a context has lacked (``PlainWrite``).
+    var unseen: Object?
 }
 
 extension RequestShard {
@@ -40,7 +42,9 @@ extension RequestShard {
                 return
             }
             guard let slot = accept(caller, at: now, into: &effects) else { return }
-            let merge = StoreOperation.merge(token: token.value, key: key, object: object, generation: generation)
+            let isPlain = if case .write(let placement) = purpose { placement.asksForUnseen } else { false }
+            let merge = StoreOperation(
+                merging: object, token: token.value, key: key, generation: generation, reportsUnseen: isPlain)
             effects.emit(.store(CallID(.served, slot), merge))
             reportIfNotOwner(token, into: &effects)
             if PlantedBug.replicaAnswersBeforeCommit.isPlanted {
@@ -85,6 +89,7 @@ extension RequestShard {
     mutating func preparedForPeer(
         _ slot: SlotID, _ operation: PreparedOperation, into effects: inout Effects<ShardEffect>
     ) {
+        if case .written(let report, _) = operation { served.change(slot) { $0.unseen = report } }
         guard case .refused(let refusal) = operation, let work = served.remove(slot) else { return }
         let response: ReplicaResponse =
             switch refusal {
@@ -101,8 +106,8 @@ extension RequestShard {
         guard let work = served.remove(slot) else { return }
         // A node to which no client is connected must not delay the writes of others either.
         latencies.record(since: work.began, at: now, into: &effects)
-        let response = failure == nil ? ReplicaResponse.stored(durable: configuration.isDurable) : .failed
-        effects.emit(.answerPeer(response, to: work.caller))
+        let stored = work.unseen.map(ReplicaResponse.copy) ?? .stored(durable: configuration.isDurable)
+        effects.emit(.answerPeer(failure == nil ? stored : .failed, to: work.caller))
     }
 
     /// Coordinates a write that another node has forwarded to this one.
@@ -111,10 +116,7 @@ extension RequestShard {
         into effects: inout Effects<ShardEffect>
     ) {
         var plan = ReplicaPlan(view: view, token: token, down: down)
-        if plan.ownPosition == nil {
-            plan.addFallbacks(down: down)
-        }
-        guard let own = plan.ownPosition else {
+        guard let own = plan.addOwnPosition(down: down) else {
             effects.emit(.answerPeer(.differentView(view.ring.epoch), to: caller))
             return
         }

@@ -25,7 +25,10 @@ final class StoreMailbox: @unchecked Sendable {
 
         func prepared(_ results: [(CallID, PreparedOperation)]) {
             for (call, result) in results {
-                if case .written(let object, let dot) = result { mailbox.coordinated.append((object, dot)) }
+                // An object without siblings is the report of a replica.
+                if case .written(let object, let dot) = result, !object.siblings.isEmpty {
+                    mailbox.coordinated.append((object, dot))
+                }
                 mailbox.events.append(.shard(shard, .prepared(call, result)))
             }
         }

@@ -1,6 +1,7 @@
 import Causality
 import PlantedBugs
 import StateMachines
+import Synchronization
 
 /// The operations on objects in a batch.
 extension ObjectStore {
@@ -39,6 +40,10 @@ extension ObjectStore {
 
     /// Adds a client's write to the local copy, with a new dot, unless there is a reason to reject it.
     func write(_ write: ClientWrite, wall: UInt64) throws(StorageFailure) -> PreparedOperation {
+        if case .replicated = write.stage, let object = write.recovered {
+            if let refusal = refusal(ofCopyFrom: write.generation) { return .refused(refusal) }
+            return try merge(object, token: write.token, key: write.key, wall: wall, reportsUnseen: true)
+        }
         if let failing {
             isProbeDue = true
             return .refused(.storage(failing))
@@ -61,7 +66,11 @@ extension ObjectStore {
         guard write.precondition.holds(for: object, at: wall) else {
             return .refused(.preconditionFailed)
         }
-        if let refusal = configuration.limits.refusal(of: write.content, on: object, seeing: write.seeing) {
+        if case .first = write.stage,
+            let refusal = configuration.limits.makeRoom(
+                for: write.content, in: &object, seeing: write.seeing, at: wall,
+                certainTime: UInt64(reader.shared.endedBy.load(ordering: .relaxed)) * 1000)
+        {
             return .refused(.overLimit(refusal))
         }
         var incoming = write.recovered?.context ?? CausalContext()
@@ -69,9 +78,10 @@ extension ObjectStore {
         guard !isHoldingBack, actorToTake == nil, let epoch = epoch(after: copy, incoming: incoming) else {
             return .refused(.busy)
         }
+        clock.comeBack(to: wall)
+        let timestamp = if case .second(let first) = write.stage { first } else { clock.now(wall: wall) }
         let dot = object.write(
-            write.content, expiry: write.expiry.time(from: wall),
-            timestamp: clock.now(wall: wall),
+            write.content, expiry: write.expiry.time(from: wall), timestamp: timestamp,
             seeing: write.seeing, as: ActorID(node: identity.identity.actor, epoch: epoch))
         if !copy.isKnown { rebuiltCopies += 1 }
         put(object, epoch: epoch, token: write.token, key: write.key, replacing: copy.sequence, isNew: copy.isNew)
@@ -80,11 +90,15 @@ extension ObjectStore {
 
     /// Merges another replica's copy into the local one. Does nothing if that has everything already.
     func merge(
-        _ incoming: Object, token: UInt64, key: ByteBuffer, wall: UInt64
+        _ incoming: Object, token: UInt64, key: ByteBuffer, wall: UInt64, reportsUnseen: Bool = false
     ) throws(StorageFailure) -> PreparedOperation {
         let copy = try localCopy(token: token, key: key)
+        var result = PreparedOperation.accepted
+        if reportsUnseen, let unseen = copy.object?.unseen(by: incoming), let dot = incoming.siblings.last?.dot {
+            result = .written(object: unseen, dot: dot)
+        }
         if let object = copy.object, object.covers(incoming), !object.lacksBytes(of: incoming, at: wall) {
-            return .accepted
+            return result
         }
         let isDelete = incoming.siblings.allSatisfy { $0.content == .tombstone }
         guard hasRoom(for: key.readableBytes + incoming.encodedByteLimit, isDelete ? .delete : .copy) else {
@@ -98,7 +112,7 @@ extension ObjectStore {
         object.merge(incoming)
         if !copy.isKnown { rebuiltCopies += 1 }
         put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence, isNew: copy.isNew)
-        return .accepted
+        return result
     }
 
     /// Adds an object to the batch.
@@ -148,9 +162,11 @@ extension ObjectStore {
     }
 
     /// Drops the copy with this hash, unless it was changed by an operation of the batch.
-    func dropIfUnchanged(token: UInt64, hash: UInt64, as removal: Removal? = nil) throws(StorageFailure)
-        -> PreparedOperation
-    {
+    ///
+    /// - Parameter wall: If it is reaped, the time in milliseconds since 1970. A later timestamp is replaced instead.
+    func dropIfUnchanged(
+        token: UInt64, hash: UInt64, as removal: Removal? = nil, wall: UInt64 = .max
+    ) throws(StorageFailure) -> PreparedOperation {
         let all = engine.scan(.objects, tokens: token...token, after: nil, limit: 64)
         let entries = all.filter {
             if PlantedBug.changedStrayIsDropped.isPlanted { return true }
@@ -162,7 +178,16 @@ extension ObjectStore {
                 // Recovery could not read the key of this older record. Dropping the key would hide the newest one.
                 continue
             }
-            if removal == .reaped { checkProof(of: record) }
+            if removal == .reaped {
+                checkProof(of: record)
+                var value = record.value
+                if let stored = try? ObjectRecord(decoding: &value),
+                    let object = stored.object.restamped(at: wall, hash: hash)
+                {
+                    put(object, epoch: stored.epoch, token: token, key: record.key, replacing: record.sequence)
+                    continue
+                }
+            }
             if let willRemove, let removal, let object = ObjectReader.object(in: record) {
                 willRemove(record.key, object, removal)
             }

@@ -73,7 +73,7 @@ extension ObjectStore {
         return reader.generation.overlaps(generation) || PlantedBug.oldCopyIsMerged.isPlanted ? nil : .otherGeneration
     }
 
-    func prepare(_ operation: ReapingOperation) throws(StorageFailure) -> PreparedOperation {
+    func perform(_ operation: ReapingOperation, wall: UInt64) throws(StorageFailure) -> PreparedOperation {
         switch operation {
         case .enter(let generation):
             enter(generation)
@@ -83,7 +83,7 @@ extension ObjectStore {
             endsSuspension = false
         case .reap(let token, let hash):
             // One record that cannot be read must not end every round.
-            _ = try? dropIfUnchanged(token: token, hash: hash, as: .reaped)
+            _ = try? dropIfUnchanged(token: token, hash: hash, as: .reaped, wall: wall)
         case .replace(let token, let hash, let others):
             return try replace(token: token, hash: hash, by: others)
         case .quarantine(let token, let key, let object):

@@ -194,7 +194,7 @@ public final class ObjectStore {
                 clearDirty(dirtyPartition)
                 return .accepted
             case .reaping(let operation):
-                return try prepare(operation)
+                return try perform(operation, wall: wall)
             }
         } catch {
             return .refused(.storage(error))

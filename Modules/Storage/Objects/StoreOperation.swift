@@ -19,6 +19,21 @@ public enum StoreOperation: Sendable {
     /// A step of the reaping of tombstones.
     indirect case reaping(ReapingOperation)
 
+    /// Creates the merge of the object of a client's write, which may have to report what the object lacks.
+    package init(
+        merging object: Object, token: UInt64, key: ByteBuffer, generation: ReapGeneration, reportsUnseen: Bool
+    ) {
+        guard reportsUnseen else {
+            self = .merge(token: token, key: key, object: object, generation: generation)
+            return
+        }
+        var write = ClientWrite(
+            token: token, key: key, content: object.siblings.last?.content ?? .tombstone, seeing: .everythingHere,
+            recovered: object, generation: generation)
+        write.stage = .replicated
+        self = .write(write)
+    }
+
     /// The token of the object that a write, merge or drop looks up, or `nil` for other operations.
     public var objectToken: UInt64? {
         switch self {
@@ -31,6 +46,19 @@ public enum StoreOperation: Sendable {
 
 /// A client's write, as its coordinator passes it to the store.
 public struct ClientWrite: Sendable {
+    /// What a store does with a write. Only writes without a context have more than the first stage.
+    package enum Stage: Sendable {
+        /// The coordinator checks the write, and gives it a dot and a timestamp.
+        case first
+        /// A replica merges the coordinator's object, which is in ``ClientWrite/recovered``. If its copy knew more, the
+        /// result is ``PreparedOperation/written(object:dot:)`` with that context, and without siblings.
+        case replicated
+        /// The coordinator gives the write another dot, to replace what replicas have reported. The limits do not
+        /// apply, because the write has passed them. It keeps its timestamp, so that it hides no later write.
+        case second(HybridTimestamp)
+    }
+
+    package var stage = Stage.first
     /// The key's token.
     public var token: UInt64
     /// The key.

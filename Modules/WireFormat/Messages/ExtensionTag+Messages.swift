@@ -37,6 +37,8 @@ extension ExtensionTag {
     static let diskBytes = ExtensionTag(rawValue: 17)
     /// In ``NodeStatistics``: the ``LoadSummary``.
     static let load = ExtensionTag(rawValue: 18)
+    /// In the store of a write: it has no context, so the replica is to report what it lacks. The field is empty.
+    static let asksForUnseen = ExtensionTag(rawValue: 19)
     /// In a client's request or a request to a replica: a ``TraceCarrier``.
     static let trace = ExtensionTag(rawValue: 20)
     /// In ``NodeStatistics``: the number of partitions that bulk copies have brought, a varint.

@@ -15,7 +15,7 @@ public import StateMachines
 //
 // Releases before 0.2 do not read 6 and 7.
 //
-// Extension field of a read or a store: the generation. Of any request: a TraceCarrier.
+// Extension fields: of a read or a store, the generation; of 2, that the write has no context; of any, a TraceCarrier.
 
 extension ReplicaRequest {
     private enum Tag: UInt8 {
@@ -37,7 +37,7 @@ extension ReplicaRequest {
         case .store(let key, let object, let purpose, let generation):
             let limit =
                 1 + PlacementView.byteCount + ByteBuffer.prefixedByteLimit(key.readableBytes) + object.encodedByteLimit
-            buffer.writeFields(byteLimit: limit + ReapGeneration.fieldByteLimit) { writer in
+            buffer.writeFields(byteLimit: limit + ReapGeneration.fieldByteLimit + 3) { writer in
                 switch purpose {
                 case .write(let view):
                     writer.writeInteger(Tag.write.rawValue)
@@ -51,6 +51,7 @@ extension ReplicaRequest {
                 object.encode(into: &writer)
             }
             generation.encodeField(into: &buffer)
+            if case .write(let view) = purpose, view.asksForUnseen { buffer.writeExtension(.asksForUnseen) { _ in } }
         case .time:
             buffer.writeFields(byteLimit: 1) { $0.writeInteger(Tag.time.rawValue) }
         case .coordinate(let request, let view, let lease):
@@ -80,6 +81,10 @@ extension ReplicaRequest {
         }
         try buffer.decodeExtensions("replica request") { (tag, field) throws(DecodingFailure) in
             if tag == .trace { trace = try TraceCarrier(decoding: &field) }
+            if tag == .asksForUnseen, case .store(let key, let object, .write(var view), let generation) = self {
+                view.asksForUnseen = true
+                self = .store(key: key, object: object, purpose: .write(view), generation: generation)
+            }
             guard tag == .generation else { return }
             switch self {
             case .read(let key, let view, _):

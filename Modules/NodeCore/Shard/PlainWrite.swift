@@ -1,0 +1,54 @@
+import Causality
+import Coordinator
+import StateMachines
+
+/// What a coordinator learns about a write without a context, which has to replace all that its quorum had.
+///
+/// ```
+/// first write ──► quorum ──┬── no replica knew more ──────────────────────────────► response
+///                          └── some did ──► second write, with their dots ──► quorum ──► response
+/// ```
+/// A replica stores the object, and reports the dots that it lacked. So the write costs nothing more while the copies
+/// agree. Reports that arrive after the quorum are ignored, because a write must not take effect after its response.
+/// The page of `Coordinator` has the argument, and the simpler forms that fail.
+struct PlainWrite {
+    /// All that replicas have reported.
+    private var unseen = CausalContext()
+
+    /// Adds the report of a replica.
+    mutating func note(_ report: Object) {
+        unseen.merge(report.context)
+    }
+
+    /// Returns the write that has to follow the first one, or `nil` if no replica has reported anything.
+    ///
+    /// It replaces what the first object knew and what was reported, but nothing that the coordinator has received
+    /// since.
+    func second(after put: ReceivedPut, made object: Object) -> ReceivedPut? {
+        guard !unseen.isEmpty, let first = object.siblings.last else { return nil }
+        var seen = object.context
+        seen.merge(unseen)
+        var request = put.request
+        request.seeing = .seen(seen)
+        request.precondition = .none
+        request.expiry = first.expiry == 0 ? .never : .at(milliseconds: first.expiry)
+        return ReceivedPut(
+            request: request, caller: put.caller, token: put.token, began: put.began, deadline: put.deadline,
+            latest: put.latest, isFromPeer: put.isFromPeer, firstTimestamp: first.timestamp)
+    }
+}
+
+extension RequestFailure {
+    /// The failure of a second write that was not applied, for a client whose first write was.
+    var afterFirstWrite: RequestFailure {
+        switch self {
+        case .unavailable(let required, let available, let missing, _):
+            .unavailable(required: required, available: available, missing: missing, outcome: .unknown)
+        case .storage(let what, _):
+            .storage(what, outcome: .unknown)
+        default:
+            // The lease has ended, or the node is busy. The coordinator's copy is the one that is missing.
+            .timeout(required: 1, available: 0, outcome: .unknown)
+        }
+    }
+}
