@@ -37,7 +37,7 @@ struct BatchAnswer {
             }
             self.init(.noContent)
             if case .put(let put) = request {
-                context = ContextToken(put.seeing.following(dot), key: put.key).text
+                context = ContextToken(following: dot, of: put).text
             }
         case .failed(let failure):
             self.init(Problem(failure, of: request))
@@ -50,7 +50,7 @@ struct BatchAnswer {
         values = live
         self.wall = wall
         if !object.isEmpty {
-            context = ContextToken(object.context, key: key).text
+            context = ContextToken(reading: object, key: key).text
         }
     }
 

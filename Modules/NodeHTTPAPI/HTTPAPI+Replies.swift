@@ -23,7 +23,7 @@ extension HTTPAPI {
                 return Reply(object, key: put.key, at: configuration.wallClock(), as: presentation)
             }
             var reply = Reply(.noContent)
-            let token = ContextToken(put.seeing.following(dot), key: put.key).text
+            let token = ContextToken(following: dot, of: put).text
             reply.fields[.context] = token
             if put.content != .tombstone {
                 reply.fields[.eTag] = "\"\(token)\""

@@ -35,7 +35,7 @@ extension Reply {
         // Newest first, as in the Swift client.
         let live = presentation.resolution.values(of: object, at: wall)
             .sorted { ($0.timestamp, $0.dot) > ($1.timestamp, $1.dot) }
-        let token = ContextToken(object.context, key: key).text
+        let token = ContextToken(reading: object, key: key).text
         // Values disappear only by expiring. As long as none has, the context identifies what there is to read.
         let isIdentified =
             presentation.resolution == .latest

@@ -80,8 +80,8 @@ struct PrefixDeletion {
         return count
     }
 
-    /// Reads the key first, because a delete without a context would spare the values that its coordinator lacks.
-    /// Returns `false` if the read finds no value.
+    /// Reads the key first, so that the delete has a context and can be repeated. Returns `false` if the read finds no
+    /// value.
     private static func delete(
         _ key: ByteBuffer, options: RequestOptions, with bulk: BulkClient
     ) async throws(CommandFailure) -> Bool {
