@@ -15,32 +15,23 @@ struct SegmentState: Sendable {
     var endingBytes = 0
     /// When these values expire.
     var ends = EndingBytes()
-    /// Whether damage was found: the segment may hold records that are not in the index, and is compacted first.
-    var isDamaged = false
-    /// Whether the segment was compacted, and stays until its damaged live records are replaced.
-    var keepsDamage = false
+    var condition = SegmentCondition.sound
     /// Whether a read has failed, and that was reported.
     var hasFailedReads = false
-    /// Whether compaction has given up the live records that are left, because the disk fails to read them.
-    var hasBadSectors = false
-    /// Whether a start could not read a part of it. Compaction leaves the segment alone, because the next start may
-    /// find records there that are not in the index, or that a drop has removed.
-    var isUnreadable = false
     /// How often compaction could not read it. Compaction tries it again, after more and more of its other choices.
     var refusals = 0
     var nextTry = 0
-    /// Whether it was being written when the last process ended, and could not be read to its end. The next start looks
-    /// again.
-    var isOpenEnded = false
 
     /// Whether compaction should save its intact records before anything else.
-    var needsRescue: Bool { isDamaged || hasFailedReads }
+    var needsRescue: Bool { condition.isDamaged || hasFailedReads }
 
     /// Returns the entry of the manifest. If the segment is being written, `durable` is how far it is on disk, so that
     /// a start does not take damage before that offset for a torn write.
     func manifestEntry(writtenUpTo durable: Int? = nil) -> Manifest.Segment {
         Manifest.Segment(
-            number: number, nonce: nonce, end: durable != nil || isOpenEnded ? 0 : UInt64(end), isDamaged: isDamaged,
+            number: number, nonce: nonce,
+            end: durable != nil || condition == .unread(isOpenEnded: true) ? 0 : UInt64(end),
+            isDamaged: condition.isDamaged,
             unsynced: (unsynced ?? durable).map(UInt64.init))
     }
 
@@ -129,10 +120,12 @@ struct Catalog: ~Copyable {
     }
 
     /// The oldest segment that may hold records that recovery did not see.
-    var oldestDamaged: UInt32? { segments.first { $0.isDamaged }?.number }
+    var oldestDamaged: UInt32? { segments.first { $0.condition.isDamaged }?.number }
 
     /// Whether compaction has yet to save the intact records of a segment.
-    var awaitsRescue: Bool { segments.contains { $0.needsRescue && !$0.keepsDamage && !$0.isUnreadable } }
+    var awaitsRescue: Bool {
+        segments.contains { $0.needsRescue && !$0.condition.keepsDamage && !$0.condition.awaitsStart }
+    }
 
     /// Returns the segment that a drop has to wait for: the first remaining one that may hold a record that it hides.
     /// Its own does not count, since the two are deleted together. Returns `nil` if the drop is no longer needed.

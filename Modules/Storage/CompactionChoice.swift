@@ -31,7 +31,7 @@ struct CompactionChoice {
         var shortest: (byteCount: Int, number: UInt32)?
         var shortCount = 0
         for segment in catalog.segments {
-            if segment.keepsDamage {
+            if segment.condition.keepsDamage {
                 // It stays as it is until everything in it has been replaced.
                 if segment.liveBytes == 0 { return segment.number }
                 continue
@@ -40,7 +40,7 @@ struct CompactionChoice {
             let needed = segment.liveBytes - ended
             live += needed
             total += segment.end
-            guard !segment.isUnreadable, segment.nextTry <= catalog.choices else { continue }
+            guard !segment.condition.awaitsStart, segment.nextTry <= catalog.choices else { continue }
             let garbage = segment.end - SegmentHeader.byteCount - needed
             let isWorthwhile = garbage * (isShort ? 30 : 10) > segment.end && needed < free
             // Without a minimum, each pause of a few writes would cost a new segment.

@@ -31,6 +31,8 @@ struct DamageLedger: Sendable {
 
     var count: Int { sequences.count }
 
+    func contains(_ sequence: UInt64) -> Bool { sequences.contains(sequence) }
+
     mutating func insert(_ sequence: UInt64) {
         if sequences.count < Self.limit { sequences.insert(sequence) }
     }

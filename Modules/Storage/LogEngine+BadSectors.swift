@@ -66,7 +66,7 @@ extension LogEngine {
             guard let slot = catalog.slot(of: entry.token, sequence: entry.sequence, in: space),
                 let index = catalog.index(of: slot.segment)
             else { return false }
-            return catalog.segments[index].hasBadSectors
+            return catalog.segments[index].condition.hasBadSectors
         }
     }
 
@@ -74,7 +74,9 @@ extension LogEngine {
     func noteIntact(_ candidate: Candidate) {
         guard candidate.isGivenUp else { return }
         catalog.withLock { catalog in
-            if let index = catalog.index(of: candidate.slot.segment) { catalog.segments[index].keepsDamage = false }
+            guard let index = catalog.index(of: candidate.slot.segment), catalog.segments[index].condition == .givenUp
+            else { return }
+            catalog.segments[index].condition = .readableAgain
         }
     }
 }

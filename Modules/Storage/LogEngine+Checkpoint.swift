@@ -78,7 +78,7 @@ extension LogEngine {
     }
 
     private func beginDraft(_ writer: inout Writer) throws(StorageFailure) {
-        guard !catalog.withLock({ $0.needsReplay || $0.segments.contains { $0.isUnreadable } }) else {
+        guard !catalog.withLock({ $0.needsReplay || $0.segments.contains { $0.condition.awaitsStart } }) else {
             // The index may lack records that could not be read. The next start has to read the log again.
             writer.checkpoint = nil
             return

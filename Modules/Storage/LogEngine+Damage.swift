@@ -37,6 +37,41 @@ extension LogEngine {
     /// The sequence number below which records may be missing (``StorageEngine/lossSequence``).
     public var lossSequence: UInt64 { loss.load(ordering: .relaxed) }
 
+    /// Returns the entries of objects without those that are known to be damaged. Never touches the disk.
+    func withoutKnownDamage(_ entries: [IndexEntry]) -> [IndexEntry] {
+        catalog.withLock { catalog in
+            guard catalog.damage.count > 0 else { return entries }
+            return entries.filter { entry in
+                // The ledger has a limit.
+                let slot = catalog.slot(of: entry.token, sequence: entry.sequence, in: .objects)
+                let condition = slot.flatMap { catalog.index(of: $0.segment) }.map { catalog.segments[$0].condition }
+                return !catalog.damage.contains(entry.sequence) && condition?.keepsDamage != true
+            }
+        }
+    }
+
+    /// Passes the intact objects in damaged segments to `body` that the index does not have, from a sequence number
+    /// on. Stops at a segment's first failed read.
+    func forEachReplacedObject(
+        since sequence: UInt64, _ body: (Record) throws(StorageFailure) -> Void
+    ) throws(StorageFailure) {
+        for segment in catalog.withLock({ $0.segments.filter { $0.condition == .damaged } }) {
+            var offset = SegmentHeader.byteCount
+            while offset < segment.end, let chunk = try readChunk(of: segment, from: offset, budget: 1 << 20) {
+                offset = chunk.end
+                for item in chunk.items where item.head.kind == .put && item.head.space == .objects {
+                    let head = item.head
+                    guard head.sequence >= sequence, let value = item.value,
+                        !holds(head.sequence, of: head.token, in: .objects)
+                    else { continue }
+                    try body(
+                        Record(token: head.token, key: item.key, value: value, hash: head.hash, sequence: head.sequence)
+                    )
+                }
+            }
+        }
+    }
+
     /// Notes that a record does not match its checks. Compaction reads its segment next, saves the intact records, and
     /// counts the others.
     func noteDamage(_ slot: Slot, token: UInt64, in space: Space) {
@@ -46,10 +81,10 @@ extension LogEngine {
             guard catalog.slot(of: token, sequence: slot.sequence, in: space) == slot else { return }
             catalog.damage.insert(slot.sequence)
             guard let index = catalog.index(of: slot.segment) else { return }
-            catalog.segments[index].isDamaged = true
+            catalog.segments[index].condition.noteDamage()
             // Compaction may leave a segment alone that the disk fails to read, and would not report this record.
             let segment = catalog.segments[index]
-            if !segment.keepsDamage, segment.isUnreadable || segment.refusals > 0 {
+            if !segment.condition.keepsDamage, segment.condition.awaitsStart || segment.refusals > 0 {
                 catalog.damage.report(slot, token: token, in: path(FileName.segment(slot.segment)))
             }
         }
@@ -99,10 +134,8 @@ extension LogEngine {
                 }
                 for sequence in sequences { catalog.damage.insert(sequence) }
             }
-            if !catalog.segments[index].keepsDamage, damage.records > 0 { catalog.damage.report(damage) }
-            catalog.segments[index].isDamaged = true
-            catalog.segments[index].keepsDamage = true
-            catalog.segments[index].hasBadSectors = catalog.segments[index].hasFailedReads
+            if !catalog.segments[index].condition.keepsDamage, damage.records > 0 { catalog.damage.report(damage) }
+            catalog.segments[index].condition = catalog.segments[index].hasFailedReads ? .givenUp : .kept
             return true
         }
     }

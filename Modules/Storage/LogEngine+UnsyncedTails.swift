@@ -29,7 +29,7 @@ extension LogEngine {
         guard let segment = found, tail.offset < segment.end else { return true }
         var position = tail.offset
         // The start may not have seen all of its records.
-        var isWhole = !segment.isUnreadable
+        var isWhole = !segment.condition.awaitsStart
         while position < segment.end {
             guard let chunk = try readChunk(of: segment, from: position, budget: segment.end - position) else {
                 // Reads of these records report the failure. Writes of others must not wait for them. Prevent

@@ -37,6 +37,11 @@ struct RecordHead: Equatable, Sendable {
     /// The state of a put's value; `nil` if a release before 0.2 wrote it.
     var state: ValueState?
 
+    /// The hash of a drop without a key, which hides all older records of its token. Other drops have 0.
+    static let hashOfWholeToken: UInt64 = 1
+
+    var dropsWholeToken: Bool { kind == .drop && hash == Self.hashOfWholeToken }
+
     /// The size of the record in the log: head, key and value, padded to a multiple of 8.
     var recordByteCount: Int { Self.recordByteCount(keyCount: keyCount, valueCount: valueCount) }
 

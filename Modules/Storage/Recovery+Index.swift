@@ -27,6 +27,12 @@ extension Recovery {
                 }
             }
             for candidate in candidates {
+                if head.dropsWholeToken {
+                    if !candidate.slot.isDrop, candidate.slot.sequence < head.sequence {
+                        catalog.remove(head.token, sequence: candidate.slot.sequence, in: head.space)
+                    }
+                    continue
+                }
                 let finding: Candidate.KeyFinding
                 do {
                     finding = try candidate.compareKey(item.key)
@@ -40,7 +46,7 @@ extension Recovery {
                     // Reads skip drops, so they would find the object that this one has removed.
                     let newer = candidate.slot.sequence < head.sequence ? slot : candidate.slot
                     if newer.isDrop, head.space == .objects, let index = catalog.index(of: candidate.slot.segment) {
-                        catalog.segments[index].isUnreadable = true
+                        catalog.segments[index].condition.noteUnreadKey()
                         isBlind = true
                     }
                     continue
@@ -60,7 +66,7 @@ extension Recovery {
 
     /// Returns whether a segment is damaged, but the index has all of its records.
     private func hasKnownDamage(_ segment: UInt32) -> Bool {
-        catalog.index(of: segment).map { catalog.segments[$0].isDamaged && !catalog.segments[$0].isUnreadable } ?? false
+        catalog.index(of: segment).map { catalog.segments[$0].condition == .damaged } ?? false
     }
 
     /// Removes entries that are no longer needed or have no segment, and counts the live bytes.

@@ -25,15 +25,13 @@ extension Recovery {
                 hasLoss = true
                 report.damagedRegions += 1
                 report.damagedBytes += max(0, start - state.end)
-                catalog.segments[index].isDamaged = true
+                catalog.segments[index].condition.noteDamage()
             }
         }
         if hasHoles {
             // The missing parts may be readable at the next start, so nothing is decided now.
             report.damagedRegions += 1
-            catalog.segments[index].isDamaged = true
-            catalog.segments[index].isUnreadable = true
-            catalog.segments[index].isOpenEnded = isOpen
+            catalog.segments[index].condition = .unread(isOpenEnded: isOpen)
             isBlind = true
         }
         var position = start
@@ -48,8 +46,9 @@ extension Recovery {
             let next = min(image.nextBatch(from: position + 8) ?? end, end)
             report.damagedRegions += 1
             report.damagedBytes += next - position
-            catalog.segments[index].isDamaged = true
-            let items = image.salvage(position..<next)
+            catalog.segments[index].condition.noteDamage()
+            var items = image.salvage(position..<next)
+            if !hasHoles { items = headSearch.completing(items, in: position..<next, of: image) }
             if !hasHoles, Self.mayHideRecords(items, in: position..<next) { hasLoss = true }
             for item in items {
                 replay(item, of: catalog.segments[index])
@@ -101,14 +100,17 @@ extension Recovery {
         var bytes = ByteBuffer()
         bytes.reserveCapacity(byteCount)
         let pieceByteCount = 4 << 10
+        var hasHoles = false
         while bytes.readableBytes < byteCount {
             let count = min(pieceByteCount, byteCount - bytes.readableBytes)
-            var piece = (try? state.file.read(count, at: start + bytes.readableBytes)) ?? ByteBuffer()
+            let read = try? state.file.read(count, at: start + bytes.readableBytes)
+            hasHoles = hasHoles || read == nil
+            var piece = read ?? ByteBuffer()
             let missing = count - piece.readableBytes
             bytes.writeBuffer(&piece)
             bytes.writeRepeatingByte(0, count: missing)
         }
-        return (SegmentImage(nonce: state.nonce, start: start, bytes: bytes), true)
+        return (SegmentImage(nonce: state.nonce, start: start, bytes: bytes), hasHoles)
     }
 
     /// Returns the offset at which the log ends in a segment, and the offset up to which it is durable.

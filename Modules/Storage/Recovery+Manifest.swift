@@ -34,18 +34,17 @@ extension Recovery {
 
     /// Creates a manifest from the segments in the directory. Each one counts as a whole, even if its end had been cut
     /// off or it had been compacted, so replaced records may come back. The report says that the manifest was lost.
-    mutating func rebuildManifest(_ names: [String]) -> Manifest {
+    mutating func rebuildManifest(_ names: [String]) throws(StorageFailure) -> Manifest {
         var manifest = Manifest()
+        // An operator has set these aside, or a start that ended before it had written a manifest.
+        hasLoss = names.contains { $0.hasSuffix(Self.asideSuffix) }
         for name in names {
             guard let number = FileName.segmentNumber(name), number < .max else { continue }
             manifest.nextSegment = max(manifest.nextSegment, number + 1)
-            guard
-                let file = try? fileSystem.openFile(directory + "/" + name),
-                var bytes = try? file.read(SegmentHeader.byteCount, at: 0),
-                let header = try? SegmentHeader(decoding: &bytes), header.number == number
-            else {
+            var bytes = try readHeader(of: directory + "/" + name)
+            guard let header = try? SegmentHeader(decoding: &bytes), header.number == number else {
                 // Rename it, so that no later start removes it as a leftover.
-                try? fileSystem.rename(directory + "/" + name, to: directory + "/" + name + ".damaged")
+                try? fileSystem.rename(directory + "/" + name, to: directory + "/" + name + Self.asideSuffix)
                 report.segmentsLost += 1
                 hasLoss = true
                 continue
@@ -54,6 +53,22 @@ extension Recovery {
         }
         manifest.segments.sort { $0.number < $1.number }
         return manifest
+    }
+
+    static let asideSuffix = ".damaged"
+
+    /// Returns the first bytes of a segment. Throws if the disk fails three times to read them: they may be readable
+    /// later, and a manifest without the segment would give up all of its records.
+    private func readHeader(of path: String, attempts: Int = 3) throws(StorageFailure) -> ByteBuffer {
+        do throws(StorageFailure) {
+            return try fileSystem.openFile(path).read(SegmentHeader.byteCount, at: 0)
+        } catch .inputOutput(let code, let sentence) {
+            guard attempts == 1 else { return try readHeader(of: path, attempts: attempts - 1) }
+            throw .inputOutput(
+                code: code,
+                "\(sentence); the manifest is lost, and is rebuilt from the segments: start again, or give up "
+                    + "the records of this one by renaming it to \(path)\(Self.asideSuffix)")
+        }
     }
 
     /// Removes files that a crash left, and that the manifest does not name.
@@ -89,7 +104,7 @@ extension Recovery {
                     SegmentState(
                         number: segment.number, nonce: segment.nonce, file: file,
                         end: segment.end == 0 ? byteCount : named, unsynced: segment.unsynced.map(Int.init(clamping:)),
-                        isDamaged: isShort || segment.isDamaged))
+                        condition: isShort || segment.isDamaged ? .damaged : .sound))
                 if segment.isDamaged { report.hasKnownDamage = true }
             } catch .notFound {
                 // Its entries in the checkpoint stay, so that their keys do not look absent.
@@ -97,7 +112,7 @@ extension Recovery {
                 catalog.segments.append(
                     SegmentState(
                         number: segment.number, nonce: segment.nonce, file: MissingFile(),
-                        end: max(Int(clamping: segment.end), SegmentHeader.byteCount), isDamaged: true))
+                        end: max(Int(clamping: segment.end), SegmentHeader.byteCount), condition: .damaged))
             } catch {
                 // It stays in the manifest, since a later start may be able to open it.
                 report.segmentsLost += 1
@@ -105,7 +120,7 @@ extension Recovery {
                     SegmentState(
                         number: segment.number, nonce: segment.nonce, file: UnopenedFile(failure: error),
                         end: Int(clamping: segment.end), unsynced: segment.unsynced.map(Int.init(clamping:)),
-                        isDamaged: true, isUnreadable: true, isOpenEnded: segment.end == 0))
+                        condition: .unread(isOpenEnded: segment.end == 0)))
             }
         }
     }

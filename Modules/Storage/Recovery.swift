@@ -2,8 +2,8 @@ import StateMachines
 
 /// Opens an existing store: reads the manifest, the checkpoint, and the log after it.
 ///
-/// It fails if a later version wrote the store, or if the disk cannot read the directory or the manifest. Anything else
-/// that it could not read is in the report.
+/// It fails if a later version wrote the store, or if the disk cannot read the directory or the manifest, or without a
+/// manifest the header of a segment. Anything else that it could not read is in the report.
 struct Recovery: ~Copyable {
     let fileSystem: any FileSystem
     let directory: String
@@ -13,6 +13,7 @@ struct Recovery: ~Copyable {
     /// Records with a readable head and a damaged value. They are lost if they turn out to be the newest of their keys.
     var damagedRecords: [(space: Space, token: UInt64, sequence: UInt64, key: ByteBuffer)] = []
     var highestSequence: UInt64 = 0
+    var headSearch = HeadSearch()
     /// Whether records may be missing whose keys cannot be read.
     var hasLoss = false
     /// Whether records may be missing that the disk failed to read. Another start may be able to read them.
@@ -36,7 +37,7 @@ struct Recovery: ~Copyable {
             manifest = found
             removeOrphans(names, manifest)
         } else {
-            manifest = rebuildManifest(names)
+            manifest = try rebuildManifest(names)
         }
         openSegments(manifest)
         report.wasClean = (manifest.isClean || report.isNew) && !report.isDamaged
@@ -68,12 +69,13 @@ struct Recovery: ~Copyable {
                     // yet.
                     hasLoss = true
                     report.damagedRegions += 1
-                    catalog.segments[index].isDamaged = true
+                    catalog.segments[index].condition.noteDamage()
                 }
                 replay(index, from: start, isOpen: isOpen)
             }
         }
-        if report.manifestLost, !names.contains(FileName.manifest), report.recordsReplayed == 0,
+        if report.manifestLost, !names.contains(where: { $0.hasSuffix(Self.asideSuffix) }),
+            !names.contains(FileName.manifest), report.recordsReplayed == 0,
             names.compactMap(FileName.segmentNumber).allSatisfy({ $0 == 1 })
         {
             // The process crashed during the very first write: there never was a manifest.

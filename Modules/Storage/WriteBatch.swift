@@ -78,6 +78,13 @@ public struct WriteBatch: Sendable {
                 space: space, token: token, key: key, value: nil, hash: 0, replacing: replacing, mayRepeat: mayRepeat))
     }
 
+    /// Adds an operation that removes a record whose key cannot be read. It must be the only record of its token, in
+    /// the engine and in this batch: at a start, the drop hides all older ones.
+    mutating func drop(unreadable entry: IndexEntry, in space: Space) {
+        drop(space, token: entry.token, key: ByteBuffer(), replacing: entry.sequence)
+        operations[operations.count - 1].hash = RecordHead.hashOfWholeToken
+    }
+
     /// Removes all operations, and keeps the memory for further ones.
     public mutating func removeAll() {
         operations.removeAll(keepingCapacity: true)

@@ -113,6 +113,14 @@ extension VirtualFileSystem {
         }
     }
 
+    /// Makes all ranges of a file readable again.
+    package func setReadable(_ path: String) {
+        state.withLock { state in
+            guard let inode = state.inode(at: path) else { return }
+            state.inodes[inode]?.unreadable = []
+        }
+    }
+
     /// Simulates a power failure. Each unsynced write is kept, lost, kept in some of its blocks of 512 bytes, or torn
     /// within a block. Each unsynced change of a name is kept or lost. All open files are closed, and all locks
     /// released.

@@ -10,6 +10,14 @@ extension ObjectReader {
     /// The sequence number at which the store has entered its ``generation``.
     public var generationSequence: UInt64 { shared.generationSequence.load(ordering: .acquiring) }
 
+    /// Returns the sequence number from which on values are too young to have been reaped in a cluster with this
+    /// generation: they were written in it, or in the one before it. A round takes four.
+    package func firstYoungSequence(under cluster: ReapGeneration) -> UInt64 {
+        let own = generation
+        guard own.overlaps(cluster) else { return .max }
+        return shared.starts.withLock { cluster > own ? $0.current : $0.previous }
+    }
+
     /// Whether the store may have values that were deleted and reaped. Until other nodes have vouched for its copies,
     /// it neither serves nor accepts any.
     public var isSuspended: Bool { shared.isSuspended.load(ordering: .acquiring) }
@@ -22,7 +30,7 @@ extension ObjectReader {
     public var unprovenReaps: UInt64 { shared.unprovenReaps.load(ordering: .relaxed) }
 
     /// Whether the index has all records of the log. Otherwise, one that is missing now may be back after a restart.
-    public var isComplete: Bool { !mayLackRecords && !engine.recovery.isPartial }
+    public var isComplete: Bool { !mayLackRecords && !hasUnreadLog }
 
     /// The number of objects in quarantine.
     public var quarantinedCount: Int { engine.usage(of: .quarantine, tokens: 0...UInt64.max).records }

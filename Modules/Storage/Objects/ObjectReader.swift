@@ -178,9 +178,10 @@ public struct ObjectReader: Sendable {
     /// Whether records may be missing, so that no partition is certain to be complete.
     public var mayLackRecords: Bool { engine.lossSequence > 0 }
 
-    /// The number of records that are known to be damaged. If others may be lost without a trace, it is at least 1.
+    /// The number of records that are known to be damaged. If others may be lost without a trace, or the start could
+    /// not read them, it is at least 1.
     public var damagedRecords: Int {
-        max(engine.statistics.damagedRecords, engine.lossSequence > 0 ? 1 : 0)
+        max(engine.statistics.damagedRecords, isComplete ? 0 : 1)
     }
 
     /// The number of hints, for all recipients.

@@ -168,12 +168,19 @@ extension ObjectStore {
         token: UInt64, hash: UInt64, as removal: Removal? = nil, wall: UInt64 = .max
     ) throws(StorageFailure) -> PreparedOperation {
         let all = engine.scan(.objects, tokens: token...token, after: nil, limit: 64)
+        if hash == Self.hashOfDestroyed {
+            if all.count == 1, reader.isDestroyed(all[0]) { drop(unreadable: all[0]) }
+            return .accepted
+        }
         let entries = all.filter {
             if PlantedBug.changedStrayIsDropped.isPlanted { return true }
             if PlantedBug.rewrittenKeyIsReaped.isPlanted, removal == .reaped { return true }
             return $0.hash == hash
         }
-        for case let record? in try engine.read(entries, in: .objects) where pending[record.key] == nil {
+        let records = try engine.read(entries, in: .objects)
+        // The index shows that it is the copy that the caller means.
+        if all.count == 1, records.count == 1, records[0] == nil { drop(unreadable: all[0]) }
+        for case let record? in records where pending[record.key] == nil {
             if all.count > 1, try engine.intact(.objects, token: token, key: record.key)?.sequence != record.sequence {
                 // Recovery could not read the key of this older record. Dropping the key would hide the newest one.
                 continue

@@ -31,6 +31,7 @@ extension ObjectStore {
     }
 
     private static let generationToken: UInt64 = 1
+    private static let generationKey = ByteBuffer(string: "generation")
 
     private var generationEntry: IndexEntry? {
         engine.scan(.meta, tokens: Self.generationToken...Self.generationToken, after: nil, limit: 64).last {
@@ -54,14 +55,25 @@ extension ObjectStore {
     /// have been all that hid a deleted value further back in the log.
     func loadGeneration() {
         if PlantedBug.generationIsNotLoaded.isPlanted { return }
-        publish(ReapGeneration(generationEntry?.hash ?? 0))
+        let record = generationEntry.flatMap { (try? engine.read([$0], in: .meta))?[0] }
+        publish(ReapGeneration(generationEntry?.hash ?? 0), starts: GenerationStarts(decoding: record?.value))
         let isInDoubt = reader.generation > .first && reader.generationSequence < engine.lossSequence
         reader.shared.isSuspended.store(isInDoubt, ordering: .releasing)
     }
 
     /// Shows readers the generation, once everything that was accepted before it is visible.
     func publish(_ generation: ReapGeneration) {
-        reader.shared.generationSequence.store(generationEntry?.sequence ?? 0, ordering: .releasing)
+        publish(generation, starts: starts(entering: generation))
+    }
+
+    private func starts(entering generation: ReapGeneration) -> GenerationStarts {
+        reader.shared.starts.withLock { $0 }.moving(from: reader.generation, to: generation)
+    }
+
+    private func publish(_ generation: ReapGeneration, starts: GenerationStarts) {
+        let sequence = generationEntry?.sequence ?? 0
+        reader.shared.starts.withLock { $0 = starts.stored(at: sequence) }
+        reader.shared.generationSequence.store(sequence, ordering: .releasing)
         reader.shared.generation.store(generation.number, ordering: .releasing)
         noteStart(of: generation, at: reader.generationSequence)
         if endsSuspension { reader.shared.isSuspended.store(false, ordering: .releasing) }
@@ -113,8 +125,8 @@ extension ObjectStore {
         guard !engine.recovery.isPartial else { return }
         // The state tells this record from a mark with the same token.
         batch.put(
-            .meta, token: Self.generationToken, key: ByteBuffer(string: "generation"), value: ByteBuffer(),
-            hash: number,
+            .meta, token: Self.generationToken, key: Self.generationKey,
+            value: starts(entering: ReapGeneration(number)).encoded, hash: number,
             state: .deleted, replacing: generationEntry?.sequence, mayRepeat: true)
     }
 

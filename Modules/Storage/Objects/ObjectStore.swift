@@ -159,6 +159,8 @@ public final class ObjectStore {
         _ = engine.summaries(in: configuration.tokenSpace)
         loadGeneration()
         reserveEpochs()
+        // A store opens even if it cannot write.
+        try? mergeOverlookedObjects()
     }
 
     /// The tokens and partitions of keys.

@@ -6,6 +6,8 @@ final class SharedStoreState: Sendable {
     let generation = Atomic<UInt64>(0)
     /// The sequence number of the record with the generation.
     let generationSequence = Atomic<UInt64>(0)
+    /// Where that generation and the one before it have begun.
+    let starts = Mutex(GenerationStarts(previous: 0, current: 0))
     /// See ``ObjectReader/isSuspended``.
     let isSuspended = Atomic(false)
     /// See ``ObjectReader/incidents``.

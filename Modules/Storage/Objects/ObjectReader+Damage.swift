@@ -1,0 +1,17 @@
+/// What handovers and the status need to know about damage.
+extension ObjectReader {
+    /// Whether the disk failed to read a part of the log at the start. Only another start can find the records in it.
+    package var hasUnreadLog: Bool { engine.recovery.isPartial }
+
+    /// Returns the entries of objects without those that are known to be damaged. Never touches the disk.
+    package func withoutKnownDamage(_ entries: [IndexEntry]) -> [IndexEntry] {
+        (engine as? LogEngine)?.withoutKnownDamage(entries) ?? entries
+    }
+
+    /// Reads a record, and returns whether its bytes do not match their checks. Unlike one that the disk fails to read,
+    /// such a record will never be of use again.
+    package func isDestroyed(_ entry: IndexEntry, in space: Space = .objects) -> Bool {
+        guard let records = try? engine.read([entry], in: space), records[0] == nil else { return false }
+        return engine.holds(entry.sequence, of: entry.token, in: space) && !engine.isGivenUp(entry, in: space)
+    }
+}
