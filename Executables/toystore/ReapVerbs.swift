@@ -98,7 +98,10 @@ struct Quarantine: Verb {
         }
         let page = try Self.decode(QuarantinePage.self, from: json)
         let lines = page.keys.map { entry in
-            guard let key = entry.key else { return "token \(entry.token): damaged\n" }
+            guard let key = entry.key else {
+                return
+                    "token \(entry.token): \(entry.readFailed == true ? "the disk fails to read it now" : "damaged")\n"
+            }
             let versions = entry.versions.filter { $0.kind != .tombstone }.map {
                 let size = $0.kind == .expired ? "expired" : Quantity.bytes(UInt64(clamping: $0.bytes))
                 return "\(size), written \(ValueReport.time($0.writtenMilliseconds))"

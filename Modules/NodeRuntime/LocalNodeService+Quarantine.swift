@@ -58,7 +58,11 @@ extension LocalNodeService {
         var writes: [(index: Int, put: PutRequest)] = []
         for (index, object) in objects.enumerated() {
             guard case .found(let entry) = object.loaded else {
-                failures.withLock { $0[index] = "a record is damaged, and can only be discarded" }
+                let failure =
+                    object.loaded == .failedRead
+                    ? "the disk fails to read a record, which may be intact: check the disk, and try again"
+                    : "a record is damaged, and can only be discarded"
+                failures.withLock { $0[index] = failure }
                 continue
             }
             writes += entry.restoringWrites(at: control.storage.time.milliseconds()).map { (index, $0) }

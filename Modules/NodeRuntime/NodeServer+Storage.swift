@@ -42,7 +42,7 @@ extension NodeServer {
                 observers.observe(.start(.opened(opened)))
             }
             try handleLoss(of: store, isAccepted: configuration.acceptsLoss, observers)
-            let inventory = try StoreInventory.of(store, home.ring)
+            let inventory = try StoreInventory.of(store, in: home)
             var policy = MaintenancePolicy()
             policy.syncInterval = configuration.durability == .interval ? .seconds(1) : nil
             let runner = StorageRunner(store: store, home: home, engine: engine, policy: policy, observers: observers)

@@ -49,7 +49,7 @@ extension ObservationLogger {
             logger.notice("lost records were given up: keys that are not found are absent from now on")
         case .mayLackRecords:
             logger.error(
-                "records may be lost: keys that are not found are answered as damaged until the other owners have sent their copies; if there are no other owners, restore a backup, or give up the records with --accept-loss on"
+                "records may be lost: keys that are not found are answered as damaged until the other owners have sent their copies; if toystore status says that too few intact copies exist, restore a backup, or give up the records with --accept-loss on"
             )
         }
     }
@@ -94,7 +94,7 @@ extension ObservationLogger {
         }
         if recovery.isPartial {
             logger.error(
-                "the disk fails to read a part of the store's log, and no member reaps tombstones until a start can: see the system log, then replace the disk, and start this node with --replace"
+                "the disk fails to read a part of the store's log, and until a start can, no member reaps tombstones, and this one cannot leave: see the system log, and restart this node; if that does not help, replace the disk, and start this node with --replace"
             )
         }
     }

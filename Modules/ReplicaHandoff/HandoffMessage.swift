@@ -95,6 +95,11 @@ public struct OfferRequest: Hashable, Sendable {
             self.token = token
             self.hash = hash
         }
+
+        /// Creates the entry with which ``StorageTask/dropEntries(_:_:)`` drops a copy only if it is still damaged.
+        package init(destroyedAt token: UInt64) {
+            self.init(token: token, hash: 0)
+        }
     }
 
     /// The partition.

@@ -41,13 +41,15 @@ extension InboundTransfer {
     mutating func change(to view: TransferView, at now: Instant) {
         let before = needed
         // Damage matters only if this node owns or holds the partition. It can be repaired only if another node holds
-        // it. A former owner repairs its copy too while the new owners need it, because it does not count otherwise.
+        // it. A former owner repairs its copy too while the new owners need it, because it does not count otherwise,
+        // and while it has records that it cannot hand over.
         damaged.formUnion(unrestored)
         damaged = damaged.filtered { view.owned.contains($0) || view.held.contains($0) }
         needed = view.owned.subtracting(view.held)
         needed.formUnion(
             damaged.filtered { partition in
-                !view.releasable.contains(partition) && view.holders(of: partition).contains { $0 != view.own }
+                (!view.releasable.contains(partition) || unrestored.contains(partition))
+                    && view.holders(of: partition).contains { $0 != view.own }
             })
         // A holder may not have known this node as an owner when it sent its copy for a repair.
         let released = self.view?.held.subtracting(view.held) ?? .none(of: view.partitionCount)
@@ -124,7 +126,12 @@ extension InboundTransfer {
                 return false
             }
         }
-        return merged >= Self.requiredCopies(owners: view.owners(of: partition).count, holders: holders)
+        let owners = view.owners(of: partition).count
+        // A holder's own copy is damaged, so it does not count as read. If that of a removed member is missing too, a
+        // write may have been on just these two, and no copy that is left can show that.
+        return merged
+            >= Self.requiredCopies(
+                owners: owners, holders: view.held.contains(partition) ? max(holders, owners - 1) : holders)
     }
 
     mutating func handle(

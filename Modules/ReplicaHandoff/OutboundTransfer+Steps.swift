@@ -240,8 +240,10 @@ extension OutboundTransfer {
         _ index: Int, _ view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {
         if pushes[index].push.phase == .batchDone, pushes[index].dropTicket == nil {
+            // A stray that is damaged for good can never be delivered, and would hold up reaping and a departure.
+            let destroyed = pushes[index].push.destroyed.map { OfferRequest.Entry(destroyedAt: $0.token) }
             let confirmed =
-                pushes[index].drops && pushes[index].targetsEveryOwner ? pushes[index].push.confirmed : []
+                pushes[index].drops && pushes[index].targetsEveryOwner ? pushes[index].push.confirmed + destroyed : []
             if confirmed.isEmpty {
                 pushes[index].push.resume()
             } else {

@@ -78,6 +78,8 @@ struct PartitionPush: Sendable {
     /// The size of the loaded entries for which the throttle has not been charged.
     private(set) var loadedByteCount = 0
 
+    /// The entries of the listing that a target lacks, and that are damaged for good.
+    private(set) var destroyed: [OfferRequest.Entry] = []
     private var listing: [OfferRequest.Entry] = []
     /// The number of targets that have confirmed each entry of the listing.
     private var confirmations: [Int] = []
@@ -148,6 +150,7 @@ struct PartitionPush: Sendable {
     mutating func resume() {
         guard phase == .batchDone else { return }
         listing = []
+        destroyed = []
         confirmations = []
         phase = nextToken == nil || targets.allSatisfy(\.hasFailed) ? .ended : .ready
     }
@@ -244,6 +247,7 @@ struct PartitionPush: Sendable {
         let positions = toLoad.prefix(loaded.count)
         toLoad = toLoad.dropFirst(loaded.count)
         phase = .delivering
+        destroyed += zip(positions, loaded).filter { $1 == .unreadable }.map { listing[$0.0] }
         hasUnreadable = hasUnreadable || loaded.contains(.unreadable)
         if loaded.contains(.failedRead) { (hasFailed, hasFailedRead) = (true, true) }
         hasChanged = hasChanged || loaded.contains(.gone)

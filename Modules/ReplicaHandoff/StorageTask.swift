@@ -78,7 +78,7 @@ public enum LoadedEntry: Equatable, Sendable {
     case gone
     /// An object that cannot be read until it is repaired.
     case unreadable
-    /// An object that the disk has failed to read this time.
+    /// An object that the disk has failed to read, and may read another time.
     case failedRead
 }
 
@@ -109,6 +109,8 @@ public struct StoreInventory: Equatable, Sendable {
     public var dirtyPartitions: [DirtyPartition]
     /// Whether records of any partition may be missing.
     public var mayLackRecords: Bool
+    /// Whether the start could not read a part of the log.
+    package var hasUnreadLog = false
 
     /// Creates an inventory.
     public init(

@@ -11,6 +11,12 @@ each() {
 }
 all() { (($(grep -c "^$1$" <<<"$codes") == $2)) || fail "$3: $(sort <<<"$codes" | uniq -c | xargs)" "$folder/node.log"; }
 
+# check_advises TEXT: succeeds if the check of health fails, and names this way out.
+check_advises() {
+    ! "${node_program%-node}" status --check --node "127.0.0.1:$port" >"$folder/status" 2>&1 &&
+        tr '\n' ' ' <"$folder/status" | grep -e "$1"
+}
+
 # zero: overwrites every segment with zeros, without changing its length.
 zero() {
     local file
@@ -51,6 +57,7 @@ for stop in TERM KILL; do
     curl -s "http://127.0.0.1:$((port + 1))/v1/cluster" | grep -qE '"damagedRecords":[1-9]' || fail "nothing in the status"
     "${node_program%-node}" status --node "127.0.0.1:$port" >"$folder/status" 2>&1
     grep -q '^node has damaged records' "$folder/status" || fail "the command line does not show the damage" "$folder/status"
+    eventually check_advises "$([[ $stop == TERM ]] && echo 'keys again' || echo 'accept-loss')"
     each PUT 1 200 --data again
     all 204 200 "puts over damaged keys"
     each GET 1 200

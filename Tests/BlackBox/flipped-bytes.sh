@@ -16,11 +16,11 @@ write_on() {
 }
 has_written() { (($(wc -l <"$folder/acknowledged") >= $1)); }
 
-# flip FILE: inverts a byte in the middle of what has been written to the file.
+# flip FILE [OFFSET]: inverts a byte, by default in the middle of what has been written to the file.
 flip() {
     local offset byte
     offset=$(grep -abo 'value [0-9]*;' "$1" | awk -F : '{ found[NR] = $1 } END { print found[int((NR + 1) / 2)] }')
-    offset=${offset:-$(($(stat -c %s "$1") / 2))}
+    offset=${2:-${offset:-$(($(stat -c %s "$1") / 2))}}
     byte=$(od -An -tu1 -j "$offset" -N 1 "$1")
     printf "\\$(printf %03o $((byte ^ 255)))" | dd of="$1" bs=1 seek="$offset" conv=notrunc status=none
 }
@@ -84,3 +84,17 @@ wait "$writer"
 settle
 check 3 r=3
 echo "with a flipped byte in each of ${#files[@]} files, all $(wc -l <"$folder/keys") acknowledged writes are served intact"
+
+# Two members have a wrong byte in the head of a record. Both find out its key, so no other key is in doubt.
+curl -s -X PUT --data late "$(url 1)/late[1-40]?w=all"
+kill_now "${pids[4]}" "${pids[5]}"
+for index in 4 5; do
+    segment=$(grep -l late "$folder/n$index"/store/segment-* | tail -n 1)
+    flip "$segment" $(($(grep -abo 'late[0-9]' "$segment" | tail -n 8 | head -n 1 | cut -d : -f 1) - 10))
+    start "n$index" --port "${ports[index]}" --data-dir "$folder/n$index" --seed "127.0.0.1:${ports[1]}"
+done
+for index in 4 5; do says "n$index" '^ready ' 60; done
+eventually "$toystore" repair --now --check
+codes=$(curl -s -o "$folder/answer" -w '%{http_code}\n' "$(url 1)/unwritten[1-40]?r=all" | grep -oE '[0-9]{3}$' | sort -u | xargs)
+[[ $codes == 404 ]] || fail "keys that were never written are answered with $codes" "$folder/n4.log"
+echo "with a flipped byte in a head at each of two members, absent keys are absent"

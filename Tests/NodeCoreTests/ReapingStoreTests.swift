@@ -133,6 +133,21 @@ import VirtualDisk
         #expect(!store.reader.isSuspended)
     }
 
+    @Test mutating func `values of the last two generations are not in doubt, after any number of restarts`() throws {
+        var written: [[OfferRequest.Entry]] = []
+        for number in 4...6 as ClosedRange<UInt64> {
+            try perform(.reaping(.enter(ReapGeneration(number))))
+            written.append(try write("in \(number)"))
+        }
+        for _ in 0..<2 {
+            #expect(try doubtful(under: 6) == Set(written[0]))
+            #expect(try doubtful(under: 7) == Set(written[0] + written[1]))
+            #expect(try doubtful(under: 8) == Set(written.joined()))
+            try perform(.reaping(.enter(ReapGeneration(6))))
+            try restart()
+        }
+    }
+
     @Test mutating func `a start that cannot read its whole log does not store a generation`() throws {
         try write("a")
         try fixture.engine.sync()

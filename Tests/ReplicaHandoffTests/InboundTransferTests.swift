@@ -121,11 +121,13 @@ import Testing
     @Test("A former owner restores its damaged copy while the new owners need it")
     func damagedFormerOwner() {
         let bench = PullBench()
-        #expect(bench.tell(.viewChanged(view(owners: [2, 3, 4], holders: [1, 2]))).isEmpty)
+        #expect(bench.tell(.viewChanged(view(owners: [2, 3], holders: [1, 2]))).isEmpty)
         #expect(bench.tell(.damaged(partitions(0))) == [pull(2)])
         #expect(bench.finish(2) == [.restored(partitions(0))])
         #expect(bench.tell(.viewChanged(view(owners: [2, 3], holders: [1, 2, 3]))).isEmpty)
-        #expect(bench.tell(.damaged(partitions(0))).isEmpty, "no owner needs this copy")
+        let loss = StoreInventory(
+            partitions: partitions(0), hintRecipients: [], dirtyPartitions: [], mayLackRecords: true)
+        #expect(bench.tell(.inventory(loss)).isEmpty, "no owner needs this copy")
     }
 
     @Test("A copy that was read for a repair does not count for a claim")

@@ -325,9 +325,10 @@ import Testing
                 let number = 4 * round
                 _ = bench.tell(.stored(ticket(number + 1), .scanned(entries, next: nil)))
                 _ = bench.tell(.answered(ticket(number + 2), .wanted([1]), byteCount: 1))
+                let destroyed = loaded == .unreadable ? [OfferRequest.Entry(destroyedAt: entries[1].token)] : []
                 #expect(
                     bench.tell(.stored(ticket(number + 3), .loaded([loaded], byteCount: 0)))
-                        == [.store(.dropEntries(first, [entries[0]]), ticket(number + 4))])
+                        == [.store(.dropEntries(first, [entries[0]] + destroyed), ticket(number + 4))])
                 #expect(bench.tell(.stored(ticket(number + 4), .done)).isEmpty)
                 #expect(bench.machine.pending.count == 1)
                 #expect(bench.wait() == [.store(.scan(partitions(0), from: 0, limit: 1024), ticket(number + 5))])

@@ -15,6 +15,8 @@ extension ControlPlane {
     public func unfinishedDeparture(damagedRecords: UInt64, quarantinedKeys: Int = 0) -> String? {
         if ownRecord?.isHeldBack == true { return "its departure is held back; toystore status says why" }
         switch ownRecord?.effectiveState {
+        case .leaving where awaitsRestart, .left where awaitsRestart:
+            return DamageState.unread.explanation(of: "it")
         case .left where quarantinedKeys > 0, .removed where quarantinedKeys > 0:
             return "only it has \(Wording.count(quarantinedKeys, "quarantined key")): "
                 + "restore or discard \(quarantinedKeys == 1 ? "it" : "them") with toystore quarantine"
@@ -41,9 +43,12 @@ extension ControlPlane {
     /// Whether no copies and no hints are left for other nodes.
     var hasHandedOver: Bool {
         if PlantedBug.leavesBeforeHandover.isPlanted { return true }
-        return hasInventory && publisher.isAdopted && durableMembership.isOnDisk
+        return inventory != nil && !awaitsRestart && publisher.isAdopted && durableMembership.isOnDisk
             && transfers.outbound.pending.isEmpty && transfers.hints.pending.isEmpty
     }
+
+    /// Whether another start may find copies that this one could not read. Only a removal gives them up.
+    private var awaitsRestart: Bool { inventory?.hasUnreadLog == true && ownRecord?.effectiveState != .removed }
 
     /// Whether as many members know that this node has left as would store a write. If it stopped earlier, it could
     /// remain in their rings as a member that is down.

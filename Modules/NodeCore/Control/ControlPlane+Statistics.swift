@@ -46,4 +46,12 @@ extension ControlPlane {
         }
         return statistics
     }
+
+    /// Returns the state of the damage in the store that `reader` reads, or `nil` if it has none.
+    func damage(of reader: ObjectReader) -> DamageState? {
+        DamageState(
+            hasUnreadLog: reader.hasUnreadLog, mayLackRecords: reader.mayLackRecords,
+            hasDamagedRecords: reader.damagedRecords > 0, failsToHandOver: !transfers.outbound.failedReads.isEmpty,
+            repair: transfers.generations.isRevalidating ? .running : transfers.inbound.repair)
+    }
 }

@@ -76,7 +76,9 @@ extension ControlPlane {
             let name = observation.peer.flatMap { membership[$0]?.name }
             effects.emit(.observe(.repair(observation, name: name)))
             // If only the store was restored, the node's record does not show that.
-            if observation == .reaping(.revalidating(hasMissedGenerations: true)), !hasLoss, isInRing {
+            if observation == .reaping(.revalidating(hasMissedGenerations: true)), inventory?.mayLackRecords != true,
+                isInRing
+            {
                 handleRollback(at: now, into: &effects)
             }
         }
@@ -113,8 +115,10 @@ extension ControlPlane {
     func followTransfers(at now: Instant, into effects: inout Effects<ControlEffect>) {
         if view.generation != transfers.generations.generation { publish(at: now, into: &effects) }
         // The loss is what makes a revalidation begin again after a restart.
-        guard hasLoss, transfers.inbound.damaged.isEmpty, !transfers.generations.isRevalidating else { return }
-        hasLoss = false
+        guard inventory?.mayLackRecords == true, transfers.inbound.damaged.isEmpty,
+            !transfers.generations.isRevalidating
+        else { return }
+        inventory?.mayLackRecords = false
         effects.emit(.forgetLoss)
     }
 

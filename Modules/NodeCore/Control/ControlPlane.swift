@@ -69,10 +69,9 @@ public final class ControlPlane: StateMachine {
     var unnamedMembers: [GossipMember] = []
     /// The ID of the other cluster that was reported last, and when to report it again.
     var reportedForeign: (clusterID: UInt64, again: Instant)?
-    /// Whether the store may lack records of any partition, until all of them were read from other holders.
-    var hasLoss = false
-    /// Whether the contents of the store are known.
-    var hasInventory = false
+    /// What the store contained at the start, or `nil` before that is known. It stops to say that records may be
+    /// missing once all partitions were read from other holders.
+    var inventory: StoreInventory?
     /// Whether this node is leaving, or has left and has not reported that yet.
     var isDeparting = false
     /// The number of partitions that this node had when it began to leave, or when it started.
@@ -196,10 +195,7 @@ public final class ControlPlane: StateMachine {
         case .viewAdopted(let epoch):
             adopt(epoch, at: now, into: &effects)
         case .transfer(let event):
-            if case .inventory(let inventory) = event {
-                hasLoss = inventory.mayLackRecords
-                hasInventory = true
-            }
+            if case .inventory(let inventory) = event { self.inventory = inventory }
             notifyTransfers(event, at: now, into: &effects)
         case .measured(let latencies):
             notifyPacer(.measured(latencies, clusterTime: clock.time(at: now)), at: now, into: &effects)

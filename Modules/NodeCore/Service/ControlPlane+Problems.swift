@@ -68,7 +68,7 @@ extension ControlPlane {
     }
 
     private func damage(at name: String, _ reader: ObjectReader) -> HealthProblem? {
-        reader.damagedRecords > 0 ? .damage(at: name) : nil
+        damage(of: reader).map { HealthProblem(.damage, $0.explanation(of: name)) }
     }
 
     /// Returns why a member does not serve its share. A join that makes progress is not reported here.
@@ -104,11 +104,7 @@ extension ControlPlane {
 
     private func reaping(at name: String, _ reader: ObjectReader) -> HealthProblem? {
         let message: String
-        if !reader.isComplete, reader.damagedRecords == 0 {
-            message =
-                "\(name) could not read its whole log at its start, so no tombstone is reaped: restart it, "
-                + "or replace it if its disk keeps failing"
-        } else if transfers.reaper.isPaused, reader.usage(of: 0...UInt64.max).deleted > 0 {
+        if transfers.reaper.isPaused, reader.usage(of: 0...UInt64.max).deleted > 0 {
             message = "reaping is paused at \(name), so deletes do not free space: toystore reap --resume"
         } else if reapingWatch.isStalled {
             message =

@@ -10,7 +10,7 @@ import StateMachines
 public struct QuarantinePage: Hashable, Sendable, Codable {
     /// A key in the quarantine.
     public struct Entry: Hashable, Sendable, Codable {
-        /// The key as text, with invalid UTF-8 replaced; `nil` if its record is damaged.
+        /// The key as text, with invalid UTF-8 replaced; `nil` if its record cannot be read.
         public var key: String?
         /// The bytes of the key, if they are not valid UTF-8.
         public var keyBytes: [UInt8]?
@@ -18,10 +18,13 @@ public struct QuarantinePage: Hashable, Sendable, Codable {
         public var token: String
         /// Its versions.
         public var versions: [KeyExplanation.Version]
+        /// Whether the disk has failed to read the record, which may be intact; `nil` if it has not.
+        public var readFailed: Bool?
 
         /// Describes an object at a time in milliseconds since 1970.
         public init(token: UInt64, _ loaded: LoadedEntry, at time: UInt64) {
             (self.token, versions) = ("\(token)", [])
+            if loaded == .failedRead { readFailed = true }
             guard case .found(let entry) = loaded else { return }
             key = String(decoding: entry.key.readableBytesView, as: UTF8.self)
             if key?.utf8.elementsEqual(entry.key.readableBytesView) == false {

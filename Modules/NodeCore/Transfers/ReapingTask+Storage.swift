@@ -85,9 +85,8 @@ extension ObjectReader {
         }
         let last = space.tokens(of: space.partition(of: first.token)).upperBound
         let page = page(tokens: first.token...last, limit: limit)
-        // A value is reaped several generations after it was written, so those of a current generation are not.
         // Tombstones cannot bring anything back, and may be deletes that the witnesses have missed.
-        let bound = generation.overlaps(current) ? generationSequence : .max
+        let bound = firstYoungSequence(under: current)
         return .scanned(
             page.entries.filter { !$0.isDeleted && $0.sequence < bound }.map(OfferRequest.Entry.init),
             next: page.next ?? (last == .max ? nil : last + 1))
@@ -96,8 +95,9 @@ extension ObjectReader {
     fileprivate func loadQuarantined(tokens: ClosedRange<UInt64>, limit: Int) throws(StorageFailure) -> StorageAnswer {
         let page = page(of: .quarantine, tokens: tokens, limit: limit)
         let (entries, rest) = page.entries.firstBatch
-        let loaded = try objects(of: entries, in: .quarantine).map { entry in
-            entry.map { LoadedEntry.found(TransferEntry(key: $0.key, object: $0.object)) } ?? .unreadable
+        let loaded = zip(entries, try objects(of: entries, in: .quarantine)).map { entry, found in
+            found.map { LoadedEntry.found(TransferEntry(key: $0.key, object: $0.object)) }
+                ?? (isDestroyed(entry, in: .quarantine) ? .unreadable : .failedRead)
         }
         return .quarantined(entries.map(OfferRequest.Entry.init), loaded, next: rest ?? page.next)
     }

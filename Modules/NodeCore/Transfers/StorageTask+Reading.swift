@@ -19,7 +19,10 @@ extension StorageTask {
         case .dropHints(let recipient, let entries):
             entries.map { .dropHint(recipient: recipient, token: $0.token, key: $0.key, sequence: $0.sequence) }
         case .dropEntries(_, let entries):
-            entries.map { .dropIfUnchanged(token: $0.token, hash: $0.hash) }
+            entries.map {
+                let isDestroyed = $0 == OfferRequest.Entry(destroyedAt: $0.token)
+                return .dropIfUnchanged(token: $0.token, hash: isDestroyed ? ObjectStore.hashOfDestroyed : $0.hash)
+            }
         case .clearDirty(let mark):
             [.clearDirty(mark)]
         case .reaping(let task):
@@ -40,14 +43,14 @@ extension StorageTask {
             case .bulk(let request):
                 return .bulk(try reader.answer(request, in: configuration.tokenSpace))
             case .compare(let offer):
-                return .missing(reader.missing(of: offer.entries))
+                return .missing(reader.missing(of: offer.entries, mustBeIntact: true))
             case .compareDigest(let offer):
                 return .missing(reader.has(offer) ? [] : [0])
             case .scan(let partitions, let from, let limit):
                 let (entries, next) = reader.list(partitions, from: from, limit: limit, configuration.tokenSpace)
                 return .scanned(entries, next: next)
             case .loadEntries(let entries, let byteLimit):
-                let (loaded, byteCount) = try reader.loadEntries(entries, byteLimit: byteLimit)
+                let (loaded, byteCount) = try reader.loadEntries(entries, byteLimit: byteLimit, isHandover: true)
                 return .loaded(loaded, byteCount: byteCount)
             case .scanHints(let recipient, let first, let limit):
                 return try reader.listHints(for: recipient, from: first, limit: limit)
@@ -192,7 +195,9 @@ extension ObjectReader {
 
     /// Returns the indices of the offered entries that are not stored here. It reads the index in pages, because
     /// threads that take its lock for each entry spend most of their time waiting for each other.
-    func missing(of offered: [OfferRequest.Entry]) -> [Int] {
+    ///
+    /// If they `mustBeIntact`, because the sender gives up its copies, those that are known to be damaged are missing.
+    func missing(of offered: [OfferRequest.Entry], mustBeIntact: Bool = false) -> [Int] {
         var stored: ArraySlice<IndexEntry> = []
         var covered: ClosedRange<UInt64>?
         return offered.indices.filter { index in
@@ -202,7 +207,7 @@ extension ObjectReader {
                 covered = entry.token...tokens.upperBound
             } else {
                 let page = page(tokens: entry.token...UInt64.max, limit: min(offered.count - index, 128))
-                stored = page.entries[...]
+                stored = (mustBeIntact ? withoutKnownDamage(page.entries) : page.entries)[...]
                 covered = entry.token...(page.next.map { $0 - 1 } ?? .max)
             }
             return !stored.prefix { $0.token == entry.token }.contains { $0.hash == entry.hash }
@@ -212,11 +217,13 @@ extension ObjectReader {
     fileprivate func has(_ offer: OfferDigest) -> Bool {
         let stored = page(tokens: offer.tokens, limit: offer.entryCount + 1).entries
         if PlantedBug.offerDigestIsOnlyCounted.isPlanted { return stored.count == offer.entryCount }
-        return offer.matches(stored.map(OfferRequest.Entry.init))
+        return withoutKnownDamage(stored).count == stored.count && offer.matches(stored.map(OfferRequest.Entry.init))
     }
 
+    /// Loads the first of some entries. If this `isHandover`, which passes over damaged records for good, a record in a
+    /// bad sector is a failed read: it may be readable later.
     func loadEntries(
-        _ wanted: [OfferRequest.Entry], byteLimit: Int
+        _ wanted: [OfferRequest.Entry], byteLimit: Int, isHandover: Bool = false
     ) throws(StorageFailure) -> (entries: [LoadedEntry], byteCount: Int) {
         let generation = generation
         var loaded: [LoadedEntry] = []
@@ -232,7 +239,9 @@ extension ObjectReader {
                 continue
             }
             byteCount += found[0].byteCount
-            loaded.append(try load(found[0], generation: generation))
+            let result = try load(found[0], generation: generation)
+            let mayRecover = isHandover && result == .unreadable && !isDestroyed(found[0])
+            loaded.append(mayRecover && !PlantedBug.failedReadEndsHandover.isPlanted ? .failedRead : result)
         }
         return (loaded, byteCount)
     }
@@ -310,6 +319,17 @@ extension StoreInventory {
     public static func of(_ store: ObjectStore, _ configuration: RingConfiguration) throws(StorageFailure)
         -> StoreInventory
     {
+        of(store, configuration, hintRecipients: try store.reader.hintRecipients())
+    }
+
+    /// Returns the same, with the hints and marks that cannot be read, if they are for one of the members.
+    package static func of(_ store: ObjectStore, in home: NodeHome) throws(StorageFailure) -> StoreInventory {
+        of(store, home.ring, hintRecipients: try store.recoverHints(members: home.membership.records.map(\.id)))
+    }
+
+    private static func of(_ store: ObjectStore, _ configuration: RingConfiguration, hintRecipients: [NodeID])
+        -> StoreInventory
+    {
         var partitions = PartitionSet.none(of: configuration.partitions)
         for index in 0..<UInt32(configuration.partitions) {
             let partition = PartitionID(index: index)
@@ -317,9 +337,11 @@ extension StoreInventory {
                 partitions.insert(partition)
             }
         }
-        return StoreInventory(
-            partitions: partitions, hintRecipients: try store.reader.hintRecipients(),
+        var inventory = StoreInventory(
+            partitions: partitions, hintRecipients: hintRecipients,
             dirtyPartitions: store.dirtyPartitions, mayLackRecords: store.mayLackRecords)
+        inventory.hasUnreadLog = store.reader.hasUnreadLog
+        return inventory
     }
 }
 

@@ -24,6 +24,8 @@ public struct NodeConfiguration: Sendable {
     public var maintenance = MaintenancePolicy()
     /// Whether the node is started with seeds.
     public var hasSeeds = false
+    /// Whether the start gives up records that may be lost, as with `--accept-loss`.
+    package var acceptsLoss = false
     /// Whether answers have extension fields. Releases before 0.2 neither write nor read them.
     public var writesExtensions = true
     /// Whether tasks take time, as in a server. If so, the driver decides when each ``NodeTask`` is performed, and

@@ -103,7 +103,8 @@ public final class SingleThreadedNode: StateMachine {
         shards = (0..<max(configuration.shards, 1)).map { _ in
             RequestShard(configuration: shard, view: view)
         }
-        let inventory = try StoreInventory.of(store, ring)
+        if configuration.acceptsLoss { try store.forgetLoss() }
+        let inventory = try StoreInventory.of(store, in: home)
         inbox.emit(.control(.transfer(.inventory(inventory))))
     }
 
@@ -145,6 +146,9 @@ public final class SingleThreadedNode: StateMachine {
     public func statistics(for request: StatisticsRequest) -> NodeStatistics {
         control.statistics(of: store.reader, for: request, at: now)
     }
+
+    /// The state of the store's damage, or `nil` if it has none.
+    package var damage: DamageState? { control.damage(of: store.reader) }
 
     /// The statistics of the storage engine.
     public var storageStatistics: StorageStatistics { engine.statistics }
