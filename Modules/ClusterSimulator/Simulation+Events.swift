@@ -97,6 +97,7 @@ extension Simulation {
             injector.remedy(remedy, in: world)
         case .check:
             injector.superviseBadDisk(in: world)
+            injector.restartUnreadStores(in: world)
             injector.retireRemovedNodes(in: world)
             if world.options.evictAfter != nil { world.evictions.sample(world.hosts, at: world.now) }
             if !injector.isResting { try endRun(if: checkRegularly() ?? world.compactAll()) }

@@ -9,7 +9,7 @@ extension Invariant {
         .answeredWritesAreOver, .plansAreKept, .departuresAreSafe, .formerMembersStayGone, .seatsAreInherited,
         .evictionsAreSafe, .digestsAreRight, .repairConverges, .gaugeIsExact, .reapedStaysGone,
         .onlyTombstonesAreReaped, .tombstonesAreReaped, .quarantineHasACause, .quarantineKeepsValues,
-        .listingsAreComplete, .handoversAreComplete,
+        .listingsAreComplete, .handoversAreComplete, .damageIsNotAbsence, .intactIsServed, .damageHealsOrIsNamed,
     ]
 
     /// All rules that the simulator checks.
@@ -30,6 +30,14 @@ extension Invariant {
     package static let handoversAreComplete = Invariant(
         "handoversAreComplete",
         "a former owner stops holding a partition only after every owner has the acknowledged writes that it had")
+    package static let damageIsNotAbsence = Invariant(
+        "damageIsNotAbsence",
+        "however many disks are damaged, an acknowledged value is not read as absent before an operator gives it up")
+    package static let intactIsServed = Invariant(
+        "intactIsServed", "in the end each write or delete is served that some disk had intact, or could read later")
+    package static let damageHealsOrIsNamed = Invariant(
+        "damageHealsOrIsNamed",
+        "reads, reaping and departures go on after damage, or a member names a way out, and that works")
     package static let answeredInTime = Invariant(
         "answeredInTime", "a running node answers each request by its deadline")
     package static let membershipConverges = Invariant(

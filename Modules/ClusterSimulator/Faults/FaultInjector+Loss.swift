@@ -1,4 +1,5 @@
 import NodeCore
+import ReplicaHandoff
 import StateMachines
 import Storage
 import VirtualDisk
@@ -67,12 +68,21 @@ extension FaultInjector {
     }
 
     /// Gives up the disk with unreadable sectors if its node says that it has to be replaced: a start could not read
-    /// the log, or a revalidation waits for a record.
+    /// the log, or a revalidation or a handover waits for a record.
     mutating func superviseBadDisk(in world: World) {
         guard hasUnreadableSectors, !isBadDiskGivenUp, !isLossyDiskReplaced, let node = world.hosts[lossyHost].node,
             !node.reader.isComplete || node.reader.isSuspended && node.reader.damagedRecords > 0
+                || node.damage == .stranded
         else { return }
         giveUpDisk(of: world.hosts[lossyHost], in: world)
+    }
+
+    /// Restarts the nodes that could not read their logs, as their status asks for, once the faults are over.
+    func restartUnreadStores(in world: World) {
+        guard isOver else { return }
+        for host in world.hosts where host.node?.damage == .unread && host.failure == nil {
+            world.end(host, by: .kill)
+        }
     }
 
     /// Has an operator replace the disk with unreadable sectors. It counts as failed from now on.

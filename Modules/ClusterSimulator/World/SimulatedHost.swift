@@ -55,6 +55,8 @@ final class SimulatedHost {
     var isDamaged = false
     /// Whether a start has missed records, if only because the disk failed to read them.
     var hasLackedRecords = false
+    /// Whether its next start gives up records that may be lost.
+    var acceptsLoss = false
     /// The failure of the last commit or start, if any.
     var failure: StorageFailure?
 

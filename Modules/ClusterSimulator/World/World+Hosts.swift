@@ -126,6 +126,7 @@ extension World {
         configuration.control.outbound.scanLimit = options.transfer.listing
         host.seeds = hasMoved ? currentSeeds : seeds
         configuration.hasSeeds = !host.seeds.isEmpty
+        (configuration.acceptsLoss, host.acceptsLoss) = (host.acceptsLoss, false)
         configuration.durability = options.durability
         configuration.shard.isDurable = options.durability == .sync
         configuration.maintenance.syncInterval = options.durability == .sync ? nil : .seconds(1)
