@@ -33,6 +33,8 @@ final class DamageDrill {
     private var keys: [Key] = []
     private var damages: [RecordDamage] = []
     private var hasLostDisk = false
+    /// Whether the damage has hit the last records of a store's generation, so that it takes itself for a restored one.
+    private var hasLostGeneration = false
     private var leaver: SimulatedHost?
     private var world: World { cluster.world }
 
@@ -125,6 +127,7 @@ final class DamageDrill {
     // MARK: - The damage
 
     private func damage() throws(Violation) {
+        let generation = cluster.nodes.map(\.reader.generation).max() ?? .first
         var victims = world.running.map { world.hosts[$0] }
         for _ in 0..<draw(below: victims.count) { victims.remove(at: draw(below: victims.count)) }
         for host in victims {
@@ -148,6 +151,7 @@ final class DamageDrill {
         }
         try cluster.starting {
             for host in world.hosts where host !== lost { try world.start(host) }
+            hasLostGeneration = cluster.nodes.contains { !$0.reader.generation.overlaps(generation) }
             if let lost { try replaceDisk(of: lost) }
             cluster.run(for: 10_000)
             if generator.chance(1, in: 3) { try beginDeparture(of: victims[0]) }
@@ -215,6 +219,7 @@ final class DamageDrill {
                 let first = [DamageState.unread, .stranded, .lost, .damaged].first(where: states.map(\.state).contains)
             else { break }
             world.report("an operator follows the advice for the state \(first)")
+            for damage in damages { damage.pass() }
             switch first {
             case .damaged where keys.contains { !$0.isIntact }:
                 for index in keys.indices where !keys[index].isIntact {
@@ -223,7 +228,6 @@ final class DamageDrill {
             case .lost where damages.allSatisfy(\.isFlip):
                 throw Violation(.damageHealsOrIsNamed, "one wrong byte at each member puts other keys in doubt")
             case .unread, .stranded, .lost:
-                for damage in damages { damage.pass() }
                 for (host, _) in states.filter({ $0.state == first }).prefix(first == .lost ? 1 : .max) {
                     world.end(host, by: .kill)
                     host.acceptsLoss = first == .lost
@@ -243,6 +247,13 @@ final class DamageDrill {
         if let obstacle { throw Violation(.damageHealsOrIsNamed, "\(obstacle), and no advice is left to follow") }
     }
 
+    private func isQuarantined(_ key: Key) -> Bool {
+        let token = world.ring.tokenSpace.token(of: key.bytes).value
+        return cluster.nodes.contains {
+            !$0.reader.page(of: .quarantine, tokens: token...token, limit: 1).entries.isEmpty
+        }
+    }
+
     private func checkReads(isFinal: Bool) throws(Violation) {
         let mayFail = !damagedHosts.isEmpty
         let unwritten = (0..<8).map { Key(name: "unwritten-\($0)", isDeleted: true) }
@@ -260,6 +271,7 @@ final class DamageDrill {
                 }
                 continue
             }
+            if hasLostGeneration, !hasValue, isQuarantined(key) { continue }
             if !isFinal, !key.isDeleted, !hasValue {
                 throw Violation(.damageIsNotAbsence, "\(key.name) is absent at host \(host)")
             }
