@@ -1,4 +1,5 @@
 import PlantedBugs
+package import StateMachines
 
 extension Object {
     /// Applies a write to this copy, and returns its dot.
@@ -54,6 +55,14 @@ extension Object {
         guard !write.context.descends(from: context), let dot = write.siblings.last?.dot else { return nil }
         let earlier = context.ending(with: dot)
         return write.context.descends(from: earlier) ? nil : Object(context: earlier, siblings: [])
+    }
+
+    /// Removes the siblings that a node has stamped before `timestamp`, in order to repeat its write of that time.
+    ///
+    /// These are the second dots of writes whose first dots that write had replaced. Without this, a burst of writes
+    /// at a stale coordinator would leave a sibling for each.
+    package mutating func removeRepeatedWrites(of node: NodeID, before timestamp: HybridTimestamp) {
+        siblings.removeAll { $0.dot.actor.node == node && $0.timestamp < timestamp }
     }
 
     /// Returns whether `incoming` contains a dot of `actor` that is unknown to this copy, which is `actor`'s own. Then

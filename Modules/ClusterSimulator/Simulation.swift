@@ -213,7 +213,9 @@ public final class Simulation {
     }
 
     private func checkFinalState() throws(Violation) {
-        let checker = FinalChecker(disksLost: injector.disksLost)
+        let limit = world.options.siblingLimit
+        let checker = FinalChecker(
+            disksLost: injector.disksLost, siblingLimit: limit < SiblingLimits().siblings ? limit : .max)
         for key in workload.history.keys.indices {
             try endRun(if: checker.check(audited[key], of: workload.history.keys[key]))
         }

@@ -217,7 +217,7 @@ public struct GetCoordination: Sendable {
 
     /// Returns as many holders as the counts need if all of them answer, or `nil` if that is all of them.
     private func enough(of available: PositionSet, first: Int?) -> PositionSet? {
-        let count = max(requirement.holders, 1)
+        let count = max(requirement.holders, writesBack ? requirement.replicas : 0, 1)
         guard available.count > count else { return nil }
         var chosen = PositionSet()
         if let first, available.contains(first) {

@@ -19,9 +19,9 @@ import PlantedBugs
 /// read asks all owners, whether they hold the partition or not.
 ///
 /// While an owner does not hold the partition yet, a strict majority also leaves out at most N − W of the owners and
-/// holders *together*: for a write, and for the result that a read writes back. The joint quorum alone could leave out
-/// a former owner and a new one that has pulled its data before the write. Once that one is a holder, the removal of
-/// a third would lower a read to exactly those two.
+/// holders *together*, and the result that a strict read writes back at most a minority of N. The joint quorum alone
+/// could leave out a former owner, and a new one that has pulled its data before the write. Once that one is a holder,
+/// the removal of a third would lower a read to exactly those two.
 public struct QuorumRequirement: Hashable, Sendable {
     /// The number of holders that have to answer or acknowledge.
     public var holders: Int
@@ -42,7 +42,8 @@ public struct QuorumRequirement: Hashable, Sendable {
         let isPartial = map.holders.count < owners
         return QuorumRequirement(
             holders: among(map, wanted: wanted), owners: isPartial && wanted >= owners ? wanted : 0,
-            primaries: primaries?.resolved(owners: owners) ?? 0, durable: 0, replicas: together(map, wanted: wanted))
+            primaries: primaries?.resolved(owners: owners) ?? 0, durable: 0,
+            replicas: together(map, wanted: min(wanted, owners / 2 + 1)))
     }
 
     /// Returns the requirement of a write with W, PW and DW.

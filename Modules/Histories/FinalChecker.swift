@@ -5,8 +5,11 @@ import StateMachines
 package struct FinalChecker: Sendable {
     /// How many disks were lost in the run.
     private let disksLost: Int
+    /// The limit of siblings at the nodes, if it is low enough for keys to reach it.
+    private let siblingLimit: Int
 
-    package init(disksLost: Int = 0) {
+    package init(disksLost: Int = 0, siblingLimit: Int = .max) {
+        self.siblingLimit = siblingLimit
         self.disksLost = disksLost
     }
 
@@ -75,7 +78,7 @@ package struct FinalChecker: Sendable {
     private func hasReplaced(_ number: Int, by other: Int, _ key: KeyHistory, _ context: CausalContext) -> Bool {
         guard key.writes[other].outcome != .notApplied, key.writes[other].mayBe(in: context) else { return false }
         let lifetime = Int64(key.writes[number].timeToLive) * 1_000_000
-        if key.writes[number].value == nil || lifetime > 0,
+        if key.writes.count > siblingLimit, key.writes[number].value == nil || lifetime > 0,
             key.writes[other].ended > key.writes[number].began + lifetime
         {
             return true

@@ -9,6 +9,8 @@ import Testing
         let write = Object([("a", 2, ["new"]), ("b", 1, [])])
         #expect(Object([("a", 1, ["old"]), ("b", 1, [])]).unseen(by: write) == nil)
         #expect(Object([("a", 3, ["later"]), ("b", 1, [])]).unseen(by: write) == nil)
+        let gaps = Object(context: CausalContext([dot("a", 5), dot("c", 3)]), siblings: [])
+        #expect(gaps.unseen(by: write)?.context == CausalContext([dot("c", 3)]))
         #expect(Object([("b", 2, ["live"])]).unseen(by: write) == Object([("b", 2, [])]))
         #expect(Object([("a", 3, ["later"]), ("c", 1, [])]).unseen(by: write) == Object([("a", 2, []), ("c", 1, [])]))
     }

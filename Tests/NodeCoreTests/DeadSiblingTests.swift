@@ -62,6 +62,42 @@ import VirtualDisk
         #expect(stored?.siblings.count == 101)
     }
 
+    @Test func `the last write is not dropped, because it hides the others`() throws {
+        for _ in 0..<99 { try add(Self.value, at: 2 * Self.hour) }
+        try add(.tombstone, at: 2 * Self.hour)
+        #expect(try add(Self.value, at: Self.hour) == nil)
+        #expect(try #require(stored).latest(at: Self.hour) == nil)
+    }
+
+    @Test func `expired values take at most as many bytes again as the limit`() {
+        let limits = SiblingLimits(objectBytes: 2)
+        var object = Object()
+        let refusals = (0..<5).map { _ in
+            let seen = WriteContext.seen(CausalContext())
+            let refusal = limits.makeRoom(for: Self.value, in: &object, seeing: seen, at: 9, certainTime: 0)
+            object.write(
+                Self.value, expiry: 5, timestamp: .zero, seeing: seen,
+                as: ActorID(node: NodeID(high: 1, low: 1), epoch: 1))
+            return refusal
+        }
+        #expect(refusals == [nil, nil, nil, nil, .objectTooLarge(limit: 2)])
+    }
+
+    @Test func `the object of a write without a context is rejected if its generation is too old`() throws {
+        try add(Self.value)
+        _ = store.prepare(.reaping(.enter(ReapGeneration(2))), wall: 0)
+        try store.commit()
+        let merge = StoreOperation(
+            merging: try #require(stored), token: Self.token, key: Self.key, generation: .first, reportsUnseen: true)
+        #expect(store.prepare(merge, wall: 0) == .refused(.otherGeneration))
+    }
+
+    @Test func `a clock that is ten seconds ahead does not go back`() throws {
+        try add(Self.value, at: 20_000)
+        try add(Self.value, at: 10_000)
+        #expect(stored?.siblings.map(\.timestamp.milliseconds) == [20_000, 20_000])
+    }
+
     @Test func `a clock that was an hour ahead comes back`() throws {
         try add(Self.value, at: 2 * Self.hour)
         try add(Self.value, at: Self.hour)

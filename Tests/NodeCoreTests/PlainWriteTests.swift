@@ -1,12 +1,13 @@
 import Causality
 import Coordinator
 import Hashing
-import NodeCore
 import Ring
 import StateMachines
 import Storage
 import Testing
 import WireFormat
+
+@testable import NodeCore
 
 /// Writes without a context at a coordinator that has missed a write.
 @Suite struct PlainWriteTests {
@@ -82,6 +83,42 @@ import WireFormat
         }
         #expect(sent.count == 20)
         #expect(try cluster.get("cart", of: owners[1]).values == ["19"])
+    }
+
+    @Test func `a burst of writes leaves the last one, and not a sibling for each`() throws {
+        for host in owners { cluster.hosts[host].isDiskStuck = true }
+        let clients = (0..<150).map { cluster.submit(VirtualCluster.write("cart", "\($0)"), to: owners[0]) }
+        cluster.run(.milliseconds(5))
+        for host in owners { cluster.hosts[host].isDiskStuck = false }
+        cluster.rest()
+        #expect(clients.allSatisfy { cluster.answer(to: $0)?.dot != nil })
+        guard case .found(let object) = try cluster.get("cart", of: owners[1]) else { throw CancellationError() }
+        // Responses overtake each other, so a few of the writes are repeated after later ones.
+        #expect(object.siblings.count < 50)
+        #expect(object.latest(at: 0)?.content == .value(ByteBuffer(string: "149"), contentType: "text/plain"))
+    }
+
+    @Test func `a delete of a present key replaces what each of the other owners alone has`() throws {
+        for (epoch, host) in owners.enumerated() {
+            var object = Object()
+            let actor = ActorID(node: NodeID(high: 9, low: 9), epoch: UInt64(epoch + 1))
+            object.write(Self.value, timestamp: .zero, seeing: .everythingHere, as: actor)
+            let store = try #require(cluster.hosts[host].node).store
+            _ = store.prepare(.merge(token: Token(key: Self.key).value, key: Self.key, object: object), wall: 0)
+            try store.commit()
+        }
+        let delete = PutRequest(
+            key: Self.key, content: .tombstone, precondition: .present, options: RequestOptions(write: .all))
+        #expect(try cluster.ask(.put(delete), of: owners[0]).dot != nil)
+        #expect(try cluster.get("cart", of: owners[1], RequestOptions(read: .all)).values == [])
+    }
+
+    @Test(arguments: [
+        RequestFailure.storage("full", outcome: .notApplied), .tooManySiblings(limit: 100),
+        .unavailable(required: 2, available: 1, missing: [], outcome: .notApplied),
+    ])
+    func `no failure of a second write says that the write was not applied`(failure: RequestFailure) {
+        #expect(failure.afterFirstWrite.outcome == .unknown)
     }
 
     @Test func `a write with a context, or for an absent key, replaces nothing that its coordinator lacked`() throws {

@@ -22,8 +22,8 @@ struct PlainWrite {
 
     /// Returns the write that has to follow the first one, or `nil` if no replica has reported anything.
     ///
-    /// It replaces what the first object knew and what was reported, but nothing that the coordinator has received
-    /// since.
+    /// It replaces what the first object knew and what was reported, but no later write that the coordinator has
+    /// received since.
     func second(after put: ReceivedPut, made object: Object) -> ReceivedPut? {
         guard !unseen.isEmpty, let first = object.siblings.last else { return nil }
         var seen = object.context
@@ -47,7 +47,7 @@ extension RequestFailure {
         case .storage(let what, _):
             .storage(what, outcome: .unknown)
         default:
-            // The lease has ended, or the node is busy. The coordinator's copy is the one that is missing.
+            // The lease has ended, the node is busy, or the key is at a limit: the coordinator's copy is missing.
             .timeout(required: 1, available: 0, outcome: .unknown)
         }
     }

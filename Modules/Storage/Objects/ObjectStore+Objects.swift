@@ -66,10 +66,12 @@ extension ObjectStore {
         guard write.precondition.holds(for: object, at: wall) else {
             return .refused(.preconditionFailed)
         }
-        if case .first = write.stage,
-            let refusal = configuration.limits.makeRoom(
-                for: write.content, in: &object, seeing: write.seeing, at: wall,
-                certainTime: UInt64(reader.shared.endedBy.load(ordering: .relaxed)) * 1000)
+        if case .second(let first) = write.stage {
+            object.removeRepeatedWrites(of: identity.identity.actor, before: first)
+        }
+        let certainTime = UInt64(reader.shared.endedBy.load(ordering: .relaxed)) * 1000
+        if let refusal = configuration.limits.makeRoom(
+            for: write.content, in: &object, seeing: write.seeing, at: wall, certainTime: certainTime)
         {
             return .refused(.overLimit(refusal))
         }

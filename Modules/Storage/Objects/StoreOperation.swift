@@ -53,8 +53,8 @@ public struct ClientWrite: Sendable {
         /// A replica merges the coordinator's object, which is in ``ClientWrite/recovered``. If its copy knew more, the
         /// result is ``PreparedOperation/written(object:dot:)`` with that context, and without siblings.
         case replicated
-        /// The coordinator gives the write another dot, to replace what replicas have reported. The limits do not
-        /// apply, because the write has passed them. It keeps its timestamp, so that it hides no later write.
+        /// The coordinator gives the write another dot, to replace what replicas have reported. It keeps its
+        /// timestamp, so that it hides no later write.
         case second(HybridTimestamp)
     }
 
