@@ -12,7 +12,7 @@ struct BatchOperation {
         var resolution = Resolution.none
     }
 
-    /// The fields with scalar values, in their order.
+    /// The fields with scalar values, in their order. Of several with one name, the first counts.
     var fields: [(name: String, value: JSONScanner.Scalar)] = []
     /// Whether the operation is an object, and has no other fields.
     var isFlatObject = true
@@ -71,13 +71,9 @@ struct BatchOperation {
     }
 
     private func text(_ name: String) throws(Problem) -> String? {
-        var text: String?
-        for field in fields where field.name == name {
-            guard text == nil else { throw .invalid(name, "given twice") }
-            guard field.value.isString else { throw .invalid(name, "must be a string") }
-            text = field.value.text
-        }
-        return text
+        guard let field = fields.first(where: { $0.name == name }) else { return nil }
+        guard field.value.isString else { throw .invalid(name, "must be a string") }
+        return field.value.text
     }
 
     private func key() throws(Problem) -> ByteBuffer {

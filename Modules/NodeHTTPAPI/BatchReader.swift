@@ -75,7 +75,7 @@ struct BatchReader {
             let name = try scanner.string()
             try scanner.expect(":")
             if let value = try readValue(isBase64: name == "value"), let name {
-                current.fields.append((name, value))
+                if !current.fields.contains(where: { $0.name == name }) { current.fields.append((name, value)) }
             } else {
                 current.isFlatObject = false
             }

@@ -110,7 +110,7 @@ struct QueryParameters {
         case .ttl where seen.contains(.expires), .expires where seen.contains(.ttl):
             throw .invalid("expires", "cannot be combined with ttl")
         case .expires:
-            expiry = .at(milliseconds: try futureTime(name, value, now: limits.wallClock()))
+            expiry = .at(milliseconds: try futureTime(name, value, now: limits.wallClock(), seconds: limits.ttlLimit))
         case .resolve:
             guard value == "latest" else { throw .invalid(name.rawValue, "must be latest, not \(value)") }
             resolution = .latest
@@ -159,13 +159,16 @@ struct QueryParameters {
     }
 
     /// Parses a time. One that has passed is rejected, so that a client with a wrong clock does not delete a value.
-    private func futureTime(_ name: Name, _ value: String, now: UInt64) throws(Problem) -> UInt64 {
+    private func futureTime(_ name: Name, _ value: String, now: UInt64, seconds limit: Int) throws(Problem) -> UInt64 {
         guard let time = Timestamp.milliseconds(rfc3339: value) else {
             throw .invalid(name.rawValue, "must be a time in UTC such as 2030-01-31T18:00:00.000Z, not \(value)")
         }
         guard time > now else {
             throw .invalid(
                 name.rawValue, "\(value) has passed: the cluster's time is \(Timestamp(milliseconds: now).rfc3339)")
+        }
+        guard Int((time - now) / 1000) <= limit else {
+            throw .invalid(name.rawValue, "must be at most \(limit) seconds after the cluster's time, not \(value)")
         }
         return time
     }

@@ -84,7 +84,7 @@ import Testing
         let isAnswered = batch.handle(
             [.overLimit([0, 0, 1, 3, 9]), .overLimit([1, 3]), .overLimit([3])], in: cluster.description.makeRing())
         #expect(isAnswered && batch.isDone && batch.tally.merged == 2)
-        #expect(batch.tally.belowQuorum.map(\.text) == ["b"] && batch.tally.tooLarge.map(\.text) == ["d"])
+        #expect(batch.tally.belowQuorum.map(\.text) == ["b"] && batch.tally.tooLarge.map(\.text) == ["b", "d"])
         #expect(batch.tally.incomplete == Set(cluster.members.prefix(2).map(\.id)))
     }
 }

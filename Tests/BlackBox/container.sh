@@ -98,7 +98,7 @@ addresses() {
         fail "with the arguments ${*:3}, the node does not listen on $1 and advertise $2" "$folder/config.log"
 }
 addresses :: ::1 --host ::
-addresses :: fd00::2 --advertise=fd00::2
+addresses :: fd00::2 --advertise=fd00::2 --name n1
 echo "::1 $(hostname)" >"$image/etc/hosts"
 addresses :: ::1
 

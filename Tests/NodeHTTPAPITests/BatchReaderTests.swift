@@ -43,13 +43,11 @@ struct BatchReaderTests {
         }
     }
 
-    @Test func `a field that is given twice is rejected by name`() throws {
+    @Test func `a field that is given twice counts as its first occurrence`() throws {
         for name in ["key", "r"] {
             let operation = try #require(try read(#"[{"op":"get","key":"1","r":1,"\#(name)":"2"}]"#.utf8).first)
-            let problem = try #require(throws: Problem.self) {
-                try operation.parse(limits: HTTPAPIConfiguration(), valueByteLimit: 1)
-            }
-            #expect(problem.detail == "\(name): given twice")
+            #expect(operation.fields.map(\.name) == ["op", "key", "r"])
+            #expect(operation.fields.dropFirst().map(\.value.text) == ["1", "1"])
         }
     }
 

@@ -13,6 +13,8 @@ struct LongContextTests {
             for response in [written, read] {
                 #expect((1...1536).contains(response["X-Toystore-Context"]?.utf8.count ?? 0))
             }
+            let batch = try await server.ask("POST", "/v1/kv:batch", body: #"[{"op": "get", "key": "a"}]"#)
+            #expect(try batch.json([ReadAnswer].self).first?.context == read["X-Toystore-Context"])
             let tag = ["If-Match": try #require(read["ETag"])]
             #expect(try await server.ask("PUT", "/v1/kv/a", tag, body: "2").status == 204)
             #expect(try await server.ask("PUT", "/v1/kv/a", tag, body: "3").status == 412)

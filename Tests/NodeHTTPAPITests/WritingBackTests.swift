@@ -13,6 +13,7 @@ struct WritingBackTests {
             server.node.withState { $0.wall += 600_500 }
             #expect(try await server.ask("PUT", "/v1/kv/a?expires=\(expires)", body: "2").status == 204)
             #expect(try await server.ask("GET", "/v1/kv/a")["X-Toystore-Expires"] == expires)
+            #expect(try await server.ask("PUT", "/v1/kv/a?expires=9999-01-01T00:00:00Z", body: "3").status == 400)
             let body = #"[{"op":"put","key":"a","value":"","expires":"\#(expires)"},{"op":"get","key":"a"}]"#
             let value = try await server.ask("POST", "/v1/kv:batch", body: body).json([ReadAnswer].self).last?.values?
                 .first

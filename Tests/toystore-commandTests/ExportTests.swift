@@ -59,8 +59,9 @@ import Testing
         #expect(output.text == "the export of 1 key was complete already, nothing was read\n" && text == before)
     }
 
-    @Test func `an unfinished export is not continued over another one`() async throws {
-        let before = "\(Self.header)\n\(Self.header)\n\(Self.page)\n\(Self.end)\n"
+    @Test(arguments: ["", #"{"key":"cu"#])
+    func `an unfinished export is not continued over another one`(cut: String) async throws {
+        let before = "\(Self.header)\n\(cut)\(Self.header)\n\(Self.page)\n\(Self.end)\n"
         let (output, text) = try await resume(before)
         #expect(output.complaint.contains("another export begins in line 2") && text == before)
     }

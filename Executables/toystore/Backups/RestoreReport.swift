@@ -39,7 +39,9 @@ struct RestoreReport: Encodable {
     mutating func add(_ run: RestoreRun) {
         (merged, known, quarantined) = (run.tally.merged, run.tally.known, run.tally.quarantined)
         incompleteMembers = run.tally.incomplete.map(run.cluster.name(of:)).sorted()
-        if !run.tally.tooLarge.isEmpty { tooLarge = run.tally.tooLarge.map { Key(bytes: $0).quoted } }
+        let stored = Set(run.tally.belowQuorum)
+        let leftOut = run.tally.tooLarge.filter { !stored.contains($0) }
+        if !leftOut.isEmpty { tooLarge = leftOut.map { Key(bytes: $0).quoted } }
         if !run.tally.belowQuorum.isEmpty { belowQuorum = run.tally.belowQuorum.map { Key(bytes: $0).quoted } }
         conflicts = run.survey.conflictCount
         guard run.tally.quarantined > 0 else { return }

@@ -89,15 +89,9 @@ struct ExportTarget {
                 "\(file.name) is not an export of this cluster with this prefix. Check --node, or use another file.")
         }
         var (start, end, keys) = (Start(), file.offset, 0)
-        while let bytes = try file.nextLine() {
+        while let bytes = try nextLine(of: file) {
             if ExportLine.isBlank(bytes) { continue }
             guard let line = try? ExportLine.Parsed(bytes).line else { break }
-            guard line.export == nil else {
-                throw CommandFailure(
-                    .usage,
-                    "another export begins in line \(file.lineCount) of \(file.name), and would be lost. Split the file."
-                )
-            }
             guard let checkpoint = line.checkpoint else {
                 keys += 1
                 continue
@@ -107,7 +101,20 @@ struct ExportTarget {
             guard UInt64(next) != nil, bytes.last == UInt8(ascii: "\n") else { break }
             (start, end) = (Start(checkpoint: checkpoint, isClusterUnchecked: expected.clusterID == nil), file.offset)
         }
+        while try nextLine(of: file) != nil {}
         try file.truncate(at: end)
         return start
+    }
+
+    /// Returns the next line, unless another export begins in it. That may be after a line that was cut off.
+    private static func nextLine(of file: LineFile) throws(CommandFailure) -> [UInt8]? {
+        guard let bytes = try file.nextLine() else { return nil }
+        // Within a string, the quotes would be escaped.
+        guard bytes.firstRange(of: Array(#""export":"#.utf8)) == nil else {
+            throw CommandFailure(
+                .usage,
+                "another export begins in line \(file.lineCount) of \(file.name), and would be lost. Split the file.")
+        }
+        return bytes
     }
 }

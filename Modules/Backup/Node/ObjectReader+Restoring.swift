@@ -22,7 +22,7 @@ extension ObjectReader {
     public func admit(
         _ entries: [TransferEntry], readUnder generation: ReapGeneration?, at member: NodeID, in ring: HashRing
     ) -> MergeAdmission {
-        admit(entries, heldCount: 0, readUnder: generation, at: member, in: ring)
+        admit(entries, heldCount: entries.count, readUnder: generation, at: member, in: ring)
     }
 
     /// Decides the same for a merge whose last `heldCount` entries the member need not own, if it holds them.

@@ -21,9 +21,9 @@ public struct RestoreBatch: Sendable {
         public var known = 0
         /// The keys that went to the quarantine.
         public var quarantined = 0
-        /// The keys that no member has stored, because they do not fit into a request or exceed its ``RestoreLimits``.
+        /// The keys that no quorum has stored, because they do not fit into a request or exceed ``RestoreLimits``.
         public var tooLarge: [ByteBuffer] = []
-        /// The keys that some members have stored, but not a quorum, because they exceed the limits of the others.
+        /// Those of them that some members have stored nevertheless, because their limits are higher.
         package var belowQuorum: [ByteBuffer] = []
         /// The members that have not stored a key which others have.
         package var incomplete: Set<NodeID> = []
@@ -106,6 +106,7 @@ public struct RestoreBatch: Sendable {
             let quorum = step.quorums[index]
             tally.incomplete.formUnion(quorum.members.filter { !stored[index].contains($0) })
             if !quorum.isMet(by: stored[index]) {
+                tally.tooLarge.append(entry.copiedKey)
                 tally.belowQuorum.append(entry.copiedKey)
             } else if isCompared {
                 tally.quarantined += 1
