@@ -51,7 +51,9 @@ extension Recovery {
                     }
                     continue
                 }
-                guard finding != .other else { continue }
+                guard finding == .same || finding == .damaged && !isForOther(candidate.slot, than: head) else {
+                    continue
+                }
                 guard candidate.slot.sequence < head.sequence else { return }
                 catalog.remove(head.token, sequence: candidate.slot.sequence, in: head.space)
             }
@@ -62,6 +64,12 @@ extension Recovery {
             let key = ByteBuffer(bytes: item.key.readableBytesView)
             damagedRecords.append((head.space, head.token, head.sequence, key))
         }
+    }
+
+    /// Returns whether a hint or a mark has another key than a record with the same token: their hashes tell that.
+    private func isForOther(_ slot: Slot, than head: RecordHead) -> Bool {
+        head.kind == .put && (head.space == .hints || head.space == .meta) && !slot.isDrop && !slot.isDeleted
+            && slot.hash != head.hash
     }
 
     /// Returns whether a segment is damaged, but the index has all of its records.

@@ -41,6 +41,8 @@ struct PutRun {
 
     private var acceptsAnyCopies: Bool { world.isSloppy && required.primaries == 0 }
 
+    private var together: Int { world.isSloppy ? 0 : required.replicas }
+
     var enabled: [Event] {
         guard !isFinished else { return [] }
         return outstanding.flatMap { [.answer($0), .fail($0)] } + (isImpatient ? [] : [.patience]) + [
@@ -56,6 +58,7 @@ struct PutRun {
         let represented = (map.replicas & map.reachable) | PositionSet(Array(silent.prefix(helpers)))
         let isJoint =
             (represented & map.owners).count >= required.owners && (represented & map.holders).count >= required.holders
+            && represented.count >= together
         guard isJoint || acceptsAnyCopies && represented.count >= required.owners,
             (map.owners & map.reachable).count >= required.primaries, represented.count >= required.durable
         else {
@@ -170,7 +173,7 @@ struct PutRun {
         }
         let counts = [
             (required.owners, (standing & map.owners).count), (required.holders, (standing & map.holders).count),
-            (required.primaries, (acknowledged & map.owners).count),
+            (together, standing.count), (required.primaries, (acknowledged & map.owners).count),
             (required.durable, (acknowledged & durable).count),
         ]
         return counts.first { $0.0 > $0.1 }

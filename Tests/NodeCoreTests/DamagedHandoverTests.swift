@@ -119,6 +119,40 @@ import VirtualDisk
         #expect(try store.reader.read(token: 7, key: Stores.key(7)) == newest)
     }
 
+    @Test mutating func `a start that cannot read the latest generation brings no reaped value back`() throws {
+        try Stores.write(nil, at: 7, to: store)
+        let tombstone = try #require(store.reader.entries(of: 7).first)
+        _ = store.prepare(.reaping(.reap(token: 7, hash: tombstone.hash)), wall: 1)
+        try store.commit()
+        try Stores.write("again", at: 7, to: store)
+        let again = try store.reader.read(token: 7, key: Stores.key(7))
+        try Stores.write("victim", at: 8, to: store)
+        try Stores.damage("victim", on: disk)
+        #expect(throws: StorageFailure.damaged) { try store.reader.read(token: 8, key: Stores.key(8)) }
+        try engine.snapshot(into: "sealed")
+        _ = store.prepare(.reaping(.enter(ReapGeneration(9))), wall: 1)
+        try store.commit()
+        disk.setUnreadable(0..<512, in: "data/store/segment-0000000002.log")
+        try restart()
+        #expect(store.reader.hasUnreadLog && store.reader.generation == .first)
+        #expect(try store.reader.read(token: 7, key: Stores.key(7)) == again)
+    }
+
+    @Test mutating func `a start keeps a damaged mark beside a later one for the same member`() throws {
+        let member = NodeID(high: 5, low: 6)
+        try engine.snapshot(into: "sealed")
+        _ = store.markDirty(PartitionID(index: 3), for: member)
+        try store.commit()
+        try engine.close()
+        disk.overwrite("data/store/segment-0000000002.log", with: ByteBuffer(repeating: 0, count: 4096))
+        try restart()
+        _ = store.markDirty(PartitionID(index: 4), for: member)
+        try store.commit()
+        try restart()
+        _ = try store.recoverHints(members: [member])
+        #expect(store.dirtyPartitions.map(\.partition.index).sorted() == [3, 4])
+    }
+
     @Test mutating func `damaged hints and marks are kept for members, and dropped for others`() throws {
         let (member, stranger) = (NodeID(high: 5, low: 6), NodeID(high: 8, low: 9))
         try engine.snapshot(into: "sealed")

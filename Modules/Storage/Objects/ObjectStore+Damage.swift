@@ -18,9 +18,10 @@ extension ObjectStore {
     /// came from other replicas and may be older.
     ///
     /// It leaves out those that are old enough to have been reaped. A member that has missed a write stops the
-    /// generations, so they are not needed for that.
+    /// generations, so they are not needed for that. Without the whole log, the store's generation may be an old one,
+    /// which does not tell what is young.
     func mergeOverlookedObjects() throws(StorageFailure) {
-        guard engine.recovery.hasKnownDamage, let log = engine as? LogEngine else { return }
+        guard engine.recovery.hasKnownDamage, reader.isComplete, let log = engine as? LogEngine else { return }
         try log.forEachReplacedObject(since: reader.firstYoungSequence(under: reader.generation)) {
             (record) throws(StorageFailure) in
             guard let old = ObjectReader.object(in: record),
