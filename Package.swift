@@ -9,9 +9,12 @@ let settings: [SwiftSetting] = [
 ]
 
 /// The embedded files are compiled into the module, as byte arrays in its `PackageResources`.
-func module(_ name: String, _ dependencies: [Target.Dependency] = [], embedding files: [String] = []) -> Target {
+func module(_ name: String, in folder: String, _ dependencies: [Target.Dependency] = [], embedding files: [String] = [])
+    -> Target
+{
     .target(
-        name: name, dependencies: dependencies, path: "Modules/\(name)", resources: files.map { .embedInCode($0) },
+        name: name, dependencies: dependencies, path: "Modules/\(folder)/\(name)",
+        resources: files.map { .embedInCode($0) },
         swiftSettings: settings)
 }
 
@@ -93,29 +96,30 @@ let package = Package(
     ],
     targets: [
         // Layer 0
-        module("PlantedBugs"),
-        module("StateMachines", [nioCore]),
+        module("PlantedBugs", in: "Foundation"),
+        module("StateMachines", in: "Foundation", [nioCore]),
         tests("StateMachines"),
-        module("Hashing", ["StateMachines"]),
+        module("Hashing", in: "Foundation", ["StateMachines"]),
         tests("Hashing", ["StateMachines"]),
-        module("VirtualTime", [heap]),
+        module("VirtualTime", in: "Verification", [heap]),
         tests("VirtualTime", ["StateMachines"]),
         // Layer 1
-        module("Causality", ["PlantedBugs", "StateMachines", "Hashing"]),
+        module("Causality", in: "Protocols", ["PlantedBugs", "StateMachines", "Hashing"]),
         tests("Causality", ["StateMachines", "Hashing", "ClusterSimulator"]),
-        module("Ring", ["PlantedBugs", "StateMachines", "Hashing", heap]),
+        module("Ring", in: "Protocols", ["PlantedBugs", "StateMachines", "Hashing", heap]),
         tests("Ring", ["StateMachines", "Hashing"]),
-        module("Gossip", ["PlantedBugs", "StateMachines"]),
+        module("Gossip", in: "Protocols", ["PlantedBugs", "StateMachines"]),
         tests("Gossip", ["StateMachines", "VirtualTime"]),
-        module("Reconciliation", ["Hashing"]),
+        module("Reconciliation", in: "Protocols", ["Hashing"]),
         tests("Reconciliation", ["StateMachines"]),
         // Layer 2
-        module("Coordinator", ["PlantedBugs", "StateMachines", "Ring", "Causality"]),
+        module("Coordinator", in: "Protocols", ["PlantedBugs", "StateMachines", "Ring", "Causality"]),
         tests("Coordinator", ["StateMachines", "Ring", "Causality"]),
-        module("ReplicaHandoff", ["PlantedBugs", "StateMachines", "Ring", "Causality", "Reconciliation"]),
+        module(
+            "ReplicaHandoff", in: "Background", ["PlantedBugs", "StateMachines", "Ring", "Causality", "Reconciliation"]),
         tests("ReplicaHandoff", ["StateMachines", "VirtualTime", "Ring", "Causality", "WireFormat"]),
         module(
-            "AntiEntropy",
+            "AntiEntropy", in: "Background",
             ["PlantedBugs", "StateMachines", "Hashing", "Ring", "Causality", "Reconciliation", "ReplicaHandoff"]),
         tests(
             "AntiEntropy",
@@ -123,22 +127,24 @@ let package = Package(
                 "StateMachines", "Hashing", "Ring", "Causality", "Reconciliation", "ReplicaHandoff", "Storage",
                 "VirtualDisk", "NodeCore", "StoreFixture",
             ]),
-        module("Reaping", ["PlantedBugs", "StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
+        module("Reaping", in: "Background", ["PlantedBugs", "StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
         tests("Reaping", ["StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
-        module("ClusterAdministration", ["StateMachines", "Causality"]),
+        module("ClusterAdministration", in: "Libraries", ["StateMachines", "Causality"]),
         tests("ClusterAdministration"),
         // Layer 3
-        module("Histories", ["StateMachines", "Hashing", "Causality", "Coordinator"]),
+        module("Histories", in: "Verification", ["StateMachines", "Hashing", "Causality", "Coordinator"]),
         tests("Histories", ["StateMachines", "Causality", "Coordinator"]),
-        module("Storage", ["CSystemMemory", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring"]),
+        module(
+            "Storage", in: "Store", ["CSystemMemory", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring"]),
         tests("Storage", ["StateMachines", "Hashing", "Ring", "VirtualDisk", "PosixDisk"]),
-        module("VirtualDisk", ["StateMachines", "Storage"]),
+        module("VirtualDisk", in: "Store", ["StateMachines", "Storage"]),
         tests("VirtualDisk", ["StateMachines", "Storage"]),
         // zlib is the system's: zlib1g-dev on Debian.
         .systemLibrary(
-            name: "CSystemZlib", path: "Modules/CSystemZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
+            name: "CSystemZlib", path: "Modules/Foundation/CSystemZlib", pkgConfig: "zlib",
+            providers: [.apt(["zlib1g-dev"])]),
         module(
-            "WireFormat",
+            "WireFormat", in: "Protocols",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Reconciliation",
                 "ReplicaHandoff", "AntiEntropy", "Reaping", "ClusterAdministration", "CSystemZlib",
@@ -151,7 +157,7 @@ let package = Package(
             ]),
         // Layer 4
         module(
-            "NodeCore",
+            "NodeCore", in: "Node",
             [
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Storage", "WireFormat",
@@ -166,23 +172,26 @@ let package = Package(
         .target(
             name: "StoreFixture", dependencies: ["StateMachines", "Causality", "Ring", "Storage", "NodeCore"],
             path: "Tests/StoreFixture", swiftSettings: settings),
-        module("Backup", ["StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "WireFormat"]),
+        module(
+            "Backup", in: "Background",
+            ["StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "WireFormat"]),
         tests("Backup", ["StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "VirtualDisk"]),
         // A system call that Swift cannot import.
-        .target(name: "CPosixDisk", path: "Modules/CPosixDisk"),
-        module("PosixDisk", ["CPosixDisk", "StateMachines", "Storage"]),
+        .target(name: "CPosixDisk", path: "Modules/Foundation/CPosixDisk"),
+        module("PosixDisk", in: "Store", ["CPosixDisk", "StateMachines", "Storage"]),
         tests("PosixDisk", ["StateMachines", "Storage"]),
         // Layer 5
-        module("RequestTracing", ["StateMachines", "Causality", "Coordinator", "WireFormat", tracing]),
+        module(
+            "RequestTracing", in: "Telemetry", ["StateMachines", "Causality", "Coordinator", "WireFormat", tracing]),
         tests("RequestTracing", ["StateMachines", "WireFormat", tracing, inMemoryTracing]),
         module(
-            "TraceExport",
+            "TraceExport", in: "Telemetry",
             ["StateMachines", "RequestTracing", tracing, logging, serviceLifecycle, nioCore, nioPosix, nioHTTP1]),
         tests("TraceExport", ["StateMachines", "WireFormat", "RequestTracing", tracing, logging]),
-        module("AsyncNodeService", ["StateMachines", "Coordinator", "NodeCore"]),
+        module("AsyncNodeService", in: "Node", ["StateMachines", "Coordinator", "NodeCore"]),
         tests("AsyncNodeService"),
         module(
-            "NodeMetrics",
+            "NodeMetrics", in: "Telemetry",
             [
                 "StateMachines", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "AntiEntropy", "Reaping", "Storage",
                 "WireFormat", "NodeCore", metrics,
@@ -190,12 +199,13 @@ let package = Package(
         tests(
             "NodeMetrics",
             ["StateMachines", "Causality", "Ring", "Coordinator", "Storage", "WireFormat", "NodeCore", metricsTestKit]),
-        module("ConnectionAdmission", ["StateMachines", nioCore, nioPosix]),
+        module("ConnectionAdmission", in: "Interfaces", ["StateMachines", nioCore, nioPosix]),
         tests("ConnectionAdmission", ["StateMachines", nioCore, nioEmbedded]),
-        module("RPC", ["StateMachines", "WireFormat", "ConnectionAdmission", nioCore, nioPosix, logging]),
+        module(
+            "RPC", in: "Interfaces", ["StateMachines", "WireFormat", "ConnectionAdmission", nioCore, nioPosix, logging]),
         tests("RPC", ["StateMachines", "WireFormat", "ConnectionAdmission", nioCore, nioPosix, nioEmbedded]),
         module(
-            "ClusterClient",
+            "ClusterClient", in: "Libraries",
             [
                 "StateMachines", "Causality", "Coordinator", "WireFormat", "RPC", nioCore, nioPosix, logging,
                 "RequestTracing", tracing, "Ring", "ClusterAdministration", metrics, serviceLifecycle,
@@ -209,20 +219,20 @@ let package = Package(
                 logging, metricsTestKit,
             ]),
         module(
-            "ClusterLoadGenerator",
+            "ClusterLoadGenerator", in: "Verification",
             ["StateMachines", "Causality", "Coordinator", "WireFormat", "RPC", nioCore, nioPosix, logging, histogram]),
         tests(
             "ClusterLoadGenerator",
             ["StateMachines", "Causality", "Coordinator", "WireFormat", "RPC", nioCore, nioPosix, logging]),
         module(
-            "NodeDashboard", [],
+            "NodeDashboard", in: "Interfaces", [],
             embedding: [
                 "index.html", "icon.svg", "theme.css", "parts.css", "pictures.css", "main.js", "api.js", "dom.js",
                 "format.js", "cluster.js", "summary.js", "ring.js", "charts.js", "members.js", "maintenance.js",
                 "keys.js", "bytes.js", "editor.js", "listing.js", "explanation.js", "changes.js",
             ].map { "Page/\($0)" }),
         module(
-            "NodeHTTPAPI",
+            "NodeHTTPAPI", in: "Interfaces",
             [
                 "StateMachines", "Causality", "Coordinator", "NodeCore", "AsyncNodeService", "ConnectionAdmission",
                 nioHTTP1, nioCore, nioPosix, serviceLifecycle, "WireFormat", "RequestTracing", tracing,
@@ -236,7 +246,7 @@ let package = Package(
                 "NodeDashboard",
             ]),
         module(
-            "NodeRedisAPI",
+            "NodeRedisAPI", in: "Interfaces",
             [
                 "StateMachines", "Causality", "Coordinator", "NodeCore", "NodeMetrics",
                 "ConnectionAdmission", nioCore, nioPosix, serviceLifecycle, "RequestTracing", tracing,
@@ -247,11 +257,11 @@ let package = Package(
                 "StateMachines", "Causality", "Coordinator", "NodeCore", "ConnectionAdmission", nioCore, nioEmbedded,
                 "RequestTracing", tracing, inMemoryTracing,
             ], excluding: ["Cases"]),
-        module("ProcessOutput", [deque, logging]),
+        module("ProcessOutput", in: "Foundation", [deque, logging]),
         tests("ProcessOutput", [logging]),
         // Layer 6
         module(
-            "NodeRuntime",
+            "NodeRuntime", in: "Node",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "Storage",
                 "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore", "Backup",
@@ -267,7 +277,7 @@ let package = Package(
                 nioPosix, logging, "RequestTracing", tracing, inMemoryTracing,
             ]),
         module(
-            "NodeSettings",
+            "NodeSettings", in: "Node",
             [
                 "StateMachines", "Ring", "Coordinator", "Storage", "WireFormat", "ProcessOutput", "NodeRuntime",
                 logging,
@@ -277,7 +287,7 @@ let package = Package(
             "NodeSettings",
             ["StateMachines", "Coordinator", "Storage", "NodeRuntime", "ProcessOutput", logging, "RequestTracing"]),
         module(
-            "Toystore",
+            "Toystore", in: "Libraries",
             [
                 "StateMachines", "Causality", "Coordinator", "Storage", "NodeCore", "AsyncNodeService", "ClusterClient",
                 "NodeRuntime",
@@ -291,7 +301,7 @@ let package = Package(
                 inMemoryTracing, metricsTestKit,
             ]),
         module(
-            "ClusterSimulator",
+            "ClusterSimulator", in: "Verification",
             [
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
@@ -301,24 +311,24 @@ let package = Package(
             "ClusterSimulator",
             ["PlantedBugs", "StateMachines", "VirtualTime", "Causality", "Coordinator", "Gossip", "Histories"]),
         module(
-            "ModelChecker",
+            "ModelChecker", in: "Verification",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Coordinator", "Storage", "VirtualDisk", "WireFormat",
                 "NodeCore",
             ]),
         tests("ModelChecker"),
         // Functions for memory that Swift does not show.
-        .target(name: "CSystemMemory", path: "Modules/CSystemMemory"),
+        .target(name: "CSystemMemory", path: "Modules/Foundation/CSystemMemory"),
         module(
-            "NodeDaemon",
+            "NodeDaemon", in: "Node",
             [
                 "CSystemMemory", "StateMachines", "ProcessOutput", "NodeSettings", "NodeRuntime", "NodeHTTPAPI",
                 serviceLifecycle, unixSignals, logging, "RequestTracing", "TraceExport", "NodeCore", "NodeRedisAPI",
             ]),
         // Creates a network device, which takes a structure that Swift does not show.
-        .target(name: "CTunDevice", path: "Modules/CTunDevice"),
+        .target(name: "CTunDevice", path: "Modules/Foundation/CTunDevice"),
         module(
-            "Teardown",
+            "Teardown", in: "Verification",
             [
                 "CTunDevice", "StateMachines", "Hashing", "Causality", "Coordinator", "Histories", "WireFormat", "RPC",
                 "ClusterClient", "ProcessOutput", subprocess, heap, nioCore, nioPosix, nioHTTP1,

@@ -2,7 +2,7 @@
 # The examples of the README and of the modules' documentation are the code of tests, and their links lead somewhere.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
-documents=(README.md Modules/*/README.md Modules/*/*.docc/*.md)
+documents=(README.md Modules/*/*.md Modules/*/*/*.docc/*.md)
 
 # shown MARK: prints the documented code after `<!-- MARK -->`.
 shown() {

@@ -19,7 +19,7 @@ start n1 --port "$port" --engine memory --partitions 64 --allow-origin "http://l
 says n1 '^ready ' 60
 
 # The first server has nothing but defaults; the second is that of the guide.
-guide=$root/Modules/Toystore/Toystore.docc/OperatorsGuide.md
+guide=$root/Modules/Guides/OperatorsGuide.md
 cat >"$folder/nginx.conf" <<END
 daemon off;
 master_process off;

@@ -9,7 +9,8 @@ import Testing
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
         let page = try String(
-            contentsOf: root.appending(path: "Modules/ClusterSimulator/ClusterSimulator.docc/RulesAndFaults.md"),
+            contentsOf: root.appending(
+                path: "Modules/Verification/ClusterSimulator/ClusterSimulator.docc/RulesAndFaults.md"),
             encoding: .utf8)
         for name in Invariant.ofClusters.map(\.name) + FaultKind.allCases.map(\.rawValue) {
             #expect(page.contains("\n| `\(name)` | "), "\(name)")

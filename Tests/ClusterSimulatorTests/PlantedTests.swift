@@ -21,7 +21,7 @@ import Testing
     }
 
     @Test func `the documentation has one row for each bug, in the order of the bugs`() throws {
-        let text = try Self.text(of: "Modules/ClusterSimulator/ClusterSimulator.docc/PlantedBugs.md")
+        let text = try Self.text(of: "Modules/Verification/ClusterSimulator/ClusterSimulator.docc/PlantedBugs.md")
         let rows = text.split(separator: "\n").filter { $0.hasPrefix("| `") }
         let names = rows.compactMap { $0.split(separator: "`").dropFirst().first.map(String.init) }
         #expect(names == PlantedBug.allCases.map(\.rawValue))

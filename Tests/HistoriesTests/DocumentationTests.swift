@@ -8,7 +8,8 @@ import Testing
         let tests = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         let package = tests.deletingLastPathComponent().deletingLastPathComponent()
         let page = try String(
-            contentsOf: package.appending(path: "Modules/Histories/Histories.docc/Histories.md"), encoding: .utf8)
+            contentsOf: package.appending(path: "Modules/Verification/Histories/Histories.docc/Histories.md"),
+            encoding: .utf8)
         let sources = try FileManager.default.contentsOfDirectory(at: tests, includingPropertiesForKeys: nil)
             .map { try String(contentsOf: $0, encoding: .utf8) }
         for rule in Invariant.ofHistories {

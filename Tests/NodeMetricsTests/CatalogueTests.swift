@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct CatalogueTests {
     static let page = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        .appendingPathComponent("../../Modules/NodeMetrics/NodeMetrics.docc/Metrics.md").standardizedFileURL
+        .appendingPathComponent("../../Modules/Guides/Metrics.md").standardizedFileURL
 
     static let tables = MetricCatalogue.sections.map { title, metrics in
         let rows = metrics.map { metric in

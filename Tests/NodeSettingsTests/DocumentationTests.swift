@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct DocumentationTests {
     static let page = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        .appendingPathComponent("../../Modules/NodeSettings/Documentation.docc/NodeSettings.md").standardizedFileURL
+        .appendingPathComponent("../../Modules/Node/NodeSettings/NodeSettings.docc/NodeSettings.md").standardizedFileURL
 
     /// With `WRITE_SETTINGS_TABLE=1`, it updates the table first.
     @Test func `the table in the documentation has the declared settings`() throws {
@@ -38,7 +38,7 @@ import Testing
         let settings = DaemonConfiguration.settings.flatMap { [$0.flag, $0.variable] } + ["--help", "--print-config"]
         // The commands of `toystore` have these.
         let operatorOptions = ["--admit", "--commit", "--cancel", "--check", "--node", "--resume"]
-        let others = ["ClusterSimulator", "ModelChecker", "NodeSettings", "Teardown"]
+        let others = ["Verification", "Node/NodeSettings"]
         var mentions = 0
         for file in try Self.files(in: "Modules", except: others) + Self.files(in: "tools/lib/release") {
             let text = try String(contentsOf: file, encoding: .utf8)

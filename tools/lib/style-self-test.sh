@@ -57,22 +57,22 @@ expect Package.swift:29 "ClusterClient (layer 5) must not depend on ClusterSimul
 expect Package.swift:29 'unknown dependency `mystery`'
 expect Package.swift:30 "target Attic has no row"
 
-plant Modules/StateMachines/Bytes.swift <<'SWIFT'
+plant Modules/Group/StateMachines/Bytes.swift <<'SWIFT'
 @_exported public import struct NIOCore.ByteBuffer
 public import NIOCore
 import enum NIOCore.ByteBuffer.Nested
 SWIFT
-expect Modules/StateMachines/Bytes.swift:2 "StateMachines (layer 0) must not import NIOCore; allowed: NIOCore.ByteBuffer@Bytes.swift"
-expect Modules/StateMachines/Bytes.swift:3 "must not import NIOCore"
+expect Modules/Group/StateMachines/Bytes.swift:2 "StateMachines (layer 0) must not import NIOCore; allowed: NIOCore.ByteBuffer@Bytes.swift"
+expect Modules/Group/StateMachines/Bytes.swift:3 "must not import NIOCore"
 
-plant Modules/StateMachines/Elsewhere.swift <<'SWIFT'
+plant Modules/Group/StateMachines/Elsewhere.swift <<'SWIFT'
 @_exported public import struct NIOCore.ByteBuffer
 import Hashing
 SWIFT
-expect Modules/StateMachines/Elsewhere.swift:1 "must not import NIOCore"
-expect Modules/StateMachines/Elsewhere.swift:2 "must not import Hashing"
+expect Modules/Group/StateMachines/Elsewhere.swift:1 "must not import NIOCore"
+expect Modules/Group/StateMachines/Elsewhere.swift:2 "must not import Hashing"
 
-plant Modules/Coordinator/Imports.swift <<'SWIFT'
+plant Modules/Group/Coordinator/Imports.swift <<'SWIFT'
 package import StateMachines
 import Hashing; import Ring
 @testable import Causality
@@ -95,15 +95,15 @@ import Foundation
 #endif
 let important = import_of_all
 SWIFT
-expect Modules/Coordinator/Imports.swift:11 "Coordinator (layer 2) must not import Storage"
-expect Modules/Coordinator/Imports.swift:12 "must not import Storage; allowed: PlantedBugs StateMachines Hashing Ring Causality. Move the code down"
-expect Modules/Coordinator/Imports.swift:14 "must not import Storage"
-expect Modules/Coordinator/Imports.swift:15 "must not import ReplicaHandoff"
-expect Modules/Coordinator/Imports.swift:15 "must not import Glibc"
-expect Modules/Coordinator/Imports.swift:17 "must not import Foundation; allowed: PlantedBugs StateMachines Hashing Ring Causality. Leave it to the driver"
-expect Modules/Coordinator/Imports.swift:19 "must not import Glibc"
+expect Modules/Group/Coordinator/Imports.swift:11 "Coordinator (layer 2) must not import Storage"
+expect Modules/Group/Coordinator/Imports.swift:12 "must not import Storage; allowed: PlantedBugs StateMachines Hashing Ring Causality. Move the code down"
+expect Modules/Group/Coordinator/Imports.swift:14 "must not import Storage"
+expect Modules/Group/Coordinator/Imports.swift:15 "must not import ReplicaHandoff"
+expect Modules/Group/Coordinator/Imports.swift:15 "must not import Glibc"
+expect Modules/Group/Coordinator/Imports.swift:17 "must not import Foundation; allowed: PlantedBugs StateMachines Hashing Ring Causality. Leave it to the driver"
+expect Modules/Group/Coordinator/Imports.swift:19 "must not import Glibc"
 
-plant Modules/Ring/Pure.swift <<'SWIFT'
+plant Modules/Group/Ring/Pure.swift <<'SWIFT'
 func step(using generator: inout SeededGenerator) {
     Task { print("x") }
     let now = ContinuousClock.now
@@ -136,25 +136,25 @@ struct Reasoned: @unchecked Sendable {}
 nonisolated(unsafe) var shared = 0  // written once, before any thread starts
 nonisolated(unsafe) var racy = 0
 SWIFT
-expect Modules/Ring/Pure.swift:2 '`Task`'
-expect Modules/Ring/Pure.swift:2 '`print(`'
-expect Modules/Ring/Pure.swift:3 'take `at now: Instant`'
-expect Modules/Ring/Pure.swift:4 "wall time is data"
-expect Modules/Ring/Pure.swift:5 "SeededGenerator"
-expect Modules/Ring/Pure.swift:6 '`.random(`: pass a generator'
-expect Modules/Ring/Pure.swift:11 '`.shuffled(`'
-expect Modules/Ring/Pure.swift:12 '`.random(`'
-expect Modules/Ring/Pure.swift:15 '`try!`'
-expect Modules/Ring/Pure.swift:16 "preconditionFailure"
-expect Modules/Ring/Pure.swift:17 "wall time is data"
-expect Modules/Ring/Pure.swift:21 '`pthread_`'
-expect Modules/Ring/Pure.swift:23 '`async`'
-expect Modules/Ring/Pure.swift:24 "TODO (#N)"
-expect Modules/Ring/Pure.swift:27 "what makes it safe"
-expect Modules/Ring/Pure.swift:31 "what makes it safe"
+expect Modules/Group/Ring/Pure.swift:2 '`Task`'
+expect Modules/Group/Ring/Pure.swift:2 '`print(`'
+expect Modules/Group/Ring/Pure.swift:3 'take `at now: Instant`'
+expect Modules/Group/Ring/Pure.swift:4 "wall time is data"
+expect Modules/Group/Ring/Pure.swift:5 "SeededGenerator"
+expect Modules/Group/Ring/Pure.swift:6 '`.random(`: pass a generator'
+expect Modules/Group/Ring/Pure.swift:11 '`.shuffled(`'
+expect Modules/Group/Ring/Pure.swift:12 '`.random(`'
+expect Modules/Group/Ring/Pure.swift:15 '`try!`'
+expect Modules/Group/Ring/Pure.swift:16 "preconditionFailure"
+expect Modules/Group/Ring/Pure.swift:17 "wall time is data"
+expect Modules/Group/Ring/Pure.swift:21 '`pthread_`'
+expect Modules/Group/Ring/Pure.swift:23 '`async`'
+expect Modules/Group/Ring/Pure.swift:24 "TODO (#N)"
+expect Modules/Group/Ring/Pure.swift:27 "what makes it safe"
+expect Modules/Group/Ring/Pure.swift:31 "what makes it safe"
 
 # The upper layers may do more, but not everything.
-plant Modules/NodeRuntime/Shell.swift <<'SWIFT'
+plant Modules/Group/NodeRuntime/Shell.swift <<'SWIFT'
 import Dispatch
 import NodeCore
 import Toystore
@@ -164,15 +164,15 @@ func tell() { FileHandle.standardError.write(line) }
 func keep() { FileHandle(forWritingAtPath: path)?.write(line) }
 process.standardError = FileHandle(forWritingAtPath: path)
 SWIFT
-expect Modules/NodeRuntime/Shell.swift:3 "must not import Toystore; allowed:"
-expect Modules/NodeRuntime/Shell.swift:5 '`try!`'
-expect Modules/NodeRuntime/Shell.swift:6 "use ProcessOutput"
-expect Modules/NodeRuntime/Shell.swift:7 "use ProcessOutput"
+expect Modules/Group/NodeRuntime/Shell.swift:3 "must not import Toystore; allowed:"
+expect Modules/Group/NodeRuntime/Shell.swift:5 '`try!`'
+expect Modules/Group/NodeRuntime/Shell.swift:6 "use ProcessOutput"
+expect Modules/Group/NodeRuntime/Shell.swift:7 "use ProcessOutput"
 
-plant Modules/Cellar/Cellar.swift <<'SWIFT'
+plant Modules/Group/Cellar/Cellar.swift <<'SWIFT'
 import Whatever
 SWIFT
-expect Modules/Cellar/Cellar.swift:1 "Cellar has no row"
+expect Modules/Group/Cellar/Cellar.swift:1 "Cellar has no row"
 
 plant Executables/thin/Thin.swift <<'SWIFT'
 import ArgumentParser

@@ -71,7 +71,7 @@ function startFile(    words) {
     if (part == "package") return
     sources++
     split(file, words, "/")
-    module = words[1] == "Modules" ? words[2] : words[1] "/*"
+    module = words[1] != "Modules" ? words[1] "/*" : words[2] == "Adapters" ? words[2] : words[3]
     known = module in layer
     pure = known && layer[module] <= 4
     if (!known && !(module in unknown)) {
