@@ -113,6 +113,14 @@ import VirtualDisk
         #expect(missedTheDrop.latest(at: Self.hour)?.content == Self.value)
     }
 
+    @Test func `a key keeps its epoch when its delete gets an earlier time`() throws {
+        try add(.tombstone, at: 2 * Self.hour)
+        let actor = try #require(stored?.siblings.last?.dot.actor)
+        try reap(at: Self.hour)
+        try add(Self.value, at: Self.hour)
+        #expect(stored?.siblings.first { $0.content == Self.value }?.dot.actor == actor)
+    }
+
     @Test func `a delete from the future becomes the same at all owners, and is reaped in the next round`() throws {
         try add(.tombstone, at: 2 * Self.hour)
         let other = try DeadSiblingTests()
