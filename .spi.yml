@@ -2,6 +2,8 @@ version: 1
 builder:
   configs:
     - documentation_targets:
-        [StateMachines, Hashing, VirtualTime, Causality, Ring, Gossip, Coordinator, ReplicaHandoff, Histories,
-         Storage, VirtualDisk, WireFormat, NodeCore, RPC, NodeHTTPAPI, NodeSettings, NodeRuntime, ClusterClient,
-         Toystore, ClusterSimulator, ModelChecker]
+        [Toystore, ClusterClient, AntiEntropy, AsyncNodeService, Backup, Causality, ClusterAdministration,
+         ClusterSimulator, ConnectionAdmission, Coordinator, Gossip, Hashing, Histories, ModelChecker, NodeCore,
+         NodeDashboard, NodeHTTPAPI, NodeMetrics, NodeRedisAPI, NodeRuntime, NodeSettings, PosixDisk, RPC, Reaping,
+         Reconciliation, ReplicaHandoff, RequestTracing, Ring, StateMachines, Storage, Teardown, TraceExport,
+         VirtualDisk, VirtualTime, WireFormat]

@@ -56,7 +56,7 @@ case ${1-} in
     "${load[@]}" --rate 400 --duration 5m --no-preload >/dev/null 2>&1 &
     started+=($!)
     disown "${pids[4]}"
-    drive screenshots.py "$(page_url)" "${pids[4]}" "$root/Modules/Interfaces/NodeDashboard/NodeDashboard.docc/Resources"
+    drive screenshots.py "$(page_url)" "${pids[4]}" "$root/Modules/Guides/Pictures"
     ;;
 --measure)
     for index in 1 2 3; do add_member "$index"; done

@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct DocumentationTests {
     static let page = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        .appendingPathComponent("../../Modules/Node/NodeSettings/NodeSettings.docc/NodeSettings.md").standardizedFileURL
+        .appendingPathComponent("../../Modules/Guides/Settings.md").standardizedFileURL
 
     /// With `WRITE_SETTINGS_TABLE=1`, it updates the table first.
     @Test func `the table in the documentation has the declared settings`() throws {

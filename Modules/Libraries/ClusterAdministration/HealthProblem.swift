@@ -5,7 +5,7 @@ public struct HealthProblem: Hashable, Sendable, Codable {
         case split, quorum, storage, damage, unreachable, unready, stuck, reaping, quarantine, moving
     }
 
-    /// The kind of the problem, in one word. The page of this module lists the kinds; later releases may add some.
+    /// The kind of the problem, in one word. `CommandLine.md` lists the kinds; later releases may add some.
     public var kind: String
     /// What is wrong, at which member, and the way out.
     public var message: String

@@ -1,4 +1,4 @@
-/// All metrics of a node. The text formats, the metrics for swift-metrics, and the tables in <doc:Metrics> are derived
+/// All metrics of a node. The text formats, the metrics for swift-metrics, and the tables in `Metrics.md` are derived
 /// from this list.
 public enum MetricCatalogue {
     /// The metrics by subject.
