@@ -1,8 +1,13 @@
 #!/usr/bin/env bash
-# The examples of the README and of the modules' documentation are the code of tests, and their links lead somewhere.
+# The examples in Markdown files are the code of tests, and their links lead somewhere.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
-documents=(README.md Modules/*/*.md Modules/*/*/*.docc/*.md)
+
+# files PATTERN: prints the repository's files with such a name.
+files() {
+    find . -name '.?*' -prune -o -name "$1" -print
+}
+mapfile -t documents < <(files '*.md')
 
 # shown MARK: prints the documented code after `<!-- MARK -->`.
 shown() {
@@ -44,14 +49,14 @@ anchors() {
     sed -n 's/^##* //p' "$1" | tr 'A-Z ' 'a-z-' | tr -cd 'a-z0-9\n-'
 }
 
-for document in "${documents[@]}" {Modules,Tests,Benchmarks,tools}/README.md; do
+for document in "${documents[@]}"; do
     while IFS='#' read -r path fragment; do
         target=$(dirname "$document")/${path:-${document##*/}}
         if [[ ! -e $target ]] || { [[ -n $fragment ]] && ! grep -qix -e "$fragment" <(anchors "$target"); }; then
             echo "FAILED: $document links to $path${fragment:+#$fragment}, which does not exist" >&2
             failed=1
         fi
-    done < <(grep -o '](\([^):]*\))' "$document" | sed 's/^](//; s/)$//' | sort -u)
+    done < <(grep -oP '(\]\(|<img src=")\K[^):"]*(?=[)"])' "$document" | sort -u)
 done
 ((failed)) || echo "the examples are tested, and the links exist"
 exit "$failed"
