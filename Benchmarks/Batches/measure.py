@@ -41,7 +41,7 @@ def batch(body: str, status: int) -> list[Request]:
 def compare(title: str, singles: list[Request], operations: list[dict[str, str]]) -> None:
     together = batch(json.dumps(operations), 200)
     pairs = [(cost(singles), cost(together)) for _ in range(RUNS)]
-    singly, batched = (median(costs) for costs in zip(*pairs))
+    singly, batched = (median(costs) for costs in zip(*pairs, strict=True))
     print(f"{title:32}{singly:9.1f}{batched:9.1f}{batched / singly:7.2f}", flush=True)
 
 

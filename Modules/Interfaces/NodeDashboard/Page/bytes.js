@@ -1,3 +1,4 @@
+// @ts-check
 // Keys and values are arrays of bytes. This file converts them to text and back.
 
 export const toBytes = (text) => new TextEncoder().encode(text);

@@ -2,6 +2,12 @@
 
 export const byId = (id) => document.getElementById(id);
 
+/**
+ * Returns the fields of a form, by their names.
+ * @returns {Record<string, HTMLInputElement>}
+ */
+export const fieldsOf = (id) => byId(id).elements;
+
 /** Creates an HTML element. Attributes and children that are null, undefined or false are left out. */
 export const html = (tag, attributes, ...children) => fill(document.createElement(tag), attributes, children);
 

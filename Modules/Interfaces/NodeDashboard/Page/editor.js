@@ -1,10 +1,11 @@
+// @ts-check
 // The fields of a write. A browser changes what it shows in a field: line ends, for one, and it cannot show all bytes.
 // So a field that the operator has not changed stands for what was read, and not for what it shows.
 
 import { toBytes, toText } from "./bytes.js";
-import { byId } from "./dom.js";
+import { fieldsOf } from "./dom.js";
 
-const fields = byId("editor").elements;
+const fields = fieldsOf("editor");
 
 /** What the editor was filled with, and what its fields showed then. */
 let offered = null;

@@ -1,8 +1,9 @@
+// @ts-check
 // Lists the keys with a prefix, as links. A listing reads all data, so it only goes on when the operator asks for more.
 
 import * as api from "./api.js";
 import { linkTo, spelling, toBytes } from "./bytes.js";
-import { attempt, byId, html, onSubmit, render } from "./dom.js";
+import { attempt, byId, fieldsOf, html, onSubmit, render } from "./dom.js";
 import * as format from "./format.js";
 
 const pageLength = 100;
@@ -15,7 +16,7 @@ let listing = null;
 export function setUpListing() {
   const outcome = byId("listing-outcome");
   onSubmit(byId("listing"), () => attempt(outcome, () => {
-    listing = { prefix: toBytes(byId("listing").elements.prefix.value), next: "" };
+    listing = { prefix: toBytes(fieldsOf("listing").prefix.value), next: "" };
     return showNext();
   }));
   byId("more").addEventListener("click", () => attempt(outcome, showNext));
