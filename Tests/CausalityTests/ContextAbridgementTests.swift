@@ -33,6 +33,15 @@ import Testing
         #expect(object.values == ["unread", "merged"])
     }
 
+    @Test func `a sibling beyond a gap in its actor's dots stays in the context`() throws {
+        var object = try #require(Self.copies(crashes: 100).last)
+        let dot = Dot(actor: actor("z", epoch: 1), counter: 5)
+        object.merge(
+            Object(
+                context: CausalContext([dot]), siblings: [Sibling(dot: dot, timestamp: .zero, content: .text("late"))]))
+        #expect(ContextAbridgement.headers.context(of: object).contains(dot))
+    }
+
     @Test func `a stale coordinator replaces a recent value at once, and an older one at the next merge`() throws {
         let copies = Self.copies(crashes: 1000)
         let seen = ContextAbridgement.headers.context(of: copies[999])

@@ -68,7 +68,14 @@ import WireFormat
 
     @Test func `the second write has a new dot, and the timestamp and the expiry of the first`() throws {
         let put = PutRequest(key: Self.key, content: Self.value, expiry: .after(milliseconds: 60_000))
-        let siblings = try objectsSent { _ = try cluster.ask(.put(put), of: owners[0]) }.flatMap(\.siblings)
+        let siblings = objectsSent {
+            // The time passes between the two writes.
+            for host in owners { cluster.hosts[host].isDiskStuck = true }
+            _ = cluster.submit(.put(put), to: owners[0])
+            cluster.run(.milliseconds(5))
+            for host in owners { cluster.hosts[host].isDiskStuck = false }
+            cluster.rest()
+        }.flatMap(\.siblings)
         try #require(siblings.count == 2)
         #expect(siblings[0].dot != siblings[1].dot && siblings[0].timestamp == siblings[1].timestamp)
         #expect(siblings[0].expiry != 0 && siblings[0].expiry == siblings[1].expiry)

@@ -37,7 +37,7 @@ import Testing
     @Test func `every flag and variable that the node's texts mention is a setting`() throws {
         let settings = DaemonConfiguration.settings.flatMap { [$0.flag, $0.variable] } + ["--help", "--print-config"]
         // The commands of `toystore` have these.
-        let operatorOptions = ["--admit", "--commit", "--cancel", "--check", "--node", "--resume"]
+        let operatorOptions = ["--admit", "--commit", "--cancel", "--check", "--node", "--resume", "--latest"]
         let others = ["Verification", "Node/NodeSettings"]
         var mentions = 0
         for file in try Self.files(in: "Modules", except: others) + Self.files(in: "tools/lib/release") {
