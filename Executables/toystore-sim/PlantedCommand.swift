@@ -40,6 +40,9 @@ struct PlantedCommand: AsyncParsableCommand {
     @Flag(help: "Inject only the faults that provoke a bug, if any are known.")
     var own = false
 
+    @Flag(help: "Leave out the bugs that take dozens of runs to find.")
+    var skipRare = false
+
     @Option(
         help: "Inject only these classes of faults, instead of those that provoke a bug: names as in kill,pause.",
         transform: Values.faults)
@@ -71,7 +74,9 @@ struct PlantedCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let bugs = bug.flatMap { PlantedBug(rawValue: $0) }.map { [$0] } ?? PlantedBug.allCases
+        let bugs =
+            bug.flatMap { PlantedBug(rawValue: $0) }.map { [$0] }
+            ?? PlantedBug.allCases.filter { !skipRare || !$0.isRare }
         if let check {
             let verdicts = PlantedCheck(try readSeeds(NamedFile(path: check, argument: "--check"))).verdicts(of: bugs)
             for verdict in verdicts {
@@ -84,21 +89,33 @@ struct PlantedCommand: AsyncParsableCommand {
         try record?.checkThatItCanBeWritten()
         var recorded = try record.map { access($0.path, F_OK) == 0 ? try readSeeds($0) : [] } ?? []
         print(PlantedResult.head)
-        var survivors = 0
+        var survivors: [String] = []
         for bug in bugs {
+            if let script = bug.script, faults == nil, !plain, record == nil {
+                let (row, isFound) = script.search(
+                    for: bug, seeds: firstSeed..<firstSeed + min(UInt64(seeds), .max - firstSeed))
+                print(row)
+                if !isFound { survivors.append(bug.rawValue) }
+                continue
+            }
             var results: [PlantedResult] = []
             for circumstances in circumstances(of: bug) {
                 results.append(await result(of: bug, circumstances))
             }
-            survivors += results.allSatisfy(\.found.isEmpty) ? 1 : 0
-            if record != nil, let seed = results.reversed().lazy.compactMap({ $0.seed() }).first {
-                recorded.removeAll { $0.bug == bug }
-                recorded.append(seed)
+            var seed: PlantedSeed?
+            for result in results.reversed() where seed == nil { seed = result.seed() }
+            if let seed {
+                recorded = recorded.filter { $0.bug != bug } + [seed]
+            } else {
+                survivors.append(bug.rawValue)
+                for outcome in results.flatMap(\.found) {
+                    print("fails WITHOUT the bug too: \(outcome.options.command)")
+                }
             }
         }
         try record?.write(PlantedSeed.text(of: recorded))
-        guard survivors == 0 else {
-            print("\(survivors) of \(bugs.count) bugs were not found")
+        guard survivors.isEmpty else {
+            print("\(survivors.count) of \(bugs.count) bugs were not found: \(survivors.joined(separator: ", "))")
             throw ExitCode.failure
         }
     }

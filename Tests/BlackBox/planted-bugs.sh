@@ -1,11 +1,9 @@
 #!/usr/bin/env bash
-# The simulator finds every planted bug with the seed in Tests/Planted/seeds.txt, by the invariant that is named there;
-# the same seed passes without the bug.
+# runs: simulation
+# The simulator finds every planted bug, with a seed that passes without the bug. Arguments go to `toystore-sim planted`.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 
 source tools/lib/builds.sh
 build_simulator || exit 1
-# A process for each bug, because a planted bug affects all simulations of its process.
-grep -v '^#' Tests/Planted/seeds.txt | cut -f 1 |
-    xargs -P "$(nproc)" -I {} "$simulator" planted --check Tests/Planted/seeds.txt --bug {}
+"$simulator" planted --own --times 1 --seeds 1000 --jobs "$(nproc)" "$@"

@@ -45,13 +45,13 @@ import Testing
         let dot = try #require(key.writes[0].dot)
         let owner = world.hosts[0]
         var checker = HintChecker()
-        world.hintEvents = [
+        world.evidence.hintEvents = [
             .hinted(host: 0, life: owner.life, owner: owner.id, key: key.key, token: key.token, dot: dot)
         ]
         #expect(checker.check(world, ring: world.mergedRing)?.invariant == .hintsAreConfirmed)
         // A hint that was not on disk when its process ended is not expected to exist.
         checker = HintChecker()
-        world.hintEvents = [
+        world.evidence.hintEvents = [
             .hinted(host: 0, life: owner.life &- 1, owner: owner.id, key: key.key, token: key.token, dot: dot)
         ]
         #expect(checker.check(world, ring: world.mergedRing) == nil)
@@ -59,7 +59,7 @@ import Testing
         let stranger = NodeID(high: 3, low: 4)
         let ring = try #require(world.mergedRing)
         checker = HintChecker()
-        world.hintEvents = [
+        world.evidence.hintEvents = [
             .hinted(host: 0, life: owner.life, owner: stranger, key: key.key, token: key.token, dot: dot), .ring(ring),
         ]
         #expect(checker.check(world, ring: ring) == nil)
@@ -108,7 +108,7 @@ import Testing
         host.departing = (host.life, [host.id])
         #expect(checker.checkMembership()?.invariant == .operatorsDecide)
         host.departing = (host.life, [host.id])
-        world.mayStay = [host.id]
+        world.evidence.mayStay = [host.id]
         #expect(checker.checkMembership() == nil)
     }
 

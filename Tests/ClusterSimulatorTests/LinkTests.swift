@@ -26,7 +26,7 @@ import WireFormat
 
     private static func send(_ world: World, _ numbers: Range<Int>) {
         for number in numbers {
-            world.ask(frame(number), of: world.hosts[0].id, lane: 0, from: world.hosts[1])
+            world.connections.ask(frame(number), of: world.hosts[0].id, lane: 0, from: world.hosts[1])
         }
     }
 
@@ -37,10 +37,10 @@ import WireFormat
             world.now = max(world.now, next.time)
             switch next.event {
             case .frame(.node(.asked(let frame, _, _)), _, _, let link, let generation)
-            where world.links[Int(link)].generation == generation:
+            where world.connections.links[Int(link)].generation == generation:
                 result.append(frame.requestID)
             case .notice(let link, let generation):
-                world.notice(link: Int(link), generation: generation)
+                world.connections.notice(link: Int(link), generation: generation)
             default:
                 break
             }
@@ -50,10 +50,10 @@ import WireFormat
 
     @Test func `frames in a lane arrive in order, however long each takes`() throws {
         let world = try Self.world()
-        world.conditions.delay = .max
-        world.conditions.duplication = .max
-        world.conditions.packetLoss = .max
-        world.conditions.reordering = .max
+        world.network.conditions.delay = .max
+        world.network.conditions.duplication = .max
+        world.network.conditions.packetLoss = .max
+        world.network.conditions.reordering = .max
         Self.send(world, 0..<100)
         #expect(Self.arrivals(world) == (0..<100).map { UInt64($0) })
     }
@@ -61,19 +61,20 @@ import WireFormat
     @Test func `a broken connection loses everything in flight and everything sent until the loss is noticed`() throws {
         let world = try Self.world()
         Self.send(world, 0..<5)
-        world.breakLink(world.link(World.pair(1, 0), lane: 0), noticedAfter: World.keepaliveTime)
+        world.connections.breakLink(
+            world.connections.link(World.pair(1, 0), lane: 0), noticedAfter: Connections.keepaliveTime)
         Self.send(world, 5..<10)
         #expect(Self.arrivals(world).isEmpty)
-        #expect(world.links[world.link(World.pair(1, 0), lane: 0)].state == .closed)
-        #expect(world.now >= World.keepaliveTime)
+        #expect(world.connections.links[world.connections.link(World.pair(1, 0), lane: 0)].state == .closed)
+        #expect(world.now >= Connections.keepaliveTime)
     }
 
     @Test func `frames that are sent during a partition arrive after it`() throws {
         let world = try Self.world()
         Self.send(world, 0..<3)
-        world.block([World.pair(1, 0)])
+        world.network.block([World.pair(1, 0)])
         Self.send(world, 3..<6)
-        world.unblock([World.pair(1, 0)])
+        world.network.unblock([World.pair(1, 0)])
         Self.send(world, 6..<9)
         #expect(Self.arrivals(world) == (0..<9).map { UInt64($0) })
     }
@@ -81,10 +82,10 @@ import WireFormat
     @Test func `a partition that is longer than the keepalive time breaks the connection`() throws {
         let world = try Self.world()
         Self.send(world, 0..<1)
-        world.block([World.pair(0, 1)])
+        world.network.block([World.pair(0, 1)])
         _ = Self.arrivals(world)
-        #expect(world.links[world.link(World.pair(1, 0), lane: 0)].state == .closed)
-        #expect(world.now >= World.keepaliveTime)
+        #expect(world.connections.links[world.connections.link(World.pair(1, 0), lane: 0)].state == .closed)
+        #expect(world.now >= Connections.keepaliveTime)
     }
 
     @Test
@@ -103,10 +104,10 @@ import WireFormat
         try world.start(first)
         try world.start(world.hosts[2])
         while world.schedule.popFirst(until: .max) != nil {}
-        world.links[world.link(World.pair(1, 0), lane: 0)].state = .idle
+        world.connections.links[world.connections.link(World.pair(1, 0), lane: 0)].state = .idle
         Self.send(world, 1..<2)
         #expect(Self.arrivals(world).isEmpty)
-        #expect(world.links[world.link(World.pair(1, 0), lane: 0)].state == .closed)
-        #expect(world.hostOfPort[second.address.port] == 1)
+        #expect(world.connections.links[world.connections.link(World.pair(1, 0), lane: 0)].state == .closed)
+        #expect(world.directory.hostOfPort[second.address.port] == 1)
     }
 }

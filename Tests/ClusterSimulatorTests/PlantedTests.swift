@@ -4,20 +4,13 @@ import Histories
 import PlantedBugs
 import Testing
 
-/// The planted bugs, the seeds that find them, and their documentation agree.
+/// The planted bugs and their documentation agree, and a search reports what it does not find.
 @Suite struct PlantedTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent()
 
     private static func text(of path: String) throws -> String {
         try String(contentsOf: root.appending(path: path), encoding: .utf8)
-    }
-
-    @Test func `each bug has one seed that finds it, in the order of the bugs`() throws {
-        let text = try Self.text(of: "Tests/Planted/seeds.txt")
-        let seeds = try PlantedSeed.read(text)
-        #expect(seeds.map(\.bug) == PlantedBug.allCases)
-        #expect(PlantedSeed.text(of: seeds) == text, "the file is formatted as `--record` writes it")
     }
 
     @Test func `the documentation has one row for each bug, in the order of the bugs`() throws {
@@ -46,6 +39,10 @@ import Testing
             PlantedBug.plant(bug)
             #expect(!bug.isPlanted)
         }
+    }
+
+    @Test func `a script that breaks no rule has not found its bug`() {
+        #expect(!Script.failedSync.search(for: .failedSyncIsRetried, seeds: 1..<3).isFound)
     }
 
     @Test func `a bug that is not found, or has no seed, is reported`() throws {

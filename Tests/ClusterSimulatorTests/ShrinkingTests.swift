@@ -31,7 +31,9 @@ import Testing
             let simulation = Simulation(options)
             let outcome = simulation.run()
             #expect(outcome.violation == nil, "\(outcome.report)")
-            return simulation.world.incidents.filter { $0.what.hasPrefix("packets") }.map { "\($0.time) \($0.what)" }
+            return simulation.world.trace.incidents.filter { $0.what.hasPrefix("packets") }.map {
+                "\($0.time) \($0.what)"
+            }
         }
         let all = packets(without: "")
         #expect(all.count > 2)

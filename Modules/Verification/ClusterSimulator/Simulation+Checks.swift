@@ -22,14 +22,14 @@ extension Simulation {
     }
 
     private func checkHints() -> Violation? {
-        defer { world.hintEvents.removeAll(keepingCapacity: true) }
+        defer { world.evidence.hintEvents.removeAll(keepingCapacity: true) }
         return injector.disksLost == 0 ? hints.check(world, ring: world.mergedRing, keys: workload.history.keys) : nil
     }
 
     /// Checks that the owners have the writes of the partitions that were just relinquished.
     func checkHandovers() -> Violation? {
-        defer { world.handoverEvents.removeAll(keepingCapacity: true) }
-        for event in world.handoverEvents where injector.disksLost == 0 {
+        defer { world.evidence.handoverEvents.removeAll(keepingCapacity: true) }
+        for event in world.evidence.handoverEvents where injector.disksLost == 0 {
             if let violation = handovers.check(event, keys: workload.history.keys, in: world) { return violation }
         }
         return nil
@@ -90,7 +90,7 @@ extension Simulation {
     func checkMovedPartitions() -> Violation? {
         guard let ring = world.mergedRing else { return nil }
         if let violation = ClusterChecker(world: world).checkMembership()
-            ?? world.changes.check(
+            ?? world.evidence.changes.check(
                 world.hosts, hasSafeguards: world.options.earlierReleases == 0, hasLostDisk: injector.hasLostDisk)
         {
             return violation
@@ -179,7 +179,7 @@ extension Simulation {
                 return "host \(host.index) is down" + (host.failure.map { ": \($0)" } ?? "")
             }
             let membership = node.exchange.membership
-            let members = membership.records.filter { world.enrolled[$0.id] != nil }.map { record in
+            let members = membership.records.filter { world.directory.enrolled[$0.id] != nil }.map { record in
                 "\(record.name) \(record.effectiveState) holding \(record.holdings.count)"
                     + (node.view.isReachable(record.id) ? "" : ", unreachable")
             }

@@ -29,11 +29,11 @@ extension Simulation {
             }
             world.now = max(world.now, next.time)
             try handle(next.event)
-            try endRun(if: world.violation)
-            if !world.removals.isEmpty { try checkRemovals() }
-            if !world.handoverEvents.isEmpty { try endRun(if: checkHandovers()) }
+            try endRun(if: world.evidence.violation)
+            if !world.evidence.removals.isEmpty { try checkRemovals() }
+            if !world.evidence.handoverEvents.isEmpty { try endRun(if: checkHandovers()) }
             if quarantine.isWaiting { try endRun(if: quarantine.check(workload.history, in: world)) }
-            if world.hasRingChanged {
+            if world.evidence.hasRingChanged {
                 noteFormerMembers()
                 injector.retireRemovedNodes(in: world)
                 injector.cancelTooLate(in: world)
@@ -52,30 +52,19 @@ extension Simulation {
                 }
                 world.ended.removeAll(keepingCapacity: true)
             }
-            if world.hasRingChanged {
-                world.hasRingChanged = false
+            if world.evidence.hasRingChanged {
+                world.evidence.hasRingChanged = false
                 try endRun(if: checkMovedPartitions())
             }
-            try endRun(if: world.lateWrites.check(workload.history))
+            try endRun(if: world.evidence.lateWrites.check(workload.history))
         }
     }
 
-    /// Handles the next event of the schedule: of a host, the network, a client, a fault or the regular checks.
+    /// Handles the next event of the schedule: of the world, a client, a fault or the regular checks.
     private func handle(_ event: consuming WorldEvent) throws(Violation) {
-        switch consume event {
-        case .host(let event, let host, let life):
-            world.deliver(event, to: world.hosts[Int(host)], life: life)
-        case .frame(let event, let host, let life, let link, let generation):
-            guard world.links[Int(link)].generation == generation else { return }
-            world.deliver(event, to: world.hosts[Int(host)], life: life)
-        case .replay(let event, let port):
-            world.replay(event, at: port)
-        case .wake(let host):
-            world.wake(index: Int(host))
-        case .notice(let link, let generation):
-            world.notice(link: Int(link), generation: generation)
-        case .connect(let link, let generation):
-            world.connect(link: Int(link), generation: generation)
+        switch world.consume(event) {
+        case nil, .host, .frame, .replay, .wake, .notice, .connect:
+            break
         case .reply(let operation, let response):
             try reply(operation, response)
         case .clientsLost(let host, let life):
@@ -99,10 +88,10 @@ extension Simulation {
             injector.superviseBadDisk(in: world)
             injector.restartUnreadStores(in: world)
             injector.retireRemovedNodes(in: world)
-            if world.options.evictAfter != nil { world.evictions.sample(world.hosts, at: world.now) }
+            if world.options.evictAfter != nil { world.evidence.evictions.sample(world.hosts, at: world.now) }
             if !injector.isResting { try endRun(if: checkRegularly() ?? world.compactAll()) }
             for (frame, host) in world.lateCopies?.draw() ?? [] where world.hosts[host].node != nil {
-                world.inject(frame, into: world.hosts[host])
+                world.connections.inject(frame, into: world.hosts[host])
             }
             world.after(FaultInjector.second, .check)
         }
@@ -129,11 +118,11 @@ extension Simulation {
     /// acknowledges a write.
     private func reply(_ number: Int, _ response: Response) throws(Violation) {
         let operation = workload.history.operations[number]
-        let reading = world.clockReadings.removeValue(forKey: number)
+        let reading = world.evidence.clockReadings.removeValue(forKey: number)
         guard workload.handle(response, to: number, in: world) else { return }
         if case .write(let write) = operation.kind {
             workload.history.keys[operation.key].writes[write].hasComparedClocks =
-                world.lastUncomparedClock < operation.began
+                world.evidence.lastUncomparedClock < operation.began
         }
         if firstLapse == .max, injector.disksLost > 0, world.hosts.contains(where: \.mayServeOlderCopies) {
             (firstLoss, firstLapse) = (min(firstLoss, world.now), world.now)

@@ -38,7 +38,7 @@ extension Simulation {
         let running = world.running
         guard !workload.isStopped, !running.isEmpty else { return }
         // The delays of `lateControl` add up, so further scans would block a connection long after the faults.
-        guard world.links.allSatisfy({ $0.drainsAt < world.now + 2 * FaultInjector.second }) else { return }
+        guard world.connections.links.allSatisfy({ $0.drainsAt < world.now + 2 * FaultInjector.second }) else { return }
         let host = world.hosts[running[Int(listing.generator.below(UInt64(running.count)))]]
         let request = listing.drawRequest(among: workload.history.keys)
         listing.requests.append((request, host.index, world.now))

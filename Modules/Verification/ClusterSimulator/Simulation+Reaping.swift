@@ -13,8 +13,8 @@ import WireFormat
 extension Simulation {
     /// Checks the copies that stores have given up during the last event, and tells the other checkers of them.
     func checkRemovals() throws(Violation) {
-        defer { world.removals.removeAll(keepingCapacity: true) }
-        for (host, name, object, reason) in world.removals {
+        defer { world.evidence.removals.removeAll(keepingCapacity: true) }
+        for (host, name, object, reason) in world.evidence.removals {
             guard let index = workload.history.keys.firstIndex(where: { $0.key == name }) else { continue }
             let key = workload.history.keys[index]
             if reason == .reaped {

@@ -125,7 +125,8 @@ extension Simulation {
         for (host, entries) in zip(world.hosts, batches) where !entries.isEmpty {
             var payload = ByteBuffer()
             HandoffRequest.deliver(entries: entries, epoch: ring.epoch).encode(into: &payload)
-            world.inject(Frame(header: FrameHeader(kind: .handoff, requestID: 0), payload: payload), into: host)
+            world.connections.inject(
+                Frame(header: FrameHeader(kind: .handoff, requestID: 0), payload: payload), into: host)
         }
         return merged
     }

@@ -85,7 +85,7 @@ public final class Simulation {
         answers.siblingLimit = min(answers.siblingLimit, cluster.siblingLimit * (nodes + 2))
         answers.plainWritesReplace = cluster.earlierReleases == 0
         sampler = generator.split()
-        world.tracer = options.tracer
+        world.trace.printer = options.tracer
     }
 
     /// Runs until the end, or until a rule is broken.
@@ -102,7 +102,7 @@ public final class Simulation {
             violation = error
             if let key = workload.history.keys.first(where: { $0.name == error.key }) {
                 violation?.story =
-                    Story.lines(leadingTo: error, workload.history, incidents: world.incidents)
+                    Story.lines(leadingTo: error, workload.history, incidents: world.trace.incidents)
                     + Story.copies(of: key, world)
             } else {
                 violation?.story += summary
@@ -115,7 +115,8 @@ public final class Simulation {
         marks.merge(Marks(workload.counts))
         return RunOutcome(
             options: options, faults: injector.options, violation: violation, seconds: Double(world.now) / 1e9,
-            events: world.eventCount, traceHash: world.trace.value, operations: workload.history.operations.count,
+            events: world.trace.eventCount, traceHash: world.trace.hash.value,
+            operations: workload.history.operations.count,
             parts: injector.parts + workload.activeClients.map { (.client($0), workload.turns(of: $0)) },
             marks: marks)
     }

@@ -87,7 +87,7 @@ struct ClusterChecker {
         for record in node.exchange.membership.records {
             if record.directive.kind != .none {
                 departing.insert(record.id)
-            } else if known.contains(record.id), !world.mayStay.contains(record.id) {
+            } else if known.contains(record.id), !world.evidence.mayStay.contains(record.id) {
                 return Violation(
                     .operatorsDecide, "host \(host.index) has forgotten that \(record.name) should leave")
             }

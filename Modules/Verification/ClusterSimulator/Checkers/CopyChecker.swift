@@ -78,7 +78,7 @@ struct CopyChecker {
     /// Checks that a write is on W disks, less those that were lost: as a sibling, or in the context of a later write.
     func check(_ number: Int) -> Violation? {
         guard let dot = key.writes[number].dot else { return nil }
-        let members = world.changes.fewestMembers ?? world.hosts.count { !$0.isClone }
+        let members = world.evidence.changes.fewestMembers ?? world.hosts.count { !$0.isClone }
         let wanted = min(key.writes[number].copies, members) - disksLost
         let found = copies.count { $0.mayHave(dot) }
         guard found < wanted else { return nil }

@@ -21,7 +21,7 @@ struct DeathChecker {
 
     /// Checks the view of every node. Called once a second.
     mutating func check(_ world: World) -> Violation? {
-        guard !world.hasClones else { return nil }
+        guard !world.directory.hasClones else { return nil }
         var current: [Pair: Int64] = [:]
         defer { mistaken = current }
         for dead in world.hosts where dead.node == nil {

@@ -38,7 +38,7 @@ struct HintChecker {
 
     /// Checks all expected hints, and for each one that was dropped whether its owner has the write.
     mutating func check(_ world: World, ring: HashRing?, keys: [KeyHistory] = []) -> Violation? {
-        for event in world.hintEvents {
+        for event in world.evidence.hintEvents {
             apply(event)
         }
         guard let ring, !expectedHints.isEmpty else { return nil }

@@ -38,7 +38,7 @@ struct ReapChecker {
             return nil
         }
         if object.siblings.contains(where: { $0.expiry != 0 }) { world.marks.count(.expiredValueReaped) }
-        world.tracer?("\(world.instant) host \(host.index) reaps \(key.name) in generation \(generation.number)")
+        world.trace.printer?("\(world.instant) host \(host.index) reaps \(key.name) in generation \(generation.number)")
         reapings[index, default: []].append(Reaping(tombstone: object, generation: generation, time: world.now))
         return checkCopies(of: index, key, in: world)
     }

@@ -1,8 +1,10 @@
+import AntiEntropy
 import Causality
 import Coordinator
 import Hashing
 import Histories
 import NodeCore
+import Reaping
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -29,7 +31,7 @@ final class DamageDrill {
     }
 
     private var generator: SeededGenerator
-    private let cluster: DrillCluster
+    private let cluster: ScriptedCluster
     private var keys: [Key] = []
     private var damages: [RecordDamage] = []
     private var hasLostDisk = false
@@ -40,15 +42,21 @@ final class DamageDrill {
 
     init(seed: UInt64, tracer: ((String) -> Void)? = nil) {
         generator = SeededGenerator(seed: seed ^ 0xda_3a6e)
-        cluster = DrillCluster(using: &generator)
-        cluster.world.tracer = tracer
+        var options = WorldOptions(ring: RingConfiguration(partitions: 16, replicas: 3) ?? .standard)
+        options.isAsynchronous = generator.chance(1, in: 2)
+        if generator.chance(1, in: 4) { options.maintenance = (checkpoint: 2 << 10, compaction: 4 << 10) }
+        (options.repair.period, options.repair.scrubPeriod) = (.seconds(4), .seconds(10))
+        options.reaping.period = .milliseconds(500)
+        options.reaping.generationTime = .milliseconds(400)
+        cluster = ScriptedCluster(options: options, seed: generator.next())
+        cluster.world.trace.printer = tracer
     }
 
     /// Returns the first rule that is broken, if any.
     func run() -> Violation? {
         do throws(Violation) {
             world.report("a drill with damage at several members begins, in a new cluster")
-            try startCluster()
+            try cluster.start(nodes: [3, 3, 4, 5][draw(below: 4)])
             try fill()
             try damage()
             try checkReads(isFinal: false)
@@ -57,9 +65,7 @@ final class DamageDrill {
             return nil
         } catch {
             var violation = error
-            violation.story =
-                world.incidents.map { "\(Instant(nanoseconds: $0.time)) \($0.what)" }
-                + damagedHosts.map { "host \($0.host.index) is \($0.state)" }
+            violation.story = cluster.story + damagedHosts.map { "host \($0.host.index) is \($0.state)" }
             return violation
         }
     }
@@ -73,16 +79,6 @@ final class DamageDrill {
     }
 
     // MARK: - Before the damage
-
-    private func startCluster() throws(Violation) {
-        try cluster.starting {
-            try world.add(joining: nil)
-            for _ in 0..<[2, 2, 3, 4][draw(below: 4)] { try world.add(joining: world.invitation(from: 0)) }
-        }
-        guard cluster.run(for: 300_000, until: { ClusterChecker(world: world).isAtRest }) else {
-            throw Violation(.membershipConverges, "the cluster of the drill has not started")
-        }
-    }
 
     /// Writes old keys, some of which are reaped, and then young ones, which a member may miss.
     private func fill() throws(Violation) {
@@ -163,7 +159,7 @@ final class DamageDrill {
         world.report("the disk of host \(host.index) is replaced")
         let (old, invitation) = (host.id, world.invitation(from: anyHost))
         host.replaceDisk(id: NodeID(from: &generator))
-        world.replaceIdentity(old, at: host)
+        world.connections.replaceIdentity(old, at: host)
         try world.createNode(on: host, joining: invitation, replacing: (id: old, isAlive: false))
     }
 

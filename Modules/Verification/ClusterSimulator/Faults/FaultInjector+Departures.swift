@@ -82,7 +82,7 @@ extension FaultInjector {
             let records = world.running.filter { ($0 != lossyHost || isLast) && $0 != host.index }
                 .compactMap { world.hosts[$0].node?.exchange.membership[member] }
             if !records.contains(where: { $0.directive.kind == wanted || $0.state == .left }) {
-                if isCancelled { world.mayStay.insert(member) }
+                if isCancelled { world.evidence.mayStay.insert(member) }
                 world.apply(isCancelled ? .stay(member) : .leave(member), accepting: [.fewerZones])
             } else if isCancelled, !departure.hasStayed, records.allSatisfy({ $0.directive.kind == .none }) {
                 departures[index].hasStayed = true
@@ -100,7 +100,7 @@ extension FaultInjector {
                 continue
             }
             departures[index].cancelledAt = world.now
-            world.mayStay.insert(departure.member)
+            world.evidence.mayStay.insert(departure.member)
             world.apply(.stay(departure.member))
         }
     }

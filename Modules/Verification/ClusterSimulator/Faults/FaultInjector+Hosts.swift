@@ -68,15 +68,16 @@ extension FaultInjector {
     private func pause(_ host: SimulatedHost, for time: Int64, in world: World) {
         world.report("host \(host.index) is paused for \(Duration.nanoseconds(time))")
         host.busyUntil = max(host.busyUntil, world.now + time)
-        guard time > World.keepaliveTime else { return }
+        guard time > Connections.keepaliveTime else { return }
         world.marks.count(.silentPause)
         for other in world.hosts where other.index != host.index {
-            for link in world.links(of: World.pair(other.index, host.index)) where world.links[link].state == .open {
-                let notice = WorldEvent.notice(link: Int32(link), generation: world.links[link].generation)
-                world.after(World.keepaliveTime, notice)
+            for link in world.connections.links(of: World.pair(other.index, host.index))
+            where world.connections.links[link].state == .open {
+                let notice = WorldEvent.notice(link: Int32(link), generation: world.connections.links[link].generation)
+                world.after(Connections.keepaliveTime, notice)
             }
             // The other hosts will have closed their connections when the process resumes.
-            world.breakLinks(of: World.pair(host.index, other.index)) { time }
+            world.connections.breakLinks(of: World.pair(host.index, other.index)) { time }
         }
     }
 

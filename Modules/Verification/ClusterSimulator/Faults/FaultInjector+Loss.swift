@@ -129,7 +129,7 @@ extension FaultInjector {
         let takesItsPlace = generator.chance(1, in: 2)
         host.diskFaults.endAll()
         host.replaceDisk(id: NodeID(from: &world.generator))
-        world.replaceIdentity(lost, at: host)
+        world.connections.replaceIdentity(lost, at: host)
         do throws(StorageFailure) {
             try world.createNode(
                 on: host, joining: invitation, replacing: takesItsPlace ? (id: lost, isAlive: false) : nil)

@@ -18,7 +18,7 @@ extension FaultInjector {
         guard var invitation = world.invitation(from: seed) else { return }
         world.marks.count(.join)
         world.report("host \(world.hosts.count) joins through host \(seed)")
-        if world.blocked.contains(where: { $0 > 0 }) {
+        if world.network.blocked.contains(where: { $0 > 0 }) {
             world.marks.count(.joinWhilePartitioned)
         }
         addShortLivedMembers(count, to: &invitation.membership, in: world)

@@ -19,8 +19,8 @@ extension FaultInjector {
             ports.reverse()
         } else {
             for place in ports.indices where kind != 4 || place == 0 {
-                world.lastPort += 1
-                ports[place] = world.lastPort
+                world.directory.lastPort += 1
+                ports[place] = world.directory.lastPort
             }
             if kind == 4, hosts.count == 2 {
                 // The second host takes over the address of the first.
@@ -38,7 +38,7 @@ extension FaultInjector {
     /// other nodes have moved. Neither side knows an address of the other until an operator restarts the node with
     /// current seeds. Being one of these seeds does not help it, unless another node still starts with them.
     func endIsolatedNodes(in world: World) {
-        guard world.hasMoved else { return }
+        guard world.directory.hasMoved else { return }
         let membership = world.mergedMembership
         // A removed node that is down connects nobody, because it may refuse to start.
         let hosts = world.hosts.filter { host in

@@ -12,12 +12,12 @@ extension FaultInjector {
             world.marks.count(.clogging)
             let time = draw(Self.millisecond...5 * Self.second)
             world.report("packets \(from)→\(to) are held back for \(Duration.nanoseconds(time))")
-            world.cloggedUntil[pair] = max(world.cloggedUntil[pair], world.now + time)
+            world.network.cloggedUntil[pair] = max(world.network.cloggedUntil[pair], world.now + time)
         case .disconnection:
-            breakLinks(of: pair, in: world, "break") { world.packetDelay() }
+            breakLinks(of: pair, in: world, "break") { world.network.packetDelay() }
         default:
             world.marks.count(.halfOpen)
-            breakLinks(of: pair, in: world, "are half open") { World.keepaliveTime }
+            breakLinks(of: pair, in: world, "are half open") { Connections.keepaliveTime }
         }
     }
 
@@ -28,12 +28,12 @@ extension FaultInjector {
         let (from, to) = (pair / World.hostLimit, pair % World.hostLimit)
         guard generator.chance(1, in: 2) else {
             world.report("the connections \(from)→\(to) \(what)")
-            world.breakLinks(of: pair, noticedAfter: delay)
+            world.connections.breakLinks(of: pair, noticedAfter: delay)
             return
         }
-        let lane = Int(generator.below(UInt64(world.laneCount)))
+        let lane = Int(generator.below(UInt64(world.connections.laneCount)))
         world.report("the connections \(from)→\(to) in lane \(lane) \(what)")
-        world.breakLink(world.link(pair, lane: lane), noticedAfter: delay())
+        world.connections.breakLink(world.connections.link(pair, lane: lane), noticedAfter: delay())
     }
 
     /// Holds back everything that a host sends or receives over control lanes.
@@ -44,7 +44,7 @@ extension FaultInjector {
         let others = (0..<World.hostLimit).filter { $0 != host.index }
         let pairs = others.flatMap { [World.pair(host.index, $0), World.pair($0, host.index)] }
         world.report("the control lanes of host \(host.index) stall for \(Duration.nanoseconds(time))")
-        world.stallControl(of: pairs)
+        world.network.stallControl(of: pairs)
         world.after(time, .remedy(.resumeControl(pairs)))
     }
 
@@ -64,7 +64,7 @@ extension FaultInjector {
         }
         let whose = victim.map { isOneWay ? "to host \($0)" : "to and from host \($0)" } ?? "between all hosts"
         world.report("datagrams \(whose) are blocked for \(Duration.nanoseconds(time))")
-        world.blockDatagrams(pairs)
+        world.network.blockDatagrams(pairs)
         world.after(time, .remedy(.unblockDatagrams(pairs)))
     }
 
@@ -123,7 +123,7 @@ extension FaultInjector {
                 }
             }
         }
-        world.block(pairs)
+        world.network.block(pairs)
         let names = pairs.map { "\($0 / World.hostLimit)→\($0 % World.hostLimit)" }.joined(separator: " ")
         world.report("a partition of \(Duration.nanoseconds(time)) blocks \(names)")
         world.after(time, .remedy(.unblock(pairs)))

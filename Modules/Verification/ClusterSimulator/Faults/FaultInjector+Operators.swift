@@ -88,7 +88,7 @@ extension FaultInjector {
         let pairs = half.flatMap { from in others.flatMap { [World.pair(from, $0), World.pair($0, from)] } }
         let time = draw(Self.second...30 * Self.second)
         world.report("a partition of \(Duration.nanoseconds(time)) separates \(half) from \(others)")
-        world.block(pairs)
+        world.network.block(pairs)
         world.after(time, .remedy(.unblock(pairs)))
         return [half, others]
     }

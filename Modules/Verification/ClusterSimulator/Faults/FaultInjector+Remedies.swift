@@ -13,17 +13,17 @@ extension FaultInjector {
         case .unblock(let pairs):
             if !isOver {
                 world.report("a partition ends")
-                world.unblock(pairs)
+                world.network.unblock(pairs)
             }
         case .unblockDatagrams(let pairs):
             if !isOver {
                 world.report("datagrams pass again")
-                world.unblockDatagrams(pairs)
+                world.network.unblockDatagrams(pairs)
             }
         case .resumeControl(let pairs):
             if !isOver {
                 world.report("stalled control lanes resume")
-                world.resumeControl(of: pairs)
+                world.network.resumeControl(of: pairs)
             }
         case .start(let index, let life):
             guard world.hosts[index].life == life, !world.hosts[index].isGone else { return }
@@ -100,11 +100,11 @@ extension FaultInjector {
     mutating func end(in world: World) {
         isOver = true
         world.report("all faults end")
-        world.conditions = NetworkConditions()
+        world.network.conditions = NetworkConditions()
         world.overloadedUntil = 0
-        world.unblockAll()
-        world.blockedDatagrams = world.blockedDatagrams.map { _ in 0 }
-        world.resumeAllControl()
+        world.network.unblockAll()
+        world.network.blockedDatagrams = world.network.blockedDatagrams.map { _ in 0 }
+        world.network.resumeAllControl()
         for host in world.hosts where host.isClone {
             endClone(host, in: world)
         }
@@ -125,9 +125,10 @@ extension FaultInjector {
             }
         }
         // A pause that would have lasted longer ends here: let the other hosts notice its broken connections earlier.
-        for link in world.links.indices where world.links[link].state == .dead {
+        for link in world.connections.links.indices where world.connections.links[link].state == .dead {
             world.after(
-                World.keepaliveTime, .notice(link: Int32(link), generation: world.links[link].generation))
+                Connections.keepaliveTime,
+                .notice(link: Int32(link), generation: world.connections.links[link].generation))
         }
         for member in removals {
             world.after(Self.second, .remedy(.remove(member: member)))

@@ -9,7 +9,7 @@ extension FaultInjector {
     /// Switches off the machine with the lossy disk. With `evict`, an operator only steps in after the faults.
     mutating func failForGood(_ kind: FaultKind, in world: World) {
         let host = world.hosts[lossyHost]
-        guard !host.isGone, !isLossyDiskReplaced, !world.hasClones, !hasRemovedRunningMember,
+        guard !host.isGone, !isLossyDiskReplaced, !world.directory.hasClones, !hasRemovedRunningMember,
             stayingHosts(world).count > world.ring.replicas
         else { return }
         world.report("host \(host.index) fails for good")

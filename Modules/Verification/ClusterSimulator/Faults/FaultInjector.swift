@@ -88,13 +88,13 @@ struct FaultInjector {
         func threshold(_ kind: FaultKind) -> UInt64 {
             omissions.contains(0, of: .fault(kind)) ? 0 : NetworkConditions.threshold(options[kind])
         }
-        world.conditions.packetLoss = threshold(.packetLoss)
-        world.conditions.duplication = threshold(.duplication)
-        world.conditions.replay = threshold(.replay)
-        world.conditions.reordering = threshold(.reordering)
-        world.conditions.corruption = threshold(.corruption)
-        world.conditions.lateControl = threshold(.lateControl)
-        world.conditions.delay = threshold(.delay)
+        world.network.conditions.packetLoss = threshold(.packetLoss)
+        world.network.conditions.duplication = threshold(.duplication)
+        world.network.conditions.replay = threshold(.replay)
+        world.network.conditions.reordering = threshold(.reordering)
+        world.network.conditions.corruption = threshold(.corruption)
+        world.network.conditions.lateControl = threshold(.lateControl)
+        world.network.conditions.delay = threshold(.delay)
         for kind in options.kinds where !kind.isPerPacket {
             beginDraws(kind.seed, .max)
             scheduleNext(kind, in: world)

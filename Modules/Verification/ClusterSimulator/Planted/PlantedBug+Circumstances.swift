@@ -21,13 +21,11 @@ extension PlantedBug {
     /// enough.
     package var circumstances: Circumstances? {
         switch self {
-        case .uncleanStopKeepsEpochs, .epochsAreNotReserved: Circumstances(faults: [.powerCut, .slowDisk])
-        case .cleanStopTrustsAll: Circumstances(faults: [.restoredBackup, .partition, .rot], seconds: 120)
+        case .epochsAreNotReserved: Circumstances(faults: [.powerCut, .slowDisk])
         case .restoredNodeGoesOn: Circumstances(faults: [.restoredBackup, .clone])
         case .fallbackSaysAbsent: Circumstances(faults: [.partition, .kill, .pause, .clogging])
         case .readRepairMendsOne, .readRepairMendsItsCoordinatorOnly: Circumstances(faults: [.kill, .powerCut])
         case .checkpointCoversLaterWrites: Circumstances(faults: [.kill], seconds: 120)
-        case .failedSyncIsRetried: Circumstances(faults: [.failedSync, .powerCut], seconds: 300)
         case .failedReadIsAbsence: Circumstances(faults: [.failedRead, .kill, .partition])
         case .failedDeliveryIsConfirmed: Circumstances(faults: [.failedSync, .diskError, .partition, .kill])
         case .newerHintIsDropped: Circumstances(faults: [.failedSync, .lateControl], seconds: 300)
@@ -79,6 +77,26 @@ extension PlantedBug {
         case .absentWitnessVouches: Circumstances(faults: [.restoredBackup, .massRestart, .partition], seconds: 120)
         case .pageOutrunsAMember, .listingSkipsTombstones: Circumstances(faults: [.partition, .kill], isListing: true)
         default: nil
+        }
+    }
+
+    /// The script that provokes the bug, if random runs would take too long.
+    package var script: Script? {
+        switch self {
+        case .uncleanStopKeepsEpochs: .lostWrite
+        case .cleanStopTrustsAll: .lostWriteAndCleanStop
+        case .failedCommitKeepsEpochs: .failedCommit
+        case .failedSyncIsRetried: .failedSync
+        case .missedWriteLeavesNoHint: .missedWrite
+        default: nil
+        }
+    }
+
+    /// Whether the search for the bug takes dozens of runs. A wrong answer costs only time.
+    package var isRare: Bool {
+        switch self {
+        case .newerHintIsDropped: true
+        default: false
         }
     }
 

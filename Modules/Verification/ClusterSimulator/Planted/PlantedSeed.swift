@@ -1,7 +1,7 @@
 import Histories
 import PlantedBugs
 
-/// A line of `Tests/Planted/seeds.txt`: a planted bug, the rule that a run breaks because of it, and the run.
+/// A line of the file of `toystore-sim planted --record`: a planted bug, the rule that it breaks, and the run.
 package struct PlantedSeed: Sendable {
     /// The bug.
     package let bug: PlantedBug

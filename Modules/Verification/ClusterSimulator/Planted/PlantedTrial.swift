@@ -108,3 +108,18 @@ package struct PlantedResult: Sendable {
         }
     }
 }
+
+extension Script {
+    /// Runs the script with a bug until a seed breaks a rule. Returns a row for the table of ``PlantedResult``, and
+    /// whether that seed passes without the bug. No other simulation may run at the same time.
+    package func search(for bug: PlantedBug, seeds: Range<UInt64>) -> (row: String, isFound: Bool) {
+        PlantedBug.plant(bug)
+        var found: (seed: UInt64, rule: Invariant)?
+        for seed in seeds where found == nil { found = run(seed: seed).map { (seed, $0.invariant) } }
+        PlantedBug.plant(nil)
+        let start = "| \(bug.rawValue) | the script \(rawValue) | "
+        guard let found else { return (start + "– | 0 of \(seeds.count) | – |", false) }
+        let runs = found.seed - seeds.lowerBound + 1
+        return (start + "\(found.rule) 1 | 1 of \(runs) | \(runs).0 |", run(seed: found.seed) == nil)
+    }
+}

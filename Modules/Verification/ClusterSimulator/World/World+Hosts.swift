@@ -30,7 +30,7 @@ extension World {
         let host = SimulatedHost(
             index: index, id: NodeID(from: &generator), address: address, seed: generator.next())
         hosts.append(host)
-        hostOfPort[address.port] = index
+        directory.hostOfPort[address.port] = index
         // A node refuses to wait if a member could not read its record.
         host.isWaiting = waits && invitation?.membership.oldMember() == nil
         try createNode(on: host, joining: invitation, replacing: other.map { (id: $0, isAlive: true) })
@@ -51,10 +51,10 @@ extension World {
         let clone = SimulatedHost(index: index, id: host.id, address: address, seed: seed)
         clone.replaceDisk(with: host.fileSystem.image())
         clone.isClone = true
-        hasClones = true
+        directory.hasClones = true
         clone.isDamaged = host.isDamaged
         hosts.append(clone)
-        hostOfPort[address.port] = index
+        directory.hostOfPort[address.port] = index
     }
 
     /// Creates a node on an empty disk and starts it: the first member, or one that joins. It can take the place of
@@ -62,7 +62,7 @@ extension World {
     func createNode(
         on host: SimulatedHost, joining invitation: Invitation?, replacing other: (id: NodeID, isAlive: Bool)? = nil
     ) throws(StorageFailure) {
-        hostOfNode[host.id] = host.index
+        directory.hostOfNode[host.id] = host.index
         let record = Member(
             id: host.id, name: "host-\(host.index)", host: host.address.host, port: host.address.port,
             zone: options.zones > 0 ? "zone-\(host.index % options.zones)" : "",
@@ -70,13 +70,13 @@ extension World {
             holdings: invitation == nil ? .all(of: ring.partitions) : .none(of: ring.partitions))
         var membership = invitation?.membership ?? Membership()
         membership.enroll(record)
-        enrolled[host.id] = membership[host.id]
+        directory.enrolled[host.id] = membership[host.id]
         if let other {
             // Both records reach the others together. Otherwise the member would briefly own other partitions.
             let change = MembershipChange.replace(other.id, with: host.id, isAlive: other.isAlive)
             if let plan = try? MembershipPlan([change], to: membership, configuration: ring) {
                 membership = plan.result
-                changes.note(plan, in: ring)
+                evidence.changes.note(plan, in: ring)
                 report("host \(host.index) takes the place of \(other.id.description.prefix(8))")
                 marks.count(.replacement)
             }
@@ -124,7 +124,7 @@ extension World {
         configuration.control.hints.scanLimit = options.transfer.listing
         configuration.control.outbound.batchBytes = options.transfer.batchBytes
         configuration.control.outbound.scanLimit = options.transfer.listing
-        host.seeds = hasMoved ? currentSeeds : seeds
+        host.seeds = directory.hasMoved ? currentSeeds : seeds
         configuration.hasSeeds = !host.seeds.isEmpty
         (configuration.acceptsLoss, host.acceptsLoss) = (host.acceptsLoss, false)
         configuration.durability = options.durability
@@ -153,25 +153,16 @@ extension World {
         if host.isEarlierRelease { configuration.shard.leaseDuration = 0 }
         host.node = try SingleThreadedNode(
             home: home, engine: engine, configuration: configuration, seed: generator.next(), at: instant)
-        host.node?.store.willRemove = { [unowned self, unowned host] in removals.append((host, $0, $1, $2)) }
+        host.node?.store.willRemove = { [unowned self, unowned host] in evidence.removals.append((host, $0, $1, $2)) }
         host.hasLackedRecords = host.hasLackedRecords || host.node?.reader.mayLackRecords == true
         host.failure = nil
         host.started = now
-        handoverEvents.append(.ring(host))
+        evidence.handoverEvents.append(.ring(host))
         let isDamaged = host.node?.reader.mayLackRecords ?? false
         report(
             "host \(host.index) starts as \(host.id.description.prefix(8))"
                 + (isDamaged ? ", and its store may lack records" : ""))
-        for other in hosts where other.index != host.index {
-            for link in links(of: Self.pair(host.index, other.index)) {
-                links[link].end(as: .idle)
-                links[link].attempts = 0
-            }
-            // Anything that is still sent to the previous process is answered with a reset.
-            for link in links(of: Self.pair(other.index, host.index)) where links[link].state == .dead {
-                after(packetDelay(), .notice(link: Int32(link), generation: links[link].generation))
-            }
-        }
+        connections.begin(at: host)
         deliver(.node(.start(seeds: host.seeds)), to: host, life: host.life)
     }
 
@@ -182,15 +173,15 @@ extension World {
 
     /// Moves stopped hosts to other ports. Their previous addresses lead nowhere, or to the hosts that have them now.
     func move(_ moves: [(host: SimulatedHost, port: UInt16)]) {
-        hasMoved = true
-        for (host, _) in moves where hostOfPort[host.address.port] == host.index {
-            hostOfPort[host.address.port] = nil
+        directory.hasMoved = true
+        for (host, _) in moves where directory.hostOfPort[host.address.port] == host.index {
+            directory.hostOfPort[host.address.port] = nil
         }
         for (host, port) in moves {
             guard let address = GossipAddress(host: host.address.host, port: port) else { continue }
             report("host \(host.index) moves from \(host.address) to \(address)")
             host.address = address
-            hostOfPort[port] = host.index
+            directory.hostOfPort[port] = host.index
         }
     }
 
@@ -203,7 +194,7 @@ extension World {
         ended.append((host.index, host.life))
         host.ended = now
         host.endLife()
-        note(12, host)
+        trace.note(12, at: host, now)
         switch end {
         case .kill:
             host.fileSystem.endProcess()
@@ -212,15 +203,7 @@ extension World {
         }
         // The power returns at once.
         host.diskFaults.change { $0.callsUntilPowerCut = nil }
-        for other in hosts where other.index != host.index {
-            let pair = Self.pair(host.index, other.index)
-            for link in links(of: pair) {
-                links[link].end(as: .idle)
-            }
-            // The connections of a killed process are closed; a machine without power is silent.
-            let isPublished = end == .kill && blocked[pair] == 0
-            breakLinks(of: Self.pair(other.index, host.index)) { isPublished ? packetDelay() : Self.keepaliveTime }
-        }
+        connections.end(at: host, by: end)
     }
 
     /// The space that new values leave free on each disk: four segments.
@@ -254,7 +237,7 @@ extension World {
                 }
                 if progress.bytesCopied > 0 || progress.bytesFreed > 0 {
                     marks.count(.compacted)
-                    note(13, host)
+                    trace.note(13, at: host, now)
                 }
             } catch {
                 host.failure = error

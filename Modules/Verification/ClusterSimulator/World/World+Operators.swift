@@ -8,7 +8,7 @@ extension World {
     func knowsRemoval(of member: NodeID, at index: Int) -> Bool {
         guard let membership = hosts[index].node?.exchange.membership else { return false }
         if let record = membership[member] { return !record.effectiveState.isInRing }
-        return enrolled[member].map(membership.hasForgotten) ?? false
+        return directory.enrolled[member].map(membership.hasForgotten) ?? false
     }
 
     /// Has an operator plan a change, and apply the plan, at a node that owns partitions and is not the member
@@ -28,9 +28,9 @@ extension World {
     /// Sends an operator's order to the node of a host, if one is running.
     func commit(_ order: PlanCommit, at host: SimulatedHost) {
         if let plan = try? host.node?.plan(order.token.changes), order.acceptedRisks.isSuperset(of: plan.risks.keys) {
-            changes.note(plan, in: ring)
+            evidence.changes.note(plan, in: ring)
         }
-        let request = changes.add(order)
+        let request = evidence.changes.add(order)
         deliver(.node(.commit(order, request: request)), to: host, life: host.life)
     }
 

@@ -28,68 +28,19 @@ final class World {
     /// Nanoseconds since the beginning.
     var now: Int64 = 0
     var hosts: [SimulatedHost] = []
-    /// Whether there has ever been a host on a copy of another host's disk.
-    var hasClones = false
-    /// The host of each identity that ever existed. Used only for lookups, because its order varies.
-    var hostOfNode: [NodeID: Int] = [:]
-    /// The first record of each identity.
-    var enrolled: [NodeID: Member] = [:]
-    /// The host at each port. Used only for lookups, because its order varies.
-    var hostOfPort: [UInt16: Int] = [:]
-    /// The last port that was given to a host that moved.
-    var lastPort: UInt16 = 1000
-    /// Whether hosts have moved. Then nodes start with current addresses as seeds.
-    var hasMoved = false
+    var directory = HostDirectory()
     var generator: SeededGenerator
-    var conditions = NetworkConditions()
+    private(set) lazy var network = Network(in: self)
+    private(set) lazy var connections = Connections(in: self)
     /// Exists while the fault `replay` is on, in runs with reaping.
     var lateCopies: LateCopies?
     var marks = Marks()
-    var lateWrites = LateWriteChecker()
-    var changes = ChangeChecker()
-    var evictions = EvictionChecker()
-    /// The first rule that an effect of a node has broken.
-    var violation: Violation?
-    var trace = TraceHash()
-    var eventCount = 0
-    /// Receives a line of text for each event.
-    var tracer: ((String) -> Void)?
-    /// The faults and their ends, for the story of a violation.
-    var incidents: [(time: Int64, what: String)] = []
+    let evidence = Evidence()
+    var trace = Trace()
     /// The processes that ended during the current event, by host and life. The event loop schedules their restarts.
     var ended: [(host: Int, life: UInt32)] = []
-
-    /// The links by requesting host, responding host and lane.
-    var links: [Link]
-    var connections: [Connection] = []
-    /// The number of faults that block each directed pair.
-    var blocked = [UInt8](repeating: 0, count: World.hostLimit * World.hostLimit)
-    /// The number of faults that block the datagrams of each directed pair, but not its connections.
-    var blockedDatagrams = [UInt8](repeating: 0, count: World.hostLimit * World.hostLimit)
-    /// Until when the packets of each directed pair are held back.
-    var cloggedUntil = [Int64](repeating: 0, count: World.hostLimit * World.hostLimit)
-
-    /// The number of faults that hold back the control lane of each directed pair, requests and responses.
-    var stalledControl = [UInt8](repeating: 0, count: World.hostLimit * World.hostLimit)
-
     /// Until when clients send ten times as many requests.
     var overloadedUntil: Int64 = 0
-    /// When a node that could not know the right time last handled an event.
-    var lastUncomparedClock: Int64 = -1
-    /// The clocks of nodes when they answered reads of values that expire, by operation. Each is removed when its
-    /// client gets the response.
-    var clockReadings: [Int: ExpiryChecker.ClockReading] = [:]
-    /// The events that affect hints since the last check.
-    var hintEvents: [HintEvent] = []
-    /// The steps of handovers during the current event.
-    var handoverEvents: [HandoverChecker.Event] = []
-    /// The copies that stores have given up during the current event.
-    var removals: [(host: SimulatedHost, key: ByteBuffer, object: Object, reason: ObjectStore.Removal)] = []
-    /// Whether a node has adopted another ring since the last check.
-    var hasRingChanged = false
-
-    /// The members whose departures an operator has cancelled.
-    var mayStay: Set<NodeID> = []
     /// The last result of ``mergedRing``.
     var lastMergedRing: HashRing?
 
@@ -99,7 +50,6 @@ final class World {
         self.options = options
         ring = options.ring
         generator = SeededGenerator(seed: seed)
-        links = Array(repeating: Link(), count: Self.hostLimit * Self.hostLimit * (options.shards + 1))
     }
 
     /// The current time.
@@ -115,12 +65,39 @@ final class World {
         schedule.insert(event, at: now + max(nanoseconds, 0))
     }
 
+    /// Records a fault or its end.
+    func report(_ what: String) {
+        trace.report(what, at: now)
+    }
+
     /// Draws a duration on a logarithmic scale.
     func logUniform(_ range: ClosedRange<Int64>) -> Int64 {
         generator.logUniform(range)
     }
 
     // MARK: - Events of hosts
+
+    /// Handles an event of a host or of the network. Returns any other, which is for the user of the world.
+    func consume(_ event: consuming WorldEvent) -> WorldEvent? {
+        switch consume event {
+        case .host(let event, let host, let life):
+            deliver(event, to: hosts[Int(host)], life: life)
+        case .frame(let event, let host, let life, let link, let generation):
+            guard connections.links[Int(link)].generation == generation else { return nil }
+            deliver(event, to: hosts[Int(host)], life: life)
+        case .replay(let event, let port):
+            network.replay(event, at: port)
+        case .wake(let host):
+            wake(index: Int(host))
+        case .notice(let link, let generation):
+            connections.notice(link: Int(link), generation: generation)
+        case .connect(let link, let generation):
+            connections.connect(link: Int(link), generation: generation)
+        case let other:
+            return other
+        }
+        return nil
+    }
 
     /// Lets a host handle an event, now or when it is no longer busy. Drops the event if its process has ended.
     func deliver(_ event: consuming HostEvent, to host: SimulatedHost, life: UInt32) {
@@ -163,24 +140,25 @@ final class World {
                 return
             }
         }
-        eventCount += 1
+        trace.eventCount += 1
         setWall(of: node, host)
         if host.eventCost > 0 {
             host.busyUntil = now + host.eventCost
         }
         switch consume event {
         case .timer:
-            note(1, host)
+            trace.note(1, at: host, now)
             node.expire(at: instant, into: &effects)
         case .commit:
-            note(2, host)
+            trace.note(2, at: host, now)
             host.isCommitting = false
             if let failure = node.commit(at: instant, into: &effects) {
                 marks.count(.failedCommit)
                 host.failure = failure
             }
         case .node(let event):
-            note(event, host)
+            trace.note(event, at: host, now)
+            lateCopies?.note(event, at: host)
             node.receive(event, at: instant, into: &effects)
         }
         if host.diskFaults.hasLostPower {
@@ -194,10 +172,7 @@ final class World {
     }
 
     private func carryOutEffects(of host: SimulatedHost, _ node: SingleThreadedNode) {
-        lateWrites.record(node.coordinatedWrites, at: now)
-        if !node.knowsRightTime {
-            lastUncomparedClock = now
-        }
+        evidence.record(stepOf: node, at: now)
         effects.drain { effect in
             // After a crash at an effect, only the effects before it have happened.
             if let left = host.effectsUntilCrash {
@@ -234,30 +209,31 @@ final class World {
     private func carryOut(_ effect: consuming NodeEffect, of host: SimulatedHost) {
         switch consume effect {
         case .send(let bytes, let address):
-            send(bytes, from: host, to: address)
+            network.send(bytes, from: host, to: address)
         case .ask(let frame, let node, let lane):
-            ask(frame, of: node, lane: lane, from: host)
+            connections.ask(frame, of: node, lane: lane, from: host)
         case .reconnect(let node):
-            reconnect(to: node, from: host)
+            connections.reconnect(to: node, from: host)
         case .pushPull(let frame, let address):
-            pushPull(frame, from: host, to: address)
+            connections.pushPull(frame, from: host, to: address)
         case .answer(let frame, let connection):
-            answer(frame, over: Int(connection), from: host)
+            connections.answer(frame, over: Int(connection), from: host)
         case .reply(let response, let operation):
-            recordClock(of: response, to: Int(operation), at: host)
+            evidence.recordClock(of: response, to: Int(operation), by: host, at: now)
             after(clientDelay(), .reply(operation: Int(operation), Self.recoded(response)))
         case .answerListing(let response, let request):
             after(clientDelay(), .listed(request: Int(request), response))
         case .answerCommit(let outcome, let request):
             // The operator looks at the membership, and tries again if nothing has changed.
             if case .outdated = outcome { marks.count(.outdatedPlan) }
-            violation = violation ?? changes.check(outcome, of: request, at: host)
+            evidence.note(evidence.changes.check(outcome, of: request, at: host))
         case .begin(let task):
             begin(task, at: host)
         case .observe(let observation):
             marks.count(observation)
-            recordForCheckers(observation, of: host)
-            tracer?("\(instant) host \(host.index): \(observation)")
+            if case .control(.evicted(let member)) = observation { report("host \(host.index) evicts \(member.name)") }
+            evidence.record(observation, of: host, evictingAfter: options.evictAfter, at: now)
+            trace.printer?("\(instant) host \(host.index): \(observation)")
         }
     }
 
@@ -277,14 +253,6 @@ final class World {
             host.queues[task.queue] = due
         }
         schedule.insert(.host(.node(.finish(task)), host: Int32(host.index), life: host.life), at: due)
-    }
-
-    private func recordClock(of response: Response, to operation: Int, at host: SimulatedHost) {
-        guard case .found(let object) = response, object.siblings.contains(where: { $0.expiry != 0 }),
-            let node = host.node
-        else { return }
-        clockReadings[operation] = ExpiryChecker.ClockReading(
-            actual: Self.firstWall + now / 1_000_000, estimated: node.time, isCompared: node.knowsRightTime)
     }
 
     private func setWall(of node: SingleThreadedNode, _ host: SimulatedHost) {
@@ -331,9 +299,4 @@ final class World {
             preconditionFailure("an encoded response cannot be decoded: \(error)")
         }
     }
-}
-
-extension SingleThreadedNode {
-    /// Whether the node has compared enough clocks to outvote a wrong one. Of two, either may be wrong.
-    fileprivate var knowsRightTime: Bool { hasComparedClocks && view.ring.members.count > 2 }
 }

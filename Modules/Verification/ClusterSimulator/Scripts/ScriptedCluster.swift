@@ -1,28 +1,23 @@
-import AntiEntropy
 import Coordinator
 import Histories
 import NodeCore
-import Reaping
 import Ring
 import StateMachines
 import Storage
 import VirtualTime
 
 /// A world with one client that waits for each response. Nothing happens in it but what its user does.
-final class DrillCluster {
+final class ScriptedCluster {
     let world: World
     private var responses: [Int: Response] = [:]
     private var requestCount = 0
 
-    init(using generator: inout SeededGenerator) {
-        var options = WorldOptions(ring: RingConfiguration(partitions: 16, replicas: 3) ?? .standard)
-        options.isAsynchronous = generator.chance(1, in: 2)
-        if generator.chance(1, in: 4) { options.maintenance = (checkpoint: 2 << 10, compaction: 4 << 10) }
-        (options.repair.period, options.repair.scrubPeriod) = (.seconds(4), .seconds(10))
-        options.reaping.period = .milliseconds(500)
-        options.reaping.generationTime = .milliseconds(400)
-        world = World(options: options, seed: generator.next())
+    init(options: WorldOptions, seed: UInt64) {
+        world = World(options: options, seed: seed)
     }
+
+    /// What has happened to the hosts so far.
+    var story: [String] { world.trace.incidents.map { "\(Instant(nanoseconds: $0.time)) \($0.what)" } }
 
     var nodes: [SingleThreadedNode] { world.hosts.compactMap(\.node) }
 
@@ -39,7 +34,9 @@ final class DrillCluster {
             let pause = min(world.now + step * FaultInjector.millisecond, end)
             while let next = world.schedule.popFirst(until: pause) {
                 world.now = max(world.now, next.time)
-                handle(next.event)
+                if case .reply(let operation, let response) = world.consume(next.event) {
+                    responses[operation] = response
+                }
             }
             world.now = pause
         }
@@ -63,18 +60,20 @@ final class DrillCluster {
         }
     }
 
-    private func handle(_ event: consuming WorldEvent) {
-        switch consume event {
-        case .host(let event, let host, let life):
-            world.deliver(event, to: world.hosts[Int(host)], life: life)
-        case .frame(let event, let host, let life, let link, let generation):
-            guard world.links[Int(link)].generation == generation else { return }
-            world.deliver(event, to: world.hosts[Int(host)], life: life)
-        case .wake(let host): world.wake(index: Int(host))
-        case .notice(let link, let generation): world.notice(link: Int(link), generation: generation)
-        case .connect(let link, let generation): world.connect(link: Int(link), generation: generation)
-        case .reply(let operation, let response): responses[operation] = response
-        case .replay, .clientsLost, .giveUp, .turn, .listingTurn, .listed, .fault, .remedy, .check: break
+    /// Starts a new cluster, and waits until it is at rest.
+    func start(nodes: Int) throws(Violation) {
+        try starting {
+            try world.add(joining: nil)
+            for _ in 1..<nodes { try world.add(joining: world.invitation(from: 0)) }
         }
+        guard run(for: 300_000, until: { ClusterChecker(world: world).isAtRest }) else {
+            throw Violation(.membershipConverges, "the cluster has not started")
+        }
+    }
+
+    /// Starts the node of a host again, and gives it the time to meet the others.
+    func restart(_ host: SimulatedHost) throws(Violation) {
+        try starting { try world.start(host) }
+        run(for: 10_000)
     }
 }

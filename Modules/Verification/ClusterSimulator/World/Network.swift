@@ -1,0 +1,159 @@
+import Gossip
+import NodeCore
+import StateMachines
+import VirtualTime
+import WireFormat
+
+/// Datagrams, delays, and pairs of hosts that are blocked.
+final class Network {
+    var conditions = NetworkConditions()
+    /// The number of faults that block each directed pair.
+    private(set) var blocked = [UInt8](repeating: 0, count: World.hostLimit * World.hostLimit)
+    /// The number of faults that block the datagrams of each directed pair, but not its connections.
+    var blockedDatagrams = [UInt8](repeating: 0, count: World.hostLimit * World.hostLimit)
+    /// Until when the packets of each directed pair are held back.
+    var cloggedUntil = [Int64](repeating: 0, count: World.hostLimit * World.hostLimit)
+    /// The number of faults that hold back the control lane of each directed pair, requests and responses.
+    private(set) var stalledControl = [UInt8](repeating: 0, count: World.hostLimit * World.hostLimit)
+    private unowned let world: World
+
+    init(in world: World) {
+        self.world = world
+    }
+
+    /// The maximum delay of the heavy tail, in nanoseconds.
+    private static let delayLimit: Double = 10e9
+
+    /// Draws how long a packet takes, in nanoseconds.
+    func packetDelay() -> Int64 {
+        var delay = world.options.packetDelay.least + Int64(world.generator.below(world.options.packetDelay.spread))
+        if conditions.delay > 0, world.generator.next() < conditions.delay {
+            // A Pareto distribution with α = 1 from one millisecond: one in a thousand takes more than a second.
+            let unit = max(world.generator.unit(), 1e-9)
+            delay += Int64(min(1e6 / unit, Self.delayLimit))
+            world.marks.count(.longDelay)
+        }
+        return delay
+    }
+
+    /// Returns when a packet that is sent now arrives.
+    func arrival(_ pair: Int) -> Int64 {
+        max(world.now, cloggedUntil[pair]) + packetDelay()
+    }
+
+    /// Sends a datagram to the host that has the address.
+    func send(_ bytes: ByteBuffer, from host: SimulatedHost, to address: GossipAddress) {
+        guard let index = world.directory.hostOfPort[address.port], index != host.index else { return }
+        let pair = World.pair(host.index, index)
+        guard blocked[pair] == 0, blockedDatagrams[pair] == 0 else { return }
+        if conditions.packetLoss > 0, world.generator.next() < conditions.packetLoss {
+            world.marks.count(.lostDatagram)
+            return
+        }
+        var bytes = bytes
+        if conditions.corruption > 0, world.generator.next() < conditions.corruption {
+            // The checksum of UDP finds flipped bits, but the decoder has to reject truncated datagrams.
+            bytes.moveWriterIndex(to: Int(world.generator.below(UInt64(bytes.writerIndex))))
+            world.marks.count(.corruptDatagram)
+        }
+        deliver(bytes, from: host, to: index, pair)
+        if conditions.duplication > 0, world.generator.next() < conditions.duplication {
+            world.marks.count(.duplicateDatagram)
+            deliver(bytes, from: host, to: index, pair)
+        }
+        if conditions.replay > 0, world.generator.next() < conditions.replay {
+            let event = NodeEvent.datagram(bytes, from: host.address)
+            world.after(world.generator.logUniform(1_000_000_000...60_000_000_000), .replay(event, port: address.port))
+        }
+    }
+
+    /// Delivers an old datagram again, to the host that has the address now.
+    func replay(_ event: consuming NodeEvent, at port: UInt16) {
+        guard conditions.replay > 0, let index = world.directory.hostOfPort[port] else { return }
+        world.marks.count(.replayedDatagram)
+        world.deliver(.node(event), to: world.hosts[index], life: world.hosts[index].life)
+    }
+
+    private func deliver(_ bytes: ByteBuffer, from host: SimulatedHost, to index: Int, _ pair: Int) {
+        var time = arrival(pair)
+        if conditions.reordering > 0, world.generator.next() < conditions.reordering {
+            time += Int64(world.generator.below(100_000_000))
+        }
+        let event = NodeEvent.datagram(bytes, from: host.address)
+        world.schedule.insert(.host(.node(event), host: Int32(index), life: world.hosts[index].life), at: time)
+    }
+
+    // MARK: - Pairs
+
+    /// Whether a fault blocks packets between two hosts, in either direction.
+    func isBlocked(_ pair: Int) -> Bool {
+        blocked[pair] > 0 || blocked[World.pair(pair % World.hostLimit, pair / World.hostLimit)] > 0
+    }
+
+    /// Blocks all packets of these directed pairs, until they are unblocked as often.
+    func block(_ pairs: [Int]) {
+        for pair in pairs {
+            blocked[pair] += 1
+            let (from, to) = (pair / World.hostLimit, pair % World.hostLimit)
+            // If one direction is silent, both ends notice it.
+            for pair in [pair, World.pair(to, from)] { world.connections.fallSilent(pair) }
+        }
+    }
+
+    func unblock(_ pairs: [Int]) {
+        for pair in pairs where blocked[pair] > 0 {
+            blocked[pair] -= 1
+            guard blocked[pair] == 0 else { continue }
+            world.connections.release(pair)
+        }
+    }
+
+    /// Unblocks all pairs, and releases all packets that are held back.
+    func unblockAll() {
+        for from in world.hosts.indices {
+            for to in world.hosts.indices where blocked[World.pair(from, to)] > 0 {
+                blocked[World.pair(from, to)] = 1
+                unblock([World.pair(from, to)])
+            }
+        }
+        cloggedUntil = cloggedUntil.map { min($0, world.now) }
+    }
+
+    /// Blocks the datagrams of these directed pairs, until they are unblocked as often.
+    func blockDatagrams(_ pairs: [Int]) {
+        for pair in pairs {
+            blockedDatagrams[pair] += 1
+        }
+    }
+
+    /// Ends a call of ``blockDatagrams(_:)``.
+    func unblockDatagrams(_ pairs: [Int]) {
+        for pair in pairs where blockedDatagrams[pair] > 0 {
+            blockedDatagrams[pair] -= 1
+        }
+    }
+
+    /// Holds back the control lanes between these directed pairs, until they are resumed as often.
+    func stallControl(of pairs: [Int]) {
+        for pair in pairs {
+            stalledControl[pair] += 1
+        }
+    }
+
+    /// Ends a call of ``stallControl(of:)``. The frames that were held back go first.
+    func resumeControl(of pairs: [Int]) {
+        for pair in pairs where stalledControl[pair] > 0 {
+            stalledControl[pair] -= 1
+            guard stalledControl[pair] == 0 else { continue }
+            world.connections.releaseControl(of: pair)
+        }
+    }
+
+    /// Resumes all control lanes.
+    func resumeAllControl() {
+        for pair in stalledControl.indices where stalledControl[pair] > 0 {
+            stalledControl[pair] = 1
+            resumeControl(of: [pair])
+        }
+    }
+}
