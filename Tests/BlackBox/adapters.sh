@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: building
 # The package Modules/Adapters builds with this one, and passes its tests. Compiling Hummingbird takes a minute.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # The release runs without Swift, with only the libraries that its README names. The debug build of this source tree
 # opens a data directory that the released node has written, and the other way round.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
@@ -30,6 +31,7 @@ inside() { "$folder/inside" "$@"; }
 for program in toystore-node toystore toystore-bench toystore-sim; do
     [[ $tarball == *"-$(inside "/bin/$program" --version)-"* ]] || fail "$program of the release does not run"
 done
+! grep -q PLANTED_BUG "$jail/bin/toystore-node" || fail "the released node can plant bugs"
 inside /bin/toystore-sim run --seed 1 --seconds 2 >"$folder/sim.log" 2>&1 || fail "the simulator does not run" "$folder/sim.log"
 
 # put_and_get PORT KEY…: writes the first key, and reads all of them.

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: optimized
 # Three minutes of real clusters under faults. Together, the seeds draw every class that the nodes are meant to survive.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 cd "$root" || exit 1

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: beside
 # One of three nodes has a clock that is an hour behind, then correct, then a day ahead. Values with a time to live
 # expire on time at every node, whichever node took them, and the log and the status report the wrong clock.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
