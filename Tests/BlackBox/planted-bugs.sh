@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # runs: simulation
-# The simulator finds every planted bug, with a seed that passes without the bug. Arguments go to `toystore-sim planted`.
+# The simulator finds every planted bug, with a seed that passes without it. Arguments go to `toystore-sim planted`.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 
