@@ -74,5 +74,7 @@ import Testing
         var put = Self.put()
         put.returnsObject = true
         #expect(!ToystoreHTTPWriter.supports(put))
+        (put.returnsObject, put.seeing, put.precondition) = (false, .everythingHere, .unchanged(since: CausalContext()))
+        #expect(!ToystoreHTTPWriter.supports(put))
     }
 }

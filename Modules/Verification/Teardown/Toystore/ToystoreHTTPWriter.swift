@@ -73,6 +73,8 @@ final class ToystoreHTTPWriter: Sendable {
     /// Whether HTTP can express a write, and the response says what the checkers need.
     static func supports(_ put: PutRequest) -> Bool {
         guard !put.returnsObject else { return false }
+        // Without a context, a node takes the tag of If-Match as the context.
+        if case .unchanged = put.precondition, put.seeing == .everythingHere { return false }
         return switch put.expiry {
         case .never: true
         case .after(let milliseconds): milliseconds % 1000 == 0
