@@ -1,0 +1,67 @@
+#!/usr/bin/env bash
+# What tools/record-release has had a release write can be read whole: a data directory after a clean stop and after a
+# kill, a backup and an export. A member delivers the hints in its directory.
+# shellcheck source=Tests/BlackBox/lib/namespace.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/namespace.sh"
+# shellcheck source=Tests/BlackBox/lib/nodes.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
+toystore=$(dirname "$node_program")/toystore
+# Without reaping and repairs, tombstones stay, and only a hint brings a write to another member.
+export TOYSTORE_CLUSTER=earlier TOYSTORE_REAP_EVERY=1h TOYSTORE_COMPARE_EVERY=1d
+
+run() { "$toystore" "$@" >"$folder/out" 2>"$folder/errors" || fail "$subject: toystore $*" "$folder/errors"; }
+open() { start "$1" --data-dir "$data/$1" "${@:2}" && says "$1" '^ready ' 60; }
+stop() { kill -TERM "$1" && ends "$1" 60; }
+# counts FIELD PATTERN: whether the numbers that the members report match.
+counts() {
+    run status --json
+    [[ $(grep -o "\"$1\" *: *[0-9]*" "$folder/out" | tr -cd '0-9\n' | xargs) =~ ^($2)$ ]]
+}
+# The export has each key with its values, their media types, times and expiries.
+keys() { grep '"values"' "$1" | sed "${2-}" | sort; }
+has_values() {
+    run export -
+    diff <(keys "$release/export.jsonl" "$@") <(keys "$folder/out" "$@") >"$folder/difference" ||
+        fail "$subject has other values (>) than were written (<)" "$folder/difference"
+    run get value-5
+    [[ $(<"$folder/out") == "value 5" ]] || fail "$subject has a wrong value" "$folder/out"
+}
+# The value that has expired counts as deleted once compaction has dropped its bytes.
+has_deletes() { counts tombstones '3|4' || fail "$subject has lost deletes" "$folder/out"; }
+
+for release in "$root"/Tests/EarlierReleases/*/export.jsonl; do
+    release=${release%/*}
+    data=$(mktemp -d -p "$folder")
+    tar -xzf "$release/directories.tar.gz" -C "$data" || exit 1
+    # The second start opens what this release has written.
+    for directory in clean clean killed killed; do
+        subject=${release##*/}/$directory
+        open "$directory"
+        has_values && has_deletes
+        stop "$pid"
+    done
+
+    subject=${release##*/}/backup
+    run backup "$data/backup" --verify
+    open restored
+    run restore "$data/backup"
+    has_values && has_deletes
+    stop "$pid"
+
+    subject=${release##*/}/export.jsonl
+    open imported
+    run import "$release/export.jsonl"
+    has_values 's/,"writtenMilliseconds":[0-9]*//g'
+    stop "$pid"
+
+    subject=${release##*/}/with-hints
+    open with-hints
+    first=$pid
+    counts hintsPending '3( 0)?|0 3' || fail "$subject has lost hints" "$folder/out"
+    open hints-recipient --port 7410
+    eventually counts hintsPending '0 0'
+    eventually counts keys '3 3'
+    stop "$pid"
+    stop "$first"
+    echo "the data directories, hints, backup and export of ${release##*/} are read whole"
+done
