@@ -23,9 +23,7 @@ enum EmbeddedGets {
         let logger = Logger(label: "benchmark") { _ in SwiftLogNoOpLogHandler() }
 
         let node = try await ToystoreNode.start(onDisk, logger: logger)
-        try await fill(node, byteCount: 500)
-        try await measure("log engine, values too large for the cache") { try await node.get($0).latest != nil }
-        try await fill(node, byteCount: 100)
+        try await fill(node)
         try await measure("log engine") { try await node.get($0).latest != nil }
         await node.stop()
 
@@ -37,15 +35,15 @@ enum EmbeddedGets {
         await server.stop()
 
         let inMemory = try await ToystoreNode.start(.inMemory(), logger: logger)
-        try await fill(inMemory, byteCount: 100)
+        try await fill(inMemory)
         try await measure("memory engine") { try await inMemory.get($0).latest != nil }
         await inMemory.stop()
     }
 
-    static func fill(_ node: ToystoreNode, byteCount: Int) async throws {
+    static func fill(_ node: ToystoreNode) async throws {
         try await node.whenServing()
         for key in keys {
-            try await node.put(ByteBuffer(repeating: 1, count: byteCount), for: key)
+            try await node.put(ByteBuffer(repeating: 1, count: 100), for: key)
         }
     }
 

@@ -13,7 +13,6 @@ import Tracing
 /// disk or damaged, or a store that is suspended, so that failures have only one path.
 final class DirectReader: Sendable {
     private let control: ControlRunner
-    private let cache: ObjectCache
     private let observers: NodeObservers
     /// The R of requests that do not have their own.
     private let defaultRead: QuorumSize
@@ -22,7 +21,6 @@ final class DirectReader: Sendable {
 
     init(control: ControlRunner, observers: NodeObservers, defaultRead: QuorumSize, isTraced: Bool) {
         self.control = control
-        cache = ObjectCache(reader: control.storage.reader)
         self.observers = observers
         self.defaultRead = defaultRead
         self.isTraced = isTraced
@@ -37,7 +35,7 @@ final class DirectReader: Sendable {
         else { return nil }
         let began = Clock.now()
         let object: Object
-        switch try? cache.read(token: token, key: request.key) {
+        switch try? control.storage.reader.readIfCached(token: token, key: request.key) {
         case .found(let found): object = found
         case .absent: object = Object()
         case .wouldBlock, nil: return nil
