@@ -199,7 +199,8 @@ let package = Package(
         tests(
             "NodeMetrics",
             ["StateMachines", "Causality", "Ring", "Coordinator", "Storage", "WireFormat", "NodeCore", metricsTestKit]),
-        module("ConnectionAdmission", in: "Interfaces", ["StateMachines", nioCore, nioPosix]),
+        module("NodeGate", in: "Interfaces", ["Coordinator", "NodeCore", "AsyncNodeService", nioCore]),
+        module("ConnectionAdmission", in: "Interfaces", ["StateMachines", nioCore, nioPosix, serviceLifecycle]),
         tests("ConnectionAdmission", ["StateMachines", nioCore, nioEmbedded]),
         module(
             "RPC", in: "Interfaces", ["StateMachines", "WireFormat", "ConnectionAdmission", nioCore, nioPosix, logging]),
@@ -235,7 +236,7 @@ let package = Package(
             "NodeHTTPAPI", in: "Interfaces",
             [
                 "StateMachines", "Causality", "Coordinator", "NodeCore", "AsyncNodeService", "ConnectionAdmission",
-                nioHTTP1, nioCore, nioPosix, serviceLifecycle, "WireFormat", "RequestTracing", tracing,
+                nioHTTP1, nioCore, "NodeGate", serviceLifecycle, "WireFormat", "RequestTracing", tracing,
                 "Ring", "Gossip", "ReplicaHandoff", "NodeDashboard", "NodeMetrics",
             ], embedding: ["openapi.json"]),
         tests(
@@ -243,19 +244,19 @@ let package = Package(
             [
                 "StateMachines", "Causality", "Coordinator", "Ring", "NodeCore", "ConnectionAdmission", nioHTTP1,
                 serviceLifecycle, nioCore, nioPosix, nioEmbedded, logging, "RequestTracing", "TraceExport", tracing,
-                "NodeDashboard",
+                "NodeDashboard", "NodeGate",
             ]),
         module(
             "NodeRedisAPI", in: "Interfaces",
             [
                 "StateMachines", "Causality", "Coordinator", "NodeCore", "NodeMetrics",
-                "ConnectionAdmission", nioCore, nioPosix, serviceLifecycle, "RequestTracing", tracing,
+                "ConnectionAdmission", "NodeGate", nioCore, serviceLifecycle, "RequestTracing", tracing,
             ]),
         tests(
             "NodeRedisAPI",
             [
                 "StateMachines", "Causality", "Coordinator", "NodeCore", "ConnectionAdmission", nioCore, nioEmbedded,
-                "RequestTracing", tracing, inMemoryTracing,
+                "RequestTracing", tracing, inMemoryTracing, "NodeGate",
             ], excluding: ["Cases"]),
         module("ProcessOutput", in: "Foundation", [deque, logging]),
         tests("ProcessOutput", [logging]),
@@ -266,7 +267,7 @@ let package = Package(
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "Storage",
                 "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore", "Backup",
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
-                "NodeMetrics", metrics,
+                "NodeMetrics", metrics, "NodeGate",
             ]),
         tests(
             "NodeRuntime",
@@ -290,15 +291,14 @@ let package = Package(
             "Toystore", in: "Libraries",
             [
                 "StateMachines", "Causality", "Coordinator", "Storage", "NodeCore", "AsyncNodeService", "ClusterClient",
-                "NodeRuntime",
-                "RPC",
+                "NodeRuntime", "NodeGate", "RPC",
                 serviceLifecycle, logging, "RequestTracing",
             ]),
         tests(
             "Toystore",
             [
                 "Hashing", "NodeCore", "NodeRuntime", nioCore, nioPosix, serviceLifecycle, logging, tracing,
-                inMemoryTracing, metricsTestKit,
+                inMemoryTracing, metricsTestKit, "NodeGate", "Coordinator",
             ]),
         module(
             "ClusterSimulator", in: "Verification",
@@ -324,6 +324,13 @@ let package = Package(
             [
                 "CSystemMemory", "StateMachines", "ProcessOutput", "NodeSettings", "NodeRuntime", "NodeHTTPAPI",
                 serviceLifecycle, unixSignals, logging, "RequestTracing", "TraceExport", "NodeCore", "NodeRedisAPI",
+            ]),
+        tests(
+            "NodeDaemon",
+            [
+                "StateMachines", "Causality", "Coordinator", "Ring", "WireFormat", "NodeCore", "Backup", "NodeGate",
+                "AsyncNodeService", "ConnectionAdmission", "RPC", "ClusterClient", "NodeHTTPAPI", "NodeRedisAPI",
+                "NodeRuntime", "NodeSettings", "Toystore", nioCore, nioPosix, logging,
             ]),
         // Creates a network device, which takes a structure that Swift does not show.
         .target(name: "CTunDevice", path: "Modules/Foundation/CTunDevice"),

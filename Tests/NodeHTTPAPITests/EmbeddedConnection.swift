@@ -27,19 +27,18 @@ struct EmbeddedConnection {
     let observations = Observations()
 
     init(
-        node: FakeNode = FakeNode(), isRestricted: Bool = false,
-        configure: (inout HTTPAPIConfiguration) -> Void = { _ in }
+        node: FakeNode = FakeNode(), configure: (inout HTTPAPIConfiguration) -> Void = { _ in }
     ) throws {
         self.node = node
         var configuration = HTTPAPIConfiguration()
         configuration.wallClock = node.clock
         configure(&configuration)
         api = HTTPAPI(service: node, configuration: configuration, observer: observations.add)
-        guard case .admitted(let place) = api.connections.admit(at: .zero, close: {}) else { throw ChannelError.eof }
+        guard let account = ClientAccount(in: api.connections, at: .zero, close: {}) else { throw ChannelError.eof }
         let decoder = RequestDecoder(limits: NIOHTTPDecoderLimitConfiguration())
         try channel.pipeline.syncOperations.addHandlers(
             ByteToMessageHandler(decoder),
-            HTTPConnection(api: api, decoder: decoder, place: place, isRestricted: isRestricted))
+            HTTPConnection(api: api, decoder: decoder, account: account))
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
     }
 

@@ -1,6 +1,7 @@
 import NIOCore
 import NIOEmbedded
 import NodeCore
+import NodeGate
 import StateMachines
 import Testing
 
@@ -76,11 +77,12 @@ struct EventTests {
     func room() throws {
         let connection = try streaming { $0.streamLimit = 1 }
         let (api, other) = (connection.api, EventFeed.Subscriber(wantsStatus: false) { _ in })
-        #expect(api.events.subscribe(other, to: api.service, limits: api.configuration) == nil)
+        let source = try api.gate.admitSubscriber(in: RequestContext(via: .http))
+        #expect(api.events.subscribe(other, to: source, limits: api.configuration) == nil)
         connection.endInput()
         connection.advance(0)
         #expect(connection.observations.all.last == .closed(.closedByClient))
-        #expect(api.events.subscribe(other, to: api.service, limits: api.configuration) != nil)
+        #expect(api.events.subscribe(other, to: source, limits: api.configuration) != nil)
     }
 
     @Test("Beyond the limit, a stream is rejected, and health checks are still answered")

@@ -3,6 +3,7 @@ import ConnectionAdmission
 import Coordinator
 import NIOCore
 import NodeCore
+import NodeGate
 import StateMachines
 import Testing
 
@@ -160,7 +161,7 @@ import Testing
         // The fake node lists on the caller's task.
         let caller = withUnsafeCurrentTask { $0?.hashValue }
         let (reply, task): (Reply, Int?) = await withCheckedContinuation { done in
-            api.answer(scan, at: Endpoint(host: "", port: 1)) {
+            api.answer(scan, at: Endpoint(host: "", port: 1), in: RequestContext(via: .redis)) {
                 done.resume(returning: ($0, withUnsafeCurrentTask { $0?.hashValue }))
             }
         }

@@ -21,7 +21,7 @@ import Testing
     @Test func `a node stores only the entries of a restore that are within its limits`() async throws {
         let cluster = try await LocalCluster(1) { $0.valueByteLimit = 4 }
         let node = cluster.nodes[0]
-        let service = try #require(node.service as? LocalNodeService)
+        let service = node.server
         let own = service.control.publishedView.withLock { $0.own }
         let entries = [entry("large", "12345"), entry("small", "1234")]
         for operation in [.merge(entries, readUnder: nil), .quarantine(entries)] as [BackupRequest.Operation] {

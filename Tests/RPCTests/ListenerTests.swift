@@ -143,13 +143,25 @@ import WireFormat
         }
     }
 
+    @Test func `a listener that closes with its connections does not wait for idle ones`() async throws {
+        try await withLoops { group in
+            let server = try await Server.start(on: group)
+            let connection = try await RPCClientConnection.connect(
+                to: server.listener.endpoint, with: PeerDialer(as: client()), on: group.next())
+            let start = NIODeadline.now()
+            await server.listener.closeWithConnections(grace: .seconds(30))
+            #expect(NIODeadline.now() < start + .seconds(30), "the grace period has ended the connection")
+            await #expect(throws: RPCFailure.self) {
+                try await connection.call(Server.echo, payload: ByteBuffer(), timeout: .seconds(30))
+            }
+            await connection.close()
+        }
+    }
+
     @Test func `a client that waits for a reply keeps its place, however long that takes`() throws {
         let budget = ConnectionBudget(limit: 1, reserve: 0)
-        guard case .admitted(let admitted) = budget.admit(at: .zero, close: {}) else {
-            Issue.record("the budget is empty")
-            return
-        }
-        var place = ClientPlace(admitted, in: budget)
+        let account = ClientAccount(in: budget, at: .zero, close: {})
+        var place = ClientPlace(try #require(account))
         _ = place.asked()
         for second in 1...3 {
             place.tick(at: .zero.advanced(by: .seconds(second)))

@@ -13,14 +13,11 @@ import WireFormat
     @Test(arguments: [false, true])
     func `a client that has its reply becomes idle, and makes room for another one`(isEncodedInPlace: Bool) throws {
         let budget = ConnectionBudget(limit: 1, reserve: 0)
-        guard case .admitted(let place) = budget.admit(at: .zero, close: {}) else {
-            Issue.record("the budget is empty")
-            return
-        }
+        let account = ClientAccount(in: budget, at: .zero, close: {})
         var configuration = RPCConfiguration()
         configuration.keepaliveInterval = .seconds(1)
         let end = try Embedded.opened(configuration)
-        end.connection.place = ClientPlace(place, in: budget)
+        end.connection.place = ClientPlace(try #require(account))
         try end.channel.writeInbound(frameBytes(request, 7))
         let reply = ByteBuffer(string: "reply")
         let outcome =

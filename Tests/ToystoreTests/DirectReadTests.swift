@@ -1,7 +1,9 @@
+import Coordinator
 import Dispatch
 import NIOCore
 import NIOPosix
 import NodeCore
+import NodeGate
 import NodeRuntime
 import Testing
 
@@ -32,7 +34,9 @@ struct DirectReadTests {
         try await withNodes(2) { nodes in
             try await nodes[0].put("hello", for: "greeting")
             for node in nodes {
-                #expect(node.server.readDirectly(GetRequest(key: ByteBuffer(string: "greeting"))) == nil)
+                let get = Request.get(GetRequest(key: ByteBuffer(string: "greeting")))
+                let admitted = try node.server.gate.admit(get, in: RequestContext(via: .embedded))
+                #expect(node.server.readDirectly(admitted) == nil)
             }
         }
     }

@@ -2,6 +2,7 @@ import ConnectionAdmission
 import Coordinator
 import NIOHTTP1
 import NodeCore
+import NodeGate
 import StateMachines
 import Synchronization
 
@@ -12,7 +13,7 @@ extension HTTPAPI {
     /// run concurrently. None starts while `send` waits for the client. A batch is not a transaction.
     ///
     /// Throws if the task is cancelled because the connection has ended. The remaining operations are not started then.
-    func batch(_ body: ByteBuffer, send: PartSender) async throws -> Reply {
+    func batch(_ body: ByteBuffer, in client: RequestContext, send: PartSender) async throws -> Reply {
         let operations: [Result<BatchOperation.Parsed, Problem>]
         do throws(Problem) {
             operations = try self.operations(in: body)
@@ -33,7 +34,7 @@ extension HTTPAPI {
         for _ in operations.indices {
             try Task.checkCancellation()
             while let place = schedule.startNext(hasRoom: answers.haveRoom) {
-                start(operations[place]) { answer in
+                start(operations[place], in: client) { answer in
                     let result = answer.json
                     unsent.change(by: result.readableBytes)
                     finished.yield((place, result))
@@ -56,12 +57,18 @@ extension HTTPAPI {
     }
 
     private func start(
-        _ operation: Result<BatchOperation.Parsed, Problem>, completion: @escaping @Sendable (BatchAnswer) -> Void
+        _ operation: Result<BatchOperation.Parsed, Problem>, in client: RequestContext,
+        completion: @escaping @Sendable (BatchAnswer) -> Void
     ) {
         switch operation {
         case .success(let parsed):
-            serveWithinTraceLimit(parsed.request) { [wallClock = configuration.wallClock] response in
-                completion(BatchAnswer(parsed.request, response, as: parsed.resolution, at: wallClock()))
+            do {
+                serveWithinTraceLimit(try gate.admit(parsed.request, in: client)) {
+                    [wallClock = configuration.wallClock] response in
+                    completion(BatchAnswer(parsed.request, response, as: parsed.resolution, at: wallClock()))
+                }
+            } catch {
+                completion(BatchAnswer(Problem(error, isWrite: parsed.request.isWrite)))
             }
         case .failure(let problem):
             completion(BatchAnswer(problem))
@@ -71,7 +78,7 @@ extension HTTPAPI {
     private func operations(in body: ByteBuffer) throws(Problem) -> [Result<BatchOperation.Parsed, Problem>] {
         try BatchReader.operations(in: body, limit: configuration.batchOperationLimit).map { operation in
             do throws(Problem) {
-                return .success(try operation.parse(limits: configuration, valueByteLimit: service.valueByteLimit))
+                return .success(try operation.parse(limits: configuration, valueByteLimit: gate.valueByteLimit))
             } catch {
                 return .failure(error.notApplied(operation.isWrite))
             }

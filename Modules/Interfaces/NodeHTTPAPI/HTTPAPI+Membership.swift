@@ -1,24 +1,25 @@
-import AsyncNodeService
 import Coordinator
 import FoundationEssentials
 import NIOHTTP1
 import NodeCore
+import NodeGate
 import StateMachines
 
 extension HTTPAPI {
     /// Plans changes to the membership, applies a plan, or cancels a departure.
-    func changeMembership(_ request: ParsedRequest, _ body: ByteBuffer) async throws(CallCancelled) -> Reply {
+    func changeMembership(_ request: ParsedRequest, _ body: ByteBuffer, in client: RequestContext) async throws -> Reply
+    {
         let json = Data(body.readableBytesView)
         if case .plan = request, let plan = try? JSONDecoder().decode(PlanRequest.self, from: json) {
-            return Reply(try await service.plan(plan))
+            return Reply(try await gate.answer(to: .plan(plan), in: client))
         }
         if case .commit = request, let commit = try? JSONDecoder().decode(CommitRequest.self, from: json) {
-            return Reply(try await service.commit(commit))
+            return Reply(try await gate.answer(to: .commit(commit), in: client))
         }
         if case .cancel = request, let cancel = try? JSONDecoder().decode(CancelRequest.self, from: json) {
-            let planned = try await service.plan(PlanRequest(changes: [.stay(cancel.leave)]))
+            let planned = try await gate.answer(to: .plan(PlanRequest(changes: [.stay(cancel.leave)])), in: client)
             guard planned.outcome == .planned, let plan = planned.plan else { return Reply(planned) }
-            return Reply(try await service.commit(CommitRequest(plan: plan.plan)))
+            return Reply(try await gate.answer(to: .commit(CommitRequest(plan: plan.plan)), in: client))
         }
         return Reply(Problem(.badRequest, "malformed", "the body is not the expected JSON object").notApplied())
     }

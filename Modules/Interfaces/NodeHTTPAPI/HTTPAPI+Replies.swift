@@ -1,9 +1,9 @@
-import AsyncNodeService
 import Causality
 import ConnectionAdmission
 import Coordinator
 import NIOHTTP1
 import NodeCore
+import NodeGate
 import StateMachines
 
 extension HTTPAPI {
@@ -38,16 +38,16 @@ extension HTTPAPI {
     private static let openAPIDocument = ByteBuffer(bytes: PackageResources.openapi_json)
 
     /// Returns a document about the cluster or this API. These requests are rare, and the documents may be long.
-    func document(_ route: Route) async throws(CallCancelled) -> Reply {
+    func document(_ route: Route, in client: RequestContext) async throws -> Reply {
         switch route {
         case .cluster:
-            return Reply(.ok, json: try await service.clusterStatus())
+            return Reply(.ok, json: try await gate.answer(to: .clusterStatus(), in: client))
         case .ring:
-            return Reply(.ok, json: try await service.ringStatus())
+            return Reply(.ok, json: try await gate.answer(to: .ringStatus(), in: client))
         case .locate(let key):
-            return Reply(.ok, json: try await service.locate(key))
+            return Reply(.ok, json: try await gate.answer(to: .locate(key), in: client))
         case .explain(let key):
-            return Reply(.ok, json: try await service.explain(key))
+            return Reply(.ok, json: try await gate.answer(to: .explain(key), in: client))
         case .openAPI:
             var reply = Reply(.ok)
             reply.fields[.contentType] = "application/json"

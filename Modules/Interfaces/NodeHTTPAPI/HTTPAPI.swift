@@ -1,14 +1,17 @@
 public import ConnectionAdmission
 import Coordinator
 public import NIOCore
+import NIOHTTP1
 public import NodeCore
+import NodeGate
 public import RequestTracing
+import StateMachines
 
 /// The HTTP interface of a node: the routes, statuses, headers and JSON that other programs rely on.
 ///
 /// It has no state but the service and its limits. Any number of servers can be created from it; they share the limits.
 public struct HTTPAPI: Sendable {
-    let service: any NodeService
+    let gate: Gate
     let configuration: HTTPAPIConfiguration
     let access: HTTPAccess
     /// The open connections, counted together with those of other listeners.
@@ -33,7 +36,7 @@ public struct HTTPAPI: Sendable {
         connections: ConnectionBudget? = nil, tracer: RequestTracer? = nil, events: EventFeed = EventFeed(),
         observer: HTTPObserver? = nil
     ) {
-        self.service = service
+        gate = .of(service)
         self.tracer = tracer
         self.observer = observer
         self.events = events
@@ -58,7 +61,38 @@ public struct HTTPAPI: Sendable {
         host: String, port: Int, on group: any EventLoopGroup,
         onListening: @escaping @Sendable (Int) async -> Void = { _ in }
     ) -> HTTPApplication {
-        HTTPApplication(api: self, host: host, port: port, group: group, onListening: onListening)
+        var listener = Listener(
+            for: .http, at: Endpoint(host: host, port: port), on: group, prepareChannel: configuration.prepareChannel
+        ) { try serve($0) }
+        listener.allowsHalfClosure = true
+        listener.watermarks = .init(low: 8 << 10, high: 16 << 10)
+        return HTTPApplication(
+            service: ListenerService(listener, stopGrace: configuration.stopGrace) { endpoint in
+                observer?(.listening(endpoint))
+                await onListening(endpoint.port)
+            })
+    }
+
+    /// Serves a new channel, on its event loop, if there is room for another connection.
+    func serve(_ channel: any Channel) throws {
+        let handlers = channel.pipeline.syncOperations
+        guard let account = ClientAccount(of: channel, in: connections, usesReserve: true) else {
+            observer?(.refused)
+            var reply = Reply(noRoom)
+            reply.fields[.connection] = "close"
+            var answer = ByteBuffer()
+            reply.writeHead(into: &answer)
+            answer.writeImmutableBuffer(reply.body)
+            return try handlers.addHandler(RefusingHandler(answer: answer, linger: .seconds(1)))
+        }
+        var limits = NIOHTTPDecoderLimitConfiguration()
+        limits.maxHeaderFieldSize = configuration.headerByteLimit
+        limits.maxHeaderListSize = configuration.headerListByteLimit
+        limits.maxHeaderFieldCount = configuration.headerCountLimit
+        let decoder = RequestDecoder(limits: limits)
+        try handlers.addHandlers(
+            ByteToMessageHandler(decoder), HTTPConnection(api: self, decoder: decoder, account: account))
+        observer?(.opened(isRestricted: account.isRestricted))
     }
 
     /// The rejection of a request because a limit is reached.

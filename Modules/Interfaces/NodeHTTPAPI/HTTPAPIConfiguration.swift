@@ -1,3 +1,4 @@
+import ConnectionAdmission
 import Coordinator
 import FoundationEssentials
 public import NodeMetrics
@@ -68,6 +69,8 @@ public struct HTTPAPIConfiguration: Sendable {
     public var metrics: (@Sendable () async -> MetricsSnapshot)?
     /// Receives the reason why a host name or an origin is refused: each one once, and at most 16 in all.
     package var onRefusal: @Sendable (String) -> Void = { _ in }
+    /// Adds handlers in front of HTTP to each connection.
+    package var prepareChannel: ChannelPreparation = { _, _ in }
 
     /// The defaults.
     public init() {}

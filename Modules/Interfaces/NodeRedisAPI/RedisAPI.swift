@@ -2,6 +2,7 @@ public import ConnectionAdmission
 import Coordinator
 public import NIOCore
 public import NodeCore
+import NodeGate
 import NodeMetrics
 public import RequestTracing
 import StateMachines
@@ -9,7 +10,7 @@ import Synchronization
 
 /// The Redis interface of a node: what its connections share.
 public final class RedisAPI: Sendable {
-    let service: any NodeService
+    let gate: Gate
     let configuration: RedisAPIConfiguration
     let connections: ConnectionBudget
     let wallClock: @Sendable () -> UInt64
@@ -40,7 +41,7 @@ public final class RedisAPI: Sendable {
         var configuration = configuration
         configuration.commandByteLimit = max(
             configuration.commandByteLimit, service.valueByteLimit + 2 * RequestLimits.keyBytes)
-        self.service = service
+        gate = .of(service)
         self.configuration = configuration
         self.connections = connections
         self.wallClock = wallClock
@@ -59,36 +60,62 @@ public final class RedisAPI: Sendable {
         host: String, port: Int, on group: any EventLoopGroup,
         onListening: @escaping @Sendable (Int) -> Void = { _ in }
     ) -> RedisApplication {
-        RedisApplication(api: self, endpoint: Endpoint(host: host, port: port), group: group, onListening: onListening)
+        var listener = Listener(
+            for: .redis, at: Endpoint(host: host, port: port), on: group, prepareChannel: configuration.prepareChannel
+        ) { try self.serve($0) }
+        listener.allowsHalfClosure = true
+        return RedisApplication(
+            service: ListenerService(listener, stopGrace: configuration.stopGrace) { onListening($0.port) })
+    }
+
+    /// Serves a new channel, on its event loop, if there is room for another connection.
+    func serve(_ channel: any Channel) throws {
+        let handlers = channel.pipeline.syncOperations
+        guard let account = ClientAccount(of: channel, in: connections) else {
+            observer?(.refused)
+            let answer = ByteBuffer(string: "-ERR max number of clients reached\r\n")
+            return try handlers.addHandler(RefusingHandler(answer: answer))
+        }
+        try handlers.addHandler(RedisConnection(api: self, account: account, channel: channel))
     }
 
     /// Answers a question that has arrived at `endpoint`. Calls `completion` on any thread.
-    func answer(_ query: Command.Query, at endpoint: Endpoint, completion: @escaping @Sendable (Reply) -> Void) {
+    func answer(
+        _ query: Command.Query, at endpoint: Endpoint, in client: RequestContext,
+        completion: @escaping @Sendable (Reply) -> Void
+    ) {
+        func ask<Answer>(_ call: NodeCall<Answer>, then handle: @escaping @Sendable (Answer) -> Void) {
+            do {
+                try gate.perform(call, in: client, completion: handle)
+            } catch {
+                completion(Reply(error.failure))
+            }
+        }
         switch query {
         case .scan(let scan):
-            service.list(scan.request) { response in
+            ask(.list(scan.request)) { response in
                 if let next = scan.continued(after: response) {
-                    return self.answer(.scan(next), at: endpoint, completion: completion)
+                    return self.answer(.scan(next), at: endpoint, in: client, completion: completion)
                 }
                 // This is the event loop of the control plane, which must not fall behind with gossip.
                 guard scan.isSlow(for: response) else { return completion(scan.reply(to: response)) }
                 Task { completion(scan.reply(to: response)) }
             }
         case .size:
-            service.clusterStatus { status in
+            ask(.clusterStatus()) { status in
                 completion(
                     status.estimatedKeyCount.map(Reply.integer)
                         ?? .error("CLUSTERDOWN no member that holds a partition has reported its keys"))
             }
         case .info(let sections) where sections.contains(.keyspace):
-            service.knownStatus {
+            ask(.knownStatus()) {
                 completion(self.info(port: endpoint.port, keys: $0.estimatedKeyCount).reply(with: sections))
             }
         case .info(let sections):
             completion(info(port: endpoint.port, keys: nil).reply(with: sections))
         case .cluster(let question):
             let advertised = configuration.advertised
-            service.knownStatus { status in
+            ask(.knownStatus()) { status in
                 let topology = ClusterTopology(status, at: advertised ?? endpoint, listsOthers: advertised == nil)
                 completion(topology.reply(to: question))
             }

@@ -1,3 +1,4 @@
+import ConnectionAdmission
 public import StateMachines
 
 /// Limits and timeouts of the Redis interface. The defaults suit a node of any size.
@@ -25,6 +26,8 @@ public struct RedisAPIConfiguration: Sendable {
     public var advertised: Endpoint?
     /// Logs why a connection was ended, if its client may not show that.
     package var warn: @Sendable (String) -> Void = { _ in }
+    /// Adds handlers in front of the protocol to each connection.
+    package var prepareChannel: ChannelPreparation = { _, _ in }
 
     /// Creates the default configuration.
     public init() {}

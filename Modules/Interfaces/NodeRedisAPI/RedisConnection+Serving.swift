@@ -3,6 +3,7 @@ import ConnectionAdmission
 import Coordinator
 import NIOCore
 import NodeCore
+import NodeGate
 import StateMachines
 
 extension RedisConnection {
@@ -10,13 +11,14 @@ extension RedisConnection {
     /// that leave large replies unread do not make the reads of all others fail.
     private static let smallValueBytes = 4 << 10
 
-    /// Passes a request or a question to the node, which may answer on any thread.
+    /// Passes a request or a question through the gate to the node, which may answer on any thread.
     func begin(_ work: Pipeline.Work, on eventLoop: any EventLoop) {
+        let client = RequestContext(via: .redis)
         switch work {
         case .serve(let step):
             let bound = NIOLoopBound((connection: self, step: step), eventLoop: eventLoop)
             step.inSpan {
-                api.service.serve(step.request, via: .redis) { response in
+                api.gate.serve(step.request, in: client) { response in
                     if eventLoop.inEventLoop {
                         let (connection, step) = bound.value
                         connection.receive(response, for: step)
@@ -27,7 +29,7 @@ extension RedisConnection {
             }
         case .ask(let query):
             let bound = NIOLoopBound(self, eventLoop: eventLoop)
-            api.answer(query, at: session.endpoint) { reply in
+            api.answer(query, at: session.endpoint, in: client) { reply in
                 eventLoop.execute {
                     bound.value.pipeline.finishQuery(with: reply)
                     bound.value.advanceSoon()

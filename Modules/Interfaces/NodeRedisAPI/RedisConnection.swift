@@ -1,6 +1,7 @@
 import ConnectionAdmission
 import NIOCore
 import NodeCore
+import NodeGate
 import StateMachines
 import Synchronization
 
@@ -26,7 +27,7 @@ final class RedisConnection: ChannelDuplexHandler {
     static let burstLimit = 16_384
 
     let api: RedisAPI
-    let place: ConnectionPlace
+    var account: ClientAccount
     /// `nil` once the channel is closed.
     private(set) var context: ChannelHandlerContext?
     private(set) var phase = Phase.open
@@ -46,9 +47,9 @@ final class RedisConnection: ChannelDuplexHandler {
     private var burst = 0
     private var isPaused = false
 
-    init(api: RedisAPI, place: ConnectionPlace, channel: any Channel) {
+    init(api: RedisAPI, account: ClientAccount, channel: any Channel) {
         self.api = api
-        self.place = place
+        self.account = account
         parser = CommandParser(
             argumentLimit: api.configuration.argumentLimit, byteLimit: api.configuration.commandByteLimit)
         // A socket that listens on `::` has IPv4 addresses in the form `::ffff:10.0.0.1`.
@@ -58,7 +59,7 @@ final class RedisConnection: ChannelDuplexHandler {
             endpoint: Endpoint(
                 host: host.contains(".") ? String(host.trimmingPrefix("::ffff:")) : host,
                 port: channel.localAddress?.port ?? 0),
-            valueByteLimit: api.service.valueByteLimit, wallClock: api.wallClock)
+            valueByteLimit: api.gate.valueByteLimit, wallClock: api.wallClock)
     }
 
     /// Calls ``advance()`` once, after the other work of this turn of the event loop.
@@ -177,7 +178,7 @@ final class RedisConnection: ChannelDuplexHandler {
 
     private func takeOutput() -> NIOAny {
         defer { output = ByteBuffer() }
-        usage.writtenBytes += output.readableBytes
+        usage.stall.wrote(output.readableBytes)
         return NIOAny(output)
     }
 

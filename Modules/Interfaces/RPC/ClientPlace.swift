@@ -7,27 +7,21 @@ import StateMachines
 /// The place becomes idle on a tick of the connection, so that a frame only updates a counter and
 /// does not read the clock.
 struct ClientPlace {
-    private let budget: ConnectionBudget
-    private let place: ConnectionPlace
+    private var account: ClientAccount
     private var unanswered = 0
-    private var isIdle = true
     private var wasAsked = false
-    /// The unread bytes that the budget knows of: those in the channel when it became full, and those queued behind it.
-    private var unreadByteCount = 0
+    /// The bytes that were in the channel when it became full.
     private var channelByteCount = 0
 
-    init(_ place: ConnectionPlace, in budget: ConnectionBudget) {
-        self.place = place
-        self.budget = budget
+    init(_ account: ClientAccount) {
+        self.account = account
     }
 
     /// Counts a request. Returns `false` if the client has just lost its place.
     mutating func asked() -> Bool {
         unanswered += 1
         wasAsked = true
-        guard isIdle else { return true }
-        isIdle = false
-        return place.becomeBusy()
+        return account.becomeBusy()
     }
 
     /// Counts a response.
@@ -37,9 +31,8 @@ struct ClientPlace {
 
     /// Marks the client as idle if it sent nothing since the last tick and has all its responses.
     mutating func tick(at now: Instant) {
-        if !isIdle, !wasAsked, unanswered <= 0 {
-            isIdle = true
-            place.becomeIdle(at: now)
+        if !wasAsked, unanswered <= 0 {
+            account.becomeIdle(at: now)
         }
         wasAsked = false
     }
@@ -52,16 +45,14 @@ struct ClientPlace {
 
     /// Records how many bytes are queued behind a full channel.
     mutating func waits(_ byteCount: Int) {
-        budget.unreadAnswers.change(by: channelByteCount + byteCount - unreadByteCount)
-        unreadByteCount = channelByteCount + byteCount
+        account.setUnread(channelByteCount + byteCount)
     }
 
     /// Whether further responses may be queued for clients that do not read.
-    var hasRoom: Bool { budget.unreadAnswers.haveRoom }
+    var hasRoom: Bool { account.unreadAnswers.haveRoom }
 
     mutating func leave() {
-        channelHolds(0)
-        budget.leave(place)
+        account.close()
     }
 }
 
@@ -70,20 +61,10 @@ extension RPCConnection {
     func takePlace(in budget: ConnectionBudget?) -> Bool {
         guard let budget else { return true }
         let connection = NIOLoopBound(self, eventLoop: eventLoop)
-        let now = Instant(eventLoop.now)
-        let admission = budget.admit(at: now) { [eventLoop] in
+        let account = ClientAccount(in: budget, at: Instant(eventLoop.now)) { [eventLoop] in
             eventLoop.execute { connection.value.close() }
         }
-        switch admission {
-        case .admitted(let place):
-            self.place = ClientPlace(place, in: budget)
-            return true
-        case .restricted(let place):
-            // The only short response of this protocol is the rejection itself.
-            budget.leave(place)
-            return false
-        case .refused:
-            return false
-        }
+        place = account.map(ClientPlace.init)
+        return place != nil
     }
 }

@@ -53,6 +53,13 @@ final class ConnectionHandler: ChannelDuplexHandler {
         }
     }
 
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if event is ChannelShouldQuiesceEvent, connection.isInbound {
+            connection.close()
+        }
+        context.fireUserInboundEventTriggered(event)
+    }
+
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         connection.abort(ConnectionCloseReason(of: error))
         context.close(promise: nil)

@@ -129,15 +129,8 @@ extension RPCConnection {
 
     /// Returns whether the full channel, because of which reading is paused, has written bytes: a slow reader is alive.
     private func drainedSinceTick() -> Bool {
-        guard readsPaused, let held = bufferedByteCount else { return false }
-        let drained = writtenByteCount &- held
-        defer { drainedByteCount = drained }
-        return drained != drainedByteCount
-    }
-
-    /// The number of bytes in the channel that the remote end has not taken yet.
-    var bufferedByteCount: Int? {
-        try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)
+        guard readsPaused, let context else { return false }
+        return stall.observe(buffered: context.channel.bufferedByteCount, at: eventLoop.now)
     }
 
     /// Whether this end has paused reading because the remote end does not take its bytes.

@@ -1,3 +1,4 @@
+import ConnectionAdmission
 import NIOCore
 import StateMachines
 import WireFormat
@@ -74,7 +75,7 @@ extension RPCConnection {
     func channelWritabilityChanged(to isWritable: Bool) {
         guard self.isWritable != isWritable else { return }
         self.isWritable = isWritable
-        place?.channelHolds(isWritable ? 0 : bufferedByteCount ?? 0)
+        place?.channelHolds(isWritable ? 0 : context?.channel.bufferedByteCount ?? 0)
         eventLoop.assumeIsolated().execute {
             // A channel that was full only for a moment is not reported.
             guard self.phase == .open, self.isWritable == isWritable else { return }

@@ -52,9 +52,8 @@ public final class RPCConnection {
     var silentIntervals = 0
     /// The place in the budget for clients, if the remote end is one.
     var place: ClientPlace?
-    /// The number of bytes passed to the channel so far, to detect whether a full channel still drains.
-    var writtenByteCount = 0
-    var drainedByteCount = 0
+    /// Whether a full channel still drains.
+    var stall = StallWatch()
 
     init(
         _ side: Side, eventLoop: any EventLoop, delegate: (any RPCConnectionDelegate)?,
@@ -155,7 +154,7 @@ public final class RPCConnection {
     }
 
     func write(to context: ChannelHandlerContext) {
-        writtenByteCount &+= outbound.byteCount
+        stall.wrote(outbound.byteCount)
         outbound.drain { context.write(NIOAny($0), promise: nil) }
     }
 }

@@ -1,6 +1,5 @@
 public import ConnectionAdmission
 public import NIOCore
-import NIOPosix
 public import StateMachines
 
 /// A TCP listener. It creates an ``RPCConnection`` for each incoming connection, spread over
@@ -8,11 +7,11 @@ public import StateMachines
 public final class RPCListener: Sendable {
     /// The endpoint that it listens on, with the port that the system chose if 0 was requested.
     public let endpoint: Endpoint
-    private let channel: any Channel
+    private let listener: BoundListener
 
-    private init(endpoint: Endpoint, channel: any Channel) {
-        self.endpoint = endpoint
-        self.channel = channel
+    private init(_ listener: BoundListener) {
+        endpoint = listener.endpoint
+        self.listener = listener
     }
 
     /// Binds `endpoint`, and returns once connections are accepted.
@@ -27,43 +26,39 @@ public final class RPCListener: Sendable {
         prepareChannel: @escaping @Sendable (any Channel) throws -> Void = { _ in }
     ) async throws(ListenFailure) -> RPCListener {
         let counts = ConnectionCounts(configuration, clients: clients)
-        let bootstrap = ServerBootstrap.listener(on: group)
-            .childChannelOption(.writeBufferWaterMark, value: configuration.watermarks)
-            .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    let handshake = counts.handshakeBegan(at: Instant(channel.eventLoop.now)) {
-                        observer?(.displaced(isNew: counts.displacements.isDue(at: Instant(NIODeadline.now()))))
-                        channel.close(promise: nil)
-                    }
-                    guard let handshake else { throw ChannelError.ioOnClosedChannel }
-                    do {
-                        try prepareChannel(channel)
-                        let connection = RPCConnection(
-                            .acceptor(acceptor, counts, handshake), eventLoop: channel.eventLoop, delegate: nil,
-                            configuration: configuration, observer: observer)
-                        try channel.pipeline.syncOperations.addHandler(ConnectionHandler(connection))
-                    } catch {
-                        counts.handshakeEnded(handshake)
-                        throw error
-                    }
-                }
+        var listener = Listener(for: .rpc, at: endpoint, on: group) { channel, _ in
+            try prepareChannel(channel)
+        } serve: { channel in
+            let handshake = counts.handshakeBegan(at: Instant(channel.eventLoop.now)) {
+                observer?(.displaced(isNew: counts.displacements.isDue(at: Instant(NIODeadline.now()))))
+                channel.close(promise: nil)
             }
-        do {
-            let channel = try await bootstrap.bind(host: endpoint.host, port: endpoint.port).get()
-            let port = channel.localAddress?.port ?? endpoint.port
-            let bound = Endpoint(host: endpoint.host, port: port)
-            observer?(.listening(bound))
-            return RPCListener(endpoint: bound, channel: channel)
-        } catch {
-            throw ListenFailure(error, of: .rpc, at: endpoint)
+            guard let handshake else { throw ChannelError.ioOnClosedChannel }
+            let connection = RPCConnection(
+                .acceptor(acceptor, counts, handshake), eventLoop: channel.eventLoop, delegate: nil,
+                configuration: configuration, observer: observer)
+            do {
+                try channel.pipeline.syncOperations.addHandler(ConnectionHandler(connection))
+            } catch {
+                counts.handshakeEnded(handshake)
+                throw error
+            }
         }
+        listener.watermarks = configuration.watermarks
+        let bound = try await listener.bind()
+        observer?(.listening(bound.endpoint))
+        return RPCListener(bound)
     }
 
     /// Stops accepting connections, and returns when the port is free. Open connections stay open until
     /// their delegates close them.
     public func close() async {
-        // An error means that the listener is closed already.
-        try? await channel.close().get()
+        await listener.stopAccepting()
+    }
+
+    /// Closes the port and all of its connections, which have `grace` to write the frames that are queued.
+    package func closeWithConnections(grace: Duration) async {
+        await listener.close(grace: grace)
     }
 }
 

@@ -2,6 +2,7 @@ import Causality
 public import ClusterClient
 import Coordinator
 import NodeCore
+import NodeGate
 import NodeRuntime
 import StateMachines
 
@@ -9,10 +10,11 @@ extension ToystoreNode {
     /// Performs a read, whichever nodes have the key.
     public func perform(_ request: GetRequest) async throws(ClientFailure) -> ReadResult {
         try request.check()
-        if isAccepting, let object = server.readDirectly(request) {
+        let admitted = try admit(.get(request))
+        if isAccepting, let object = server.readDirectly(admitted) {
             return ReadResult(object, key: request.key, wall: server.clusterTime(), isFromStore: true)
         }
-        switch try await response(to: .get(request)) {
+        switch try await response(to: admitted) {
         case .found(let object): return ReadResult(object, key: request.key, wall: server.clusterTime())
         case .absent: return ReadResult(Object(), key: request.key, wall: 0)
         case .failed(let failure): throw .failed(failure)
@@ -24,7 +26,7 @@ extension ToystoreNode {
     /// whether it may be repeated.
     public func perform(_ request: PutRequest) async throws(ClientFailure) -> WriteResult {
         try request.check()
-        switch try await response(to: .put(request)) {
+        switch try await response(to: admit(.put(request))) {
         case .written(let dot, _): return WriteResult(dot, of: request)
         case .failed(let failure): throw .failed(failure)
         case .found, .absent: throw .failed(.storage("unexpected response to a write", outcome: .unknown))
@@ -34,12 +36,18 @@ extension ToystoreNode {
     /// Gets a page of the whole cluster's keys.
     public func perform(_ request: ListRequest) async throws(ClientFailure) -> KeyPage {
         try request.check()
-        let response: ListResponse = try await ask { server, answer in server.service.list(request, completion: answer)
-        }
-        return try response.mapError(ClientFailure.failed).get()
+        return try await answer(to: .list(request)).mapError(ClientFailure.failed).get()
     }
 
-    private func response(to request: Request) async throws(ClientFailure) -> Response {
-        try await ask { server, answer in server.service.serve(request, completion: answer) }
+    private func admit(_ request: Request) throws(ClientFailure) -> AdmittedRequest {
+        do {
+            return try server.gate.admit(request, in: RequestContext(via: .embedded))
+        } catch {
+            throw ClientFailure(refused: error)
+        }
+    }
+
+    private func response(to admitted: AdmittedRequest) async throws(ClientFailure) -> Response {
+        try await ask { answer in admitted.serve(completion: answer) }
     }
 }

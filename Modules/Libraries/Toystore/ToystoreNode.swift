@@ -2,6 +2,7 @@ import AsyncNodeService
 public import ClusterClient
 public import Logging
 import NodeCore
+import NodeGate
 public import NodeRuntime
 public import ServiceLifecycle
 import Synchronization
@@ -60,7 +61,7 @@ public final class ToystoreNode: KeyValueStore {
     ///
     /// Throws `closed` if the node stops before that, and `cancelled` if the task is cancelled.
     public func whenServing() async throws(ClientFailure) {
-        try await ask { server, answer in server.whenServing { answer(()) } }
+        try await ask { answer in server.whenServing { answer(()) } }
         // A node that stops ends this wait, too.
         guard !isStopping.withLock({ $0 }) else { throw .closed }
     }
@@ -68,7 +69,7 @@ public final class ToystoreNode: KeyValueStore {
     /// Returns the members, the partitions that they hold and the transfers in progress, as this node sees them. Waits
     /// for the current numbers of reachable members for at most a second.
     public func status() async throws(ClientFailure) -> ClusterStatus {
-        try await ask { server, answer in server.service.clusterStatus(completion: answer) }
+        try await answer(to: .clusterStatus())
     }
 
     /// Stops the node: rejects new requests, finishes those in flight within `grace`, writes
@@ -100,10 +101,22 @@ public final class ToystoreNode: KeyValueStore {
     /// Whether a request of the current task would be passed to the node.
     var isAccepting: Bool { !Task.isCancelled && !isStopping.withLock { $0 } }
 
+    /// Passes a call through the node's gate, and returns its answer.
+    func answer<Answer>(to call: NodeCall<Answer>) async throws(ClientFailure) -> Answer {
+        let result: Result<Answer, GateRefusal> = try await ask { done in
+            do throws(GateRefusal) {
+                try server.gate.perform(call, in: RequestContext(via: .embedded)) { done(.success($0)) }
+            } catch {
+                done(.failure(error))
+            }
+        }
+        return try result.mapError(ClientFailure.init(refused:)).get()
+    }
+
     /// Sends a request to the node, and waits for the response or the cancellation of the task. A node that stops
     /// answers all requests that it has received.
     func ask<Answer: Sendable>(
-        _ begin: (NodeServer, @escaping @Sendable (Answer) -> Void) -> Void
+        _ begin: (@escaping @Sendable (Answer) -> Void) -> Void
     ) async throws(ClientFailure) -> Answer {
         let result: Result<Answer, ClientFailure>
         do throws(CallCancelled) {
@@ -112,7 +125,7 @@ public final class ToystoreNode: KeyValueStore {
                     if isStopping {
                         done(.failure(.closed))
                     } else {
-                        begin(server) { done(.success($0)) }
+                        begin { done(.success($0)) }
                     }
                 }
             }
@@ -124,3 +137,10 @@ public final class ToystoreNode: KeyValueStore {
 }
 
 extension ToystoreNode: Service {}
+
+extension ClientFailure {
+    /// Creates the failure of an operation that has not passed the gate.
+    init(refused refusal: GateRefusal) {
+        self = refusal == .stopping ? .closed : .failed(refusal.failure)
+    }
+}

@@ -2,7 +2,6 @@ import CSystemMemory
 import Logging
 import NodeCore
 import NodeHTTPAPI
-import NodeRedisAPI
 import NodeRuntime
 public import NodeSettings
 import RequestTracing
@@ -116,23 +115,16 @@ private struct NodeProcess: Service {
     private func addListeners(of server: NodeServer) async -> [AsyncStream<Never>] {
         var streams: [AsyncStream<Never>] = []
         var services: [any Service] = []
+        let servers = ClientServers(node: server, configuration: configuration, events: events, logger: log.logger)
         if let endpoint = configuration.httpEndpoint {
             let (listening, report) = AsyncStream.makeStream(of: Never.self)
             streams.append(listening)
-            services.append(http(of: server, at: endpoint) { report.finish() })
+            services.append(servers.http(at: endpoint) { _ in report.finish() })
         }
         if let endpoint = configuration.redisEndpoint {
             let (listening, report) = AsyncStream.makeStream(of: Never.self)
-            var settings = RedisAPIConfiguration()
-            settings.advertised = configuration.advertisedRedisEndpoint
-            settings.warn = { [logger = log.logger] in logger.warning("\($0)") }
-            let api = RedisAPI(
-                service: server.service, configuration: settings, connections: server.clients,
-                wallClock: { server.clusterTime() },
-                tracer: server.tracer, observer: { server.observers.observe(.redis($0)) })
             streams.append(listening)
-            services.append(
-                api.application(host: endpoint.host, port: endpoint.port, on: server.group) { _ in report.finish() })
+            services.append(servers.redis(at: endpoint) { _ in report.finish() })
         }
         await group.addServiceUnlessShutdown(
             .init(
@@ -152,17 +144,6 @@ private struct NodeProcess: Service {
             }
         }
         return server
-    }
-
-    private func http(
-        of server: NodeServer, at endpoint: Endpoint, onListening: @escaping @Sendable () -> Void
-    ) -> HTTPApplication {
-        var http = configuration.http(of: server)
-        http.onRefusal = { [logger = log.logger] in logger.warning("an HTTP request was refused: \($0)") }
-        let api = HTTPAPI(
-            service: server.service, configuration: http, connections: server.clients,
-            tracer: server.tracer, events: events, observer: { server.observers.observe(.http($0)) })
-        return api.application(host: endpoint.host, port: endpoint.port, on: server.group) { _ in onListening() }
     }
 
     private func announce(_ server: NodeServer) async {
@@ -186,15 +167,5 @@ extension DaemonConfiguration {
     /// The endpoint of the Redis protocol, or `nil` if it is disabled.
     fileprivate var redisEndpoint: Endpoint? {
         server.respPort.flatMap { $0 == 0 ? nil : Endpoint(host: server.host, port: $0) }
-    }
-
-    /// The access rules of HTTP, and the clock of the cluster.
-    fileprivate func http(of server: NodeServer) -> HTTPAPIConfiguration {
-        var http = HTTPAPIConfiguration()
-        http.allowedHosts = [self.server.host, self.server.reachableHost] + allowedHosts
-        http.allowedOrigins = allowedOrigins
-        http.wallClock = { server.clusterTime() }
-        http.metrics = { await server.metrics() }
-        return http
     }
 }

@@ -45,10 +45,15 @@ extension HTTPConnection {
         if body.readableBytes < Self.copyFreeByteCount {
             outbound.writeImmutableBuffer(body)
         } else if let context {
-            context.write(wrapOutboundOut(outbound), promise: nil)
-            context.write(wrapOutboundOut(body), promise: nil)
+            write(outbound, to: context)
+            write(body, to: context)
             outbound = ByteBuffer()
         }
+    }
+
+    private func write(_ bytes: ByteBuffer, to context: ChannelHandlerContext) {
+        stall.wrote(bytes.readableBytes)
+        context.write(wrapOutboundOut(bytes), promise: nil)
     }
 
     /// Ends a request whose response has been appended, and reports its status.
@@ -77,7 +82,7 @@ extension HTTPConnection {
         var bytes = ByteBuffer()
         swap(&bytes, &outbound)
         if bytes.readableBytes > 0 {
-            context.write(wrapOutboundOut(bytes), promise: nil)
+            write(bytes, to: context)
         }
         if case .lingering = phase {
             let written = context.eventLoop.makePromise(of: Void.self)
@@ -96,11 +101,10 @@ extension HTTPConnection {
 
     /// Marks the connection as idle if nothing is left to do on it.
     func settle() {
-        guard !isIdle, !isUnflushed, currentRequest.isWhole, unread.byteCount == 0, backlog.isEmpty else { return }
-        if case .between = phase {
-            isIdle = true
-            place.becomeIdle(at: Instant(since))
+        guard case .between = phase, currentRequest.isWhole, backlog.isEmpty, !isUnflushed, !stall.isBehind else {
+            return
         }
+        account.becomeIdle(at: Instant(since))
     }
 
     // MARK: - The end
@@ -110,13 +114,13 @@ extension HTTPConnection {
     /// Closing a connection with unread input resets it, and the client would see the reset instead of the response.
     /// Input is therefore read and discarded for a while, until the client closes too (RFC 9112, section 9.6).
     func closeAfterAnswers() {
-        enter(.lingering(bytesLeft: api.configuration.lingerByteLimit))
+        enter(.lingering(bytesLeft: api.configuration.lingerByteLimit, outputIsClosed: false))
         isUnflushed = true
     }
 
     private func endOutput() {
-        guard let context, !outputIsClosed else { return }
-        outputIsClosed = true
+        guard let context, case .lingering(let bytesLeft, outputIsClosed: false) = phase else { return }
+        phase = .lingering(bytesLeft: bytesLeft, outputIsClosed: true)
         // A stopping node does not wait for clients that keep idle connections.
         closeReason = closeReason ?? (isStopping ? .stopped : .finished)
         if inputIsClosed || isStopping {
@@ -127,7 +131,7 @@ extension HTTPConnection {
     }
 
     func closeIfDone() {
-        if outputIsClosed {
+        if case .lingering(_, outputIsClosed: true) = phase {
             close(.finished)
         }
     }

@@ -1,11 +1,13 @@
+import ConnectionAdmission
 import NIOCore
 import NIOHTTP1
 import NodeCore
+import NodeGate
 
 // A stream is the last response of its connection, and ends with it. So it needs neither a length nor chunks.
 extension HTTPConnection {
     /// Subscribes to the node's events, and returns the beginning of the response.
-    func beginStream(withStatus: Bool, on eventLoop: any EventLoop) -> Reply {
+    func beginStream(withStatus: Bool, from source: StatusSource, on eventLoop: any EventLoop) -> Reply {
         var reply = Reply(.ok)
         reply.isStream = true
         reply.fields[.contentType] = "text/event-stream"
@@ -15,7 +17,7 @@ extension HTTPConnection {
             let subscriber = EventFeed.Subscriber(wantsStatus: withStatus) { bytes in
                 eventLoop.execute { connection.value.stream(bytes) }
             }
-            guard let stream = api.events.subscribe(subscriber, to: api.service, limits: api.configuration) else {
+            guard let stream = api.events.subscribe(subscriber, to: source, limits: api.configuration) else {
                 return Reply(api.noRoom)
             }
             (subscription, reply.body) = stream
@@ -28,9 +30,11 @@ extension HTTPConnection {
 
     /// Sends bytes of the stream, or closes the connection if the client has fallen too far behind.
     func stream(_ bytes: ByteBuffer) {
-        guard case .streaming = phase else { return }
+        guard case .streaming = phase, let context else { return }
         countUnread()
-        guard unread.byteCount <= api.configuration.streamByteLimit else { return close(.unreadResponse) }
+        guard account.unreadByteCount <= api.configuration.streamByteLimit else { return close(.unreadResponse) }
+        // While events come, a client that does not read is bounded by their bytes, and not by time.
+        stall.restart(at: context.eventLoop.now)
         outbound.writeImmutableBuffer(bytes)
         isUnflushed = true
         flush()

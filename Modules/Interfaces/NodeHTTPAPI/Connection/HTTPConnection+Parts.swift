@@ -53,8 +53,6 @@ extension HTTPConnection {
             appendHead(of: head)
         }
         appendChunk(part.body)
-        // The client has read the previous part. The timer cannot see that if this one leaves as many bytes unread.
-        unread.lastProgress = context.eventLoop.now
         isUnflushed = true
         flush()
         if context.channel.isWritable {

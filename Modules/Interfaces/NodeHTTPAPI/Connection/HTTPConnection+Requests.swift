@@ -3,6 +3,7 @@ import Coordinator
 import NIOCore
 import NIOHTTP1
 import NodeCore
+import NodeGate
 import RequestTracing
 import StateMachines
 
@@ -46,7 +47,7 @@ extension HTTPConnection {
         currentRequest.isWhole = false
         currentRequest.isHead = head.method == .HEAD
         currentRequest.isOld = head.isOld
-        currentRequest.closes = !head.isKeptAlive || head.offer == .unclear || isStopping || isRestricted
+        currentRequest.closes = !head.isKeptAlive || head.offer == .unclear || isStopping || account.isRestricted
         do throws(Problem) {
             try head.check()
             let isOpen = head.target.path == "/healthz" || head.target.path == "/readyz"
@@ -58,7 +59,9 @@ extension HTTPConnection {
             }
             let request = try ParsedRequest(head, limits: api.configuration)
             beginSpan(of: request, head)
-            guard isOpen || !isRestricted, !request.mayAnswerMuch || api.answers.haveRoom else { throw api.noRoom }
+            guard isOpen || !account.isRestricted, !request.mayAnswerMuch || api.answers.haveRoom else {
+                throw api.noRoom
+            }
             try receive(request, head)
         } catch {
             leaveBody(of: head)
@@ -73,7 +76,7 @@ extension HTTPConnection {
             serveInSpan(request, body: ByteBuffer())
             return
         }
-        let limit = request.isBatch ? api.configuration.batchByteLimit : api.service.valueByteLimit
+        let limit = request.isBatch ? api.configuration.batchByteLimit : api.gate.valueByteLimit
         let length = try head.bodyLength(limit: limit)
         if head.expectsContinue {
             outbound.writeStaticString("HTTP/1.1 100 Continue\r\n\r\n")
@@ -86,7 +89,7 @@ extension HTTPConnection {
 
     /// Handles a body that will not be used: one that may be long ends the connection, a short one is skipped.
     private func leaveBody(of head: RequestHead) {
-        if head.mayHaveLongBody(limit: api.service.valueByteLimit) {
+        if head.mayHaveLongBody(limit: api.gate.valueByteLimit) {
             currentRequest.closes = true
         }
     }
@@ -172,9 +175,7 @@ extension HTTPConnection {
 
     /// Marks the connection as busy. Returns `false` if its place was just given to another connection; then it closes.
     private func takePlace() -> Bool {
-        guard isIdle else { return true }
-        isIdle = false
-        guard place.becomeBusy() else {
+        guard account.becomeBusy() else {
             close(.displaced)
             return false
         }

@@ -3,14 +3,25 @@ import Coordinator
 import NIOCore
 import NIOHTTP1
 import NodeCore
+import NodeGate
 import StateMachines
 
 extension HTTPConnection {
-    /// Passes a request to the node, and responds when the node has answered.
+    /// Passes a request through the gate, and responds when the node has answered.
     func serve(_ parsed: ParsedRequest, body: ByteBuffer) {
         guard let eventLoop = context?.eventLoop else { return }
         enter(.serving)
-        let connection = NIOLoopBound(self, eventLoop: eventLoop)
+        do {
+            try dispatch(parsed, body: body, in: RequestContext(via: .http, arrival: since), on: eventLoop)
+        } catch {
+            respond(with: Reply(Problem(error, isWrite: parsed.isWrite)))
+        }
+    }
+
+    private func dispatch(
+        _ parsed: ParsedRequest, body: ByteBuffer, in client: RequestContext, on eventLoop: any EventLoop
+    ) throws(GateRefusal) {
+        let (gate, connection) = (api.gate, NIOLoopBound(self, eventLoop: eventLoop))
         /// Calls ``respond(with:)`` on the connection's event loop, because the node answers on any thread.
         @Sendable func respondFromAnyThread(_ reply: @escaping @Sendable (HTTPAPI) -> Reply) {
             if eventLoop.inEventLoop {
@@ -19,10 +30,23 @@ extension HTTPConnection {
                 eventLoop.execute { connection.value.respond(with: reply(connection.value.api)) }
             }
         }
+        /// Responds from a task, for work that has several steps, or takes too long for an event loop.
+        func respondFromTask(_ work: @escaping @Sendable (HTTPAPI) async throws -> Reply) {
+            task = Task { [api, isWrite = parsed.isWrite] in
+                do {
+                    let reply = try await work(api)
+                    respondFromAnyThread { _ in reply }
+                } catch let refusal as GateRefusal {
+                    respondFromAnyThread { _ in Reply(Problem(refusal, isWrite: isWrite)) }
+                } catch {
+                    // The task was cancelled, because the connection has ended.
+                }
+            }
+        }
         switch parsed {
         case .get(let get, let presentation):
             let request = Request.get(get)
-            api.service.serve(request, via: .http) { response in
+            try gate.admit(request, in: client).serve { response in
                 respondFromAnyThread { $0.reply(to: request, response, as: presentation) }
             }
         case .put(var put, let presentation, let hasBody):
@@ -30,54 +54,45 @@ extension HTTPConnection {
                 put.content = .value(body, contentType: type)
             }
             let request = Request.put(put)
-            api.service.serve(request, via: .http) { response in
+            try gate.admit(request, in: client).serve { response in
                 respondFromAnyThread { $0.reply(to: request, response, as: presentation) }
             }
         case .list(let request, let note):
-            api.service.list(request) { response in respondFromAnyThread { _ in Reply(listing: response, note: note) } }
+            try gate.perform(.list(request), in: client) { response in
+                respondFromAnyThread { _ in Reply(listing: response, note: note) }
+            }
         case .events(let withStatus):
-            respond(with: beginStream(withStatus: withStatus, on: eventLoop))
+            let source = try gate.admitSubscriber(in: client)
+            respond(with: beginStream(withStatus: withStatus, from: source, on: eventLoop))
         case .status(.dashboard(let file)):
             respond(with: Reply(file))
         case .status(.health):
             respond(with: .alive)
         case .readiness(let needsQuorum):
-            api.service.readiness { state in respondFromAnyThread { _ in Reply(state, needsQuorum: needsQuorum) } }
+            try gate.perform(.readiness(), in: client) { state in
+                respondFromAnyThread { _ in Reply(state, needsQuorum: needsQuorum) }
+            }
         case .repair(let request):
-            api.service.repair(request) { status in
+            try gate.perform(.repair(request), in: client) { status in
                 respondFromAnyThread { _ in Reply(request.action == nil ? .ok : .accepted, json: status) }
             }
         case .quarantine(let request):
-            api.service.quarantine(request) { page in
+            try gate.perform(.quarantine(request), in: client) { page in
                 respondFromAnyThread { _ in Reply(page.failure == nil ? .ok : .serviceUnavailable, json: page) }
             }
         case .metrics(let format):
-            task = Task { [api] in
-                let reply = await api.metrics(in: format)
-                respondFromAnyThread { _ in reply }
-            }
+            try gate.admit(ClientOperation(.metrics), in: client)
+            respondFromTask { await $0.metrics(in: format) }
         case .listAll(let request, let note):
-            task = Task { [api, send = partSender(on: eventLoop)] in
-                guard let reply = try? await api.listAll(request, note: note, send: send) else { return }
-                respondFromAnyThread { _ in reply }
-            }
+            let send = partSender(on: eventLoop)
+            respondFromTask { try await $0.listAll(request, note: note, in: client, send: send) }
         case .batch:
-            task = Task { [api, send = partSender(on: eventLoop)] in
-                guard let reply = try? await api.batch(body, send: send) else { return }
-                respondFromAnyThread { _ in reply }
-            }
+            let send = partSender(on: eventLoop)
+            respondFromTask { try await $0.batch(body, in: client, send: send) }
         case .plan, .commit, .cancel:
-            task = Task { [api] in
-                guard let reply = try? await api.changeMembership(parsed, body) else { return }
-                respondFromAnyThread { _ in reply }
-            }
+            respondFromTask { try await $0.changeMembership(parsed, body, in: client) }
         case .status(let route):
-            // In a large cluster these documents take too long for an event loop.
-            task = Task { [api] in
-                // Cancelled if the connection has ended.
-                guard let reply = try? await api.document(route) else { return }
-                respondFromAnyThread { _ in reply }
-            }
+            respondFromTask { try await $0.document(route, in: client) }
         }
     }
 

@@ -2,18 +2,6 @@ import ConnectionAdmission
 import NIOCore
 import NodeCore
 
-/// Response bytes that the client has not read yet, and when it last made progress.
-struct UnreadBytes {
-    var byteCount = 0
-    /// The byte count when the client last made progress.
-    var lastByteCount = 0
-    var lastProgress = NIODeadline.uptimeNanoseconds(0)
-    var timer: Scheduled<Void>?
-
-    /// Fewer bytes in a second do not count as progress.
-    static let leastProgress = 4 << 10
-}
-
 extension HTTPConnection {
     /// The size of a body that may stay in memory for as long as its response takes.
     private static let smallBodyBytes = 64 << 10
@@ -47,7 +35,7 @@ extension HTTPConnection {
         case .serving, .closed: return arm(after: shortest)
         }
         // A client that reads its responses is not idle; for one that does not there is another timer.
-        guard unread.byteCount == 0 else { return arm(after: shortest) }
+        guard !stall.isBehind else { return arm(after: shortest) }
         expire(after: timeout, because: reason, checkingEvery: shortest)
     }
 
@@ -63,44 +51,33 @@ extension HTTPConnection {
 
     /// Updates how much of the responses the channel still buffers, and charges it to the shared budget.
     func countUnread() {
-        guard let context, unread.byteCount > 0 || !context.channel.isWritable else { return }
-        let held = (try? context.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
-        api.answers.change(by: held - unread.byteCount)
-        unread.byteCount = held
-        if held > 0, unread.timer == nil {
-            unread.lastByteCount = held
-            unread.lastProgress = context.eventLoop.now
-            armProgressTimer(context)
+        guard let context, stall.isBehind || !context.channel.isWritable else { return }
+        account.setUnread(context.channel.bufferedByteCount)
+        stall.observe(buffered: account.unreadByteCount, at: context.eventLoop.now)
+        if stall.isBehind, stallTimer == nil {
+            armStallTimer(context)
         }
     }
 
-    private func armProgressTimer(_ context: ChannelHandlerContext) {
+    private func armStallTimer(_ context: ChannelHandlerContext) {
         let limits = api.configuration
         let delay = min(limits.stallTimeout, limits.pressedStallTimeout, .seconds(1))
-        unread.timer = context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(delay)) { self.checkProgress() }
+        stallTimer = context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(delay)) { self.checkProgress() }
     }
 
     private func checkProgress() {
         guard let context else { return }
         countUnread()
-        let now = context.eventLoop.now
-        guard unread.byteCount > 0 else {
-            unread.timer = nil
-            // A client that catches up now and then must not extend the time of its batch.
-            if case .serving = phase { return }
-            since = now
-            settle()
-            return
+        let (now, limits) = (context.eventLoop.now, api.configuration)
+        if let deadline = stall.deadline(
+            timeout: limits.stallTimeout, pressedTimeout: limits.pressedStallTimeout, among: api.answers)
+        {
+            return now < deadline ? armStallTimer(context) : close(.unreadResponse)
         }
-        let taken = unread.lastByteCount - unread.byteCount
-        if taken >= UnreadBytes.leastProgress || taken < 0 {
-            unread.lastByteCount = unread.byteCount
-            unread.lastProgress = now
-        }
-        let limits = api.configuration
-        let timeout =
-            api.answers.arePressing ? min(limits.pressedStallTimeout, limits.stallTimeout) : limits.stallTimeout
-        guard now - unread.lastProgress < TimeAmount(timeout) else { return close(.unreadResponse) }
-        armProgressTimer(context)
+        stallTimer = nil
+        // A client that catches up now and then must not extend the time of its batch.
+        if case .serving = phase { return }
+        since = now
+        settle()
     }
 }

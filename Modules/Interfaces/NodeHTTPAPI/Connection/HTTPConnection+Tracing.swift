@@ -1,6 +1,7 @@
 import Coordinator
 import NIOHTTP1
 import NodeCore
+import NodeGate
 import RequestTracing
 import StateMachines
 import Tracing
@@ -41,11 +42,11 @@ extension HTTPConnection {
 
 extension HTTPAPI {
     /// Serves an operation of a batch. In a traced batch, each operation counts against the limit of traces.
-    func serveWithinTraceLimit(_ request: Request, completion: @escaping @Sendable (Response) -> Void) {
+    func serveWithinTraceLimit(_ request: AdmittedRequest, completion: @escaping @Sendable (Response) -> Void) {
         guard ServiceContext.current != nil, tracer?.admitsTrace() == false else {
-            return service.serve(request, via: .http, completion: completion)
+            return request.serve(completion: completion)
         }
-        ServiceContext.$current.withValue(nil) { service.serve(request, via: .http, completion: completion) }
+        ServiceContext.$current.withValue(nil) { request.serve(completion: completion) }
     }
 }
 

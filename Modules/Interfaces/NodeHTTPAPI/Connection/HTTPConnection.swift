@@ -25,7 +25,8 @@ final class HTTPConnection: ChannelDuplexHandler {
         case receiving(Reception)
         case serving
         case streaming
-        case lingering(bytesLeft: Int)
+        /// The output is closed as soon as the last response is written.
+        case lingering(bytesLeft: Int, outputIsClosed: Bool)
         case closed
     }
 
@@ -40,10 +41,7 @@ final class HTTPConnection: ChannelDuplexHandler {
 
     let api: HTTPAPI
     let decoder: RequestDecoder
-    /// The connection's place among those that the node admits.
-    let place: ConnectionPlace
-    /// Whether the connection gets only one short response, because all others are busy.
-    let isRestricted: Bool
+    var account: ClientAccount
 
     var context: ChannelHandlerContext?
     var phase = Phase.between
@@ -55,12 +53,8 @@ final class HTTPConnection: ChannelDuplexHandler {
     private var readWaits = false
     /// Whether the channel is delivering what it has read; `channelReadComplete` follows.
     private(set) var isReading = false
-    /// Whether the request that is being read offers another protocol.
-    private var offersUpgrade = false
     /// Whether the client has ended its input.
     var inputIsClosed = false
-    /// Whether the output is closed, after the last response.
-    var outputIsClosed = false
     /// Whether no further request is accepted.
     private(set) var isStopping = false
     /// Why this end closes the connection.
@@ -72,19 +66,18 @@ final class HTTPConnection: ChannelDuplexHandler {
 
     var outbound = ByteBuffer()
     var isUnflushed = false
-    var unread = UnreadBytes()
+    var stall = StallWatch()
+    /// Runs while the client has responses to read.
+    var stallTimer: Scheduled<Void>?
     var date = DateText()
     /// When the current phase began.
     var since = NIODeadline.uptimeNanoseconds(0)
     var timer: Scheduled<Void>?
-    /// Whether the connection counts as idle in the connection budget.
-    var isIdle = true
 
-    init(api: HTTPAPI, decoder: RequestDecoder, place: ConnectionPlace, isRestricted: Bool = false) {
+    init(api: HTTPAPI, decoder: RequestDecoder, account: ClientAccount) {
         self.api = api
         self.decoder = decoder
-        self.place = place
-        self.isRestricted = isRestricted
+        self.account = account
     }
 
     /// Accepts no further request, and ends the connection after the current one.
@@ -171,8 +164,8 @@ final class HTTPConnection: ChannelDuplexHandler {
         case (.end, .between), (.end, .serving):
             currentRequest.isWhole = true
             settle()
-        case (.body(let bytes), .lingering(let bytesLeft)):
-            phase = .lingering(bytesLeft: bytesLeft - bytes.readableBytes)
+        case (.body(let bytes), .lingering(let bytesLeft, let outputIsClosed)):
+            phase = .lingering(bytesLeft: bytesLeft - bytes.readableBytes, outputIsClosed: outputIsClosed)
             if bytesLeft <= bytes.readableBytes {
                 close(.finished)
             }
@@ -210,16 +203,13 @@ extension HTTPConnection {
         switch unwrapInboundIn(data) {
         case .head(let head):
             let head = RequestHead(head)
-            offersUpgrade = head.offer == .upgrade
+            if head.offer == .upgrade { decoder.upgradeOffered() }
             receive(.head(head))
         case .body(let bytes):
             receive(.body(bytes))
         case .end:
             // Not when the item is handled: the decoder continues before that.
-            if offersUpgrade {
-                decoder.stoppedForUpgrade()
-                offersUpgrade = false
-            }
+            decoder.requestEnded()
             receive(.end)
         }
     }
@@ -291,16 +281,15 @@ extension HTTPConnection {
         if let subscription {
             api.events.unsubscribe(subscription)
         }
-        api.answers.change(by: -unread.byteCount)
-        unread.timer?.cancel()
-        unread = UnreadBytes()
-        api.connections.leave(place)
+        stallTimer?.cancel()
+        stallTimer = nil
+        account.close()
         api.observer?(.closed(endReason))
     }
 
     /// Why the connection has ended. The budget and the end of the grace period close the channel itself.
     private var endReason: HTTPCloseReason {
-        if place.isDisplaced { return .displaced }
+        if account.isDisplaced { return .displaced }
         return closeReason ?? (isStopping ? .stopped : .closedByClient)
     }
 }

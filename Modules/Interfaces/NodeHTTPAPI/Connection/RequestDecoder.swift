@@ -8,19 +8,31 @@ import NIOHTTP1
 final class RequestDecoder: ByteToMessageDecoder {
     typealias InboundOut = HTTPServerRequestPart
 
+    private enum State {
+        case reading
+        /// The request that is being read offers another protocol.
+        case readingOffer
+        /// That request has ended, and NIO's decoder reads nothing after it.
+        case stopped
+    }
+
     private let limits: NIOHTTPDecoderLimitConfiguration
     private var decoder: HTTPRequestDecoder
-    /// Whether the decoder has stopped, or will stop after the current message.
-    private var hasStopped = false
+    private var state = State.reading
 
     init(limits: NIOHTTPDecoderLimitConfiguration) {
         self.limits = limits
         decoder = HTTPRequestDecoder(limitConfiguration: limits)
     }
 
-    /// Notes the end of a request after which NIO's decoder reads nothing.
-    func stoppedForUpgrade() {
-        hasStopped = true
+    /// Notes that the request whose head was just decoded offers another protocol.
+    func upgradeOffered() {
+        state = .readingOffer
+    }
+
+    /// Notes that the end of a request was just decoded.
+    func requestEnded() {
+        if state == .readingOffer { state = .stopped }
     }
 
     func decoderAdded(context: ChannelHandlerContext) {
@@ -32,8 +44,8 @@ final class RequestDecoder: ByteToMessageDecoder {
     }
 
     func decode(context: ChannelHandlerContext, buffer: inout ByteBuffer) throws -> DecodingState {
-        let state = try decoder.decode(context: context, buffer: &buffer)
-        return restart(context) ? .continue : state
+        let result = try decoder.decode(context: context, buffer: &buffer)
+        return restart(context) ? .continue : result
     }
 
     func decodeLast(context: ChannelHandlerContext, buffer: inout ByteBuffer, seenEOF: Bool) throws -> DecodingState {
@@ -45,8 +57,8 @@ final class RequestDecoder: ByteToMessageDecoder {
     }
 
     private func restart(_ context: ChannelHandlerContext) -> Bool {
-        guard hasStopped else { return false }
-        hasStopped = false
+        guard state == .stopped else { return false }
+        state = .reading
         decoder.decoderRemoved(context: context)
         decoder = HTTPRequestDecoder(limitConfiguration: limits)
         decoder.decoderAdded(context: context)

@@ -1,7 +1,7 @@
-import AsyncNodeService
 import FoundationEssentials
 import NIOCore
 public import NodeCore
+import NodeGate
 import Synchronization
 
 /// The source of `GET /v1/events`: turns a node's observations into server-sent events for all open streams.
@@ -66,7 +66,7 @@ public final class EventFeed: Sendable {
 
     /// Adds a subscriber, and returns the bytes with which its stream begins. Returns `nil` if there are too many.
     func subscribe(
-        _ subscriber: Subscriber, to service: any NodeService, limits: HTTPAPIConfiguration
+        _ subscriber: Subscriber, to source: StatusSource, limits: HTTPAPIConfiguration
     ) -> (subscription: Subscription, beginning: ByteBuffer)? {
         state.withLock { state in
             guard state.subscribers.count < limits.streamLimit else { return nil }
@@ -82,7 +82,7 @@ public final class EventFeed: Sendable {
             if subscriber.wantsStatus, state.gathering == nil {
                 let interval = limits.statusInterval
                 // The task ends with an error when it is cancelled.
-                state.gathering = Task { _ = try? await self.gatherStatus(of: service, every: interval) }
+                state.gathering = Task { _ = try? await self.gatherStatus(from: source, every: interval) }
             }
             return (state.lastSubscription, beginning)
         }
@@ -99,12 +99,10 @@ public final class EventFeed: Sendable {
         }
     }
 
-    private func gatherStatus(of service: any NodeService, every interval: Duration) async throws {
+    private func gatherStatus(from source: StatusSource, every interval: Duration) async throws {
         while true {
-            // Concurrently, because each waits for up to a second if a member does not answer.
-            async let repair = service.repair(RepairRequest())
-            let cluster = try await service.clusterStatus()
-            let status = Status(time: now, cluster: cluster, repair: try await repair)
+            let (cluster, repair) = try await source.gather()
+            let status = Status(time: now, cluster: cluster, repair: repair)
             if let bytes = Self.encode(status, named: "status") {
                 publish(status: bytes)
             }

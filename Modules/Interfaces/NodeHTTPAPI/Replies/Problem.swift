@@ -2,6 +2,7 @@ import Causality
 import Coordinator
 import NIOHTTP1
 import NodeCore
+import NodeGate
 import StateMachines
 
 /// An error response in the format of RFC 9457.
@@ -114,6 +115,14 @@ extension Problem {
         case .present: self = Problem.lacksValue.notApplied()
         case .unchanged: self = Problem.hasChanged.notApplied()
         case .none: break
+        }
+    }
+
+    /// Creates the problem for an operation that has not passed the gate.
+    init(_ refusal: GateRefusal, isWrite: Bool) {
+        switch refusal {
+        case .stopping: self = Problem(refusal.failure, isWrite: isWrite)
+        case .denied(let reason): self = Problem(.forbidden, "denied", reason).notApplied(isWrite)
         }
     }
 

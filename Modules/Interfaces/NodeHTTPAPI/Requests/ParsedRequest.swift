@@ -50,6 +50,16 @@ enum ParsedRequest {
         }
     }
 
+    /// Whether a failure has to tell if anything was changed.
+    var isWrite: Bool {
+        switch self {
+        case .put, .batch, .plan, .commit, .cancel: true
+        case .repair(let request): request.action != nil
+        case .quarantine(let request): request.action != nil
+        case .get, .list, .listAll, .events, .metrics, .readiness, .status: false
+        }
+    }
+
     /// Whether the body is part of the request.
     var hasBody: Bool {
         switch self {

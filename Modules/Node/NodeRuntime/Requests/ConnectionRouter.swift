@@ -11,7 +11,7 @@ final class ConnectionRouter: Sendable {
     private struct RunningNode: Sendable {
         var shards: [ShardRunner]
         var control: ControlRunner
-        var service: LocalNodeService
+        var service: RPCService
         var observers: NodeObservers
     }
 
@@ -29,7 +29,7 @@ final class ConnectionRouter: Sendable {
     }
 
     /// Admits all connections from now on, and passes them to these parts of the node.
-    func start(shards: [ShardRunner], control: ControlRunner, service: LocalNodeService, observers: NodeObservers) {
+    func start(shards: [ShardRunner], control: ControlRunner, service: RPCService, observers: NodeObservers) {
         runningNode.withLock {
             $0 = RunningNode(shards: shards, control: control, service: service, observers: observers)
         }

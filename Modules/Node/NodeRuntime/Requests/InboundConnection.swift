@@ -2,6 +2,7 @@ import Backup
 import Coordinator
 import Gossip
 import NodeCore
+import NodeGate
 import RPC
 import ReplicaHandoff
 import StateMachines
@@ -10,7 +11,7 @@ import WireFormat
 /// A connection that a client or another node has opened to this node.
 ///
 /// Requests for a single key are served on the connection's own event loop. Those about the cluster or whole partitions
-/// are passed to the control plane.
+/// are passed to the control plane. All pass the gate first, except for what nodes ask each other.
 ///
 /// If a request is malformed, or not allowed from this remote end, or if its response exceeds the maximum frame length,
 /// the response is a failure (``FrameFlags/failure``), and the connection stays open. It is closed only if the framing
@@ -19,7 +20,7 @@ final class InboundConnection: RPCConnectionDelegate {
     private let connection: RPCConnection
     private let shard: ShardRunner
     private let control: ControlRunner
-    private let service: LocalNodeService
+    private let service: RPCService
     private let observers: NodeObservers
     private var id: UInt32 = 0
     private var isUnflushed = false
@@ -32,7 +33,7 @@ final class InboundConnection: RPCConnectionDelegate {
     private let node: NodeID
 
     init(
-        _ connection: RPCConnection, shard: ShardRunner, control: ControlRunner, service: LocalNodeService,
+        _ connection: RPCConnection, shard: ShardRunner, control: ControlRunner, service: RPCService,
         observers: NodeObservers
     ) {
         self.connection = connection
@@ -80,10 +81,6 @@ final class InboundConnection: RPCConnectionDelegate {
         connection.flush()
     }
 
-    func close() {
-        connection.close()
-    }
-
     func connectionOpened(_ connection: RPCConnection) {
         id = shard.add(self)
         if isPeer {
@@ -108,7 +105,12 @@ final class InboundConnection: RPCConnectionDelegate {
                 .rejected(
                     frame.kind, from: connection.remote?.address ?? "unknown", error, isFirst: !hasRefused)))
         hasRefused = true
-        if fail(kind: frame.kind, requestID: frame.requestID, .refused(frame.kind, error)) {
+        fail(frame, .refused(frame.kind, error))
+    }
+
+    /// Responds to a request with a failure, at the end of the batch.
+    private func fail(_ frame: Frame, _ failure: RequestFailure) {
+        if fail(kind: frame.kind, requestID: frame.requestID, failure) {
             shard.flushLater(self)
         }
     }
@@ -126,28 +128,48 @@ final class InboundConnection: RPCConnectionDelegate {
 
     /// Passes a request to the part of the node that answers it.
     private func handle(_ frame: Frame) throws(DecodingFailure) {
+        var payload = frame.payload
+        let (caller, control) = (ControlCaller(connection: id, requestID: frame.requestID), control)
         switch try RequestRoute(to: frame.kind, ofPeer: isPeer) {
         case .shard:
             var trace: TraceCarrier?
             let event = try ShardEvent(question: frame, over: id, time: shard.commonTime, trace: &trace)
+            if case .request(let request, _) = event, !admit(ClientOperation(request), of: frame) { return }
             shard.tracing?.begin(event, with: trace)
             shard.handle(event, via: frame.kind == .request ? .rpc : nil)
         case .control:
+            // Of these requests, a client may only send that for statistics.
+            guard isPeer || admit(ClientOperation(.status), of: frame) else { return }
             control.handle(question: frame, of: node, over: id)
         case .status:
-            var payload = frame.payload
-            let caller = ControlCaller(connection: id, requestID: frame.requestID)
-            let control = control
-            service.answer(try ClusterRequest(decoding: &payload)) { json in
-                control.answer(caller, kind: .query) { buffer, _ in buffer.writeImmutableBuffer(json) }
+            let request = try ClusterRequest(decoding: &payload)
+            do {
+                try service.answer(request, ofPeer: isPeer) { json in
+                    control.answer(caller, kind: .query) { buffer, _ in buffer.writeImmutableBuffer(json) }
+                }
+            } catch {
+                fail(frame, error.failure)
             }
         case .backup:
-            var payload = frame.payload
-            let caller = ControlCaller(connection: id, requestID: frame.requestID)
-            let control = control
-            service.backups.serve(try BackupRequest(decoding: &payload)) { response in
-                control.answer(caller, kind: .backup) { buffer, _ in response.encode(into: &buffer) }
+            let request = try BackupRequest(decoding: &payload)
+            do {
+                try service.serve(request) { response in
+                    control.answer(caller, kind: .backup) { buffer, _ in response.encode(into: &buffer) }
+                }
+            } catch {
+                fail(frame, error.failure)
             }
+        }
+    }
+
+    /// Returns whether an operation passes the gate. If not, it responds to the request.
+    private func admit(_ operation: ClientOperation, of frame: Frame) -> Bool {
+        do {
+            try service.gate.admit(operation, in: RequestContext(via: .rpc))
+            return true
+        } catch {
+            fail(frame, error.failure)
+            return false
         }
     }
 }

@@ -117,7 +117,7 @@ extension ShardRunner {
         return index < shards.count ? shards[index] : nil
     }
 
-    /// Closes all connections, and fails the requests from this process that are still in flight.
+    /// Closes the connections to other nodes, and fails the requests from this process that are still in flight.
     func stop() -> EventLoopFuture<Void> {
         // Requests that were accepted earlier are already queued on the event loop, before the following closure.
         inbox.withLock { $0.isOpen = false }
@@ -129,9 +129,6 @@ extension ShardRunner {
             self.timer.cancel()
             self.peers?.close()
             self.peers = nil
-            for (_, connection) in self.inbound.sorted(by: { $0.key < $1.key }) {
-                connection.close()
-            }
         }
     }
 

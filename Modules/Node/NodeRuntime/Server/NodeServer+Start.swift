@@ -6,6 +6,7 @@ public import Logging
 import NIOCore
 import NIOPosix
 import NodeCore
+import NodeGate
 import NodeMetrics
 import PosixDisk
 import RPC
@@ -89,7 +90,8 @@ extension NodeServer {
         do throws(ListenFailure) {
             listener = try await RPCListener.bind(
                 to: Endpoint(host: bindHost, port: configuration.port), acceptor: acceptor, group: group,
-                clients: clients, configuration: connections, observer: observers.rpc)
+                clients: clients, configuration: connections, observer: observers.rpc,
+                prepareChannel: { [prepare = configuration.prepareChannel] in try prepare($0, .rpc) })
         } catch {
             throw .port("\(error)")
         }
@@ -125,13 +127,16 @@ extension NodeServer {
 
     /// Checks that the port of a listener is free, if it has one. These listeners start last.
     private static func checkPort(
-        _ port: Int?, of listener: ListenFailure.Listener, host: String, group: any EventLoopGroup
+        _ port: Int?, of kind: ListenFailure.Listener, host: String, group: any EventLoopGroup
     ) async throws(StartFailure) {
         guard let port, port != 0 else { return }
+        let listener = Listener(for: kind, at: Endpoint(host: host, port: port), on: group) { _, _ in
+        } serve: { _ in
+        }
         do {
-            try await ServerBootstrap.listener(on: group).bind(host: host, port: port).get().close().get()
+            try await listener.bind().close(grace: .zero)
         } catch {
-            throw .port("\(ListenFailure(error, of: listener, at: Endpoint(host: host, port: port)))")
+            throw .port("\(error)")
         }
     }
 
@@ -177,6 +182,7 @@ extension NodeServer {
         let service = LocalNodeService(
             clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, shards: shards,
             control: control, backups: backups)
+        let gate = Gate(before: service, policy: configuration.policy)
 
         let datagrams: GossipSocket
         do {
@@ -198,11 +204,11 @@ extension NodeServer {
             backups.tick()
         }
         MetricsCollector(service: service, clients: clients).start()
-        router.start(shards: shards, control: control, service: service, observers: observers)
+        router.start(
+            shards: shards, control: control, service: RPCService(of: service, behind: gate), observers: observers)
         return NodeServer(
-            service: service, name: home.record?.name ?? "", endpoint: Endpoint(host: host, port: port),
-            group: group,
-            listener: listener, clients: clients, datagrams: datagrams, shards: shards, control: control,
+            service: service, gate: gate, name: home.record?.name ?? "", endpoint: Endpoint(host: host, port: port),
+            group: group, listener: listener, clients: clients, datagrams: datagrams, shards: shards, control: control,
             storage: storage, directory: directory, observers: observers,
             directReader: DirectReader(
                 control: control, observers: observers, defaultRead: configuration.read, isTraced: tracer != nil),

@@ -4,6 +4,7 @@ import Coordinator
 import NIOCore
 import NIOPosix
 public import NodeCore
+import NodeGate
 public import NodeMetrics
 import PosixDisk
 import RPC
@@ -27,7 +28,7 @@ public final class NodeServer: Sendable {
     public static let version = Release.version
 
     /// The node's API for HTTP and embedding programs.
-    public var service: any NodeService { server }
+    public var service: any NodeService { gatedService }
     /// The name of the node.
     public let name: String
     /// The endpoint at which peers and clients reach the node.
@@ -44,7 +45,11 @@ public final class NodeServer: Sendable {
     /// The tracer for other servers of the process to share, or `nil` if the node does not trace requests.
     public var tracer: RequestTracer? { shards.first?.tracing?.tracer }
 
-    private let server: LocalNodeService
+    /// The entrance for the operations of clients, at all interfaces.
+    package let gate: Gate
+
+    let server: LocalNodeService
+    private let gatedService: GatedService
     private let directReader: DirectReader
     private let listener: RPCListener
     private let datagrams: GossipSocket
@@ -68,12 +73,14 @@ public final class NodeServer: Sendable {
     }
 
     init(
-        service: LocalNodeService, name: String, endpoint: Endpoint, group: MultiThreadedEventLoopGroup,
+        service: LocalNodeService, gate: Gate, name: String, endpoint: Endpoint, group: MultiThreadedEventLoopGroup,
         listener: RPCListener, clients: ConnectionBudget, datagrams: GossipSocket, shards: [ShardRunner],
         control: ControlRunner, storage: StorageRunner, directory: DataDirectory, observers: NodeObservers,
         directReader: DirectReader, watches: [Task<Void, Never>]
     ) {
         server = service
+        self.gate = gate
+        gatedService = GatedService(gate)
         self.directReader = directReader
         self.name = name
         self.endpoint = endpoint
@@ -112,10 +119,11 @@ public final class NodeServer: Sendable {
     }
 
     /// Returns the copy for a get of the embedding program if it is known without an event loop, and otherwise `nil`:
-    /// then pass the get to ``service``. This needs a cluster of one, and a copy that is in memory. The copy of an
+    /// then serve the request. This needs a cluster of one, and a copy that is in memory. The copy of an
     /// absent key is empty.
-    package func readDirectly(_ request: GetRequest) -> Object? {
-        directReader.object(for: request)
+    package func readDirectly(_ admitted: AdmittedRequest) -> Object? {
+        guard case .get(let request) = admitted.request else { return nil }
+        return directReader.object(for: request)
     }
 
     /// Sets what ends the process of this node when an operator stops it after it has left the cluster. Without this,
@@ -149,9 +157,9 @@ public final class NodeServer: Sendable {
         await MetricsCollector(service: server, clients: clients).snapshot()
     }
 
-    /// Stops the node: rejects new requests, waits up to `grace` for those in flight, closes the storage, and releases
-    /// the data directory. The node remains a member of its cluster. If the node is already stopping, this waits until
-    /// it has stopped.
+    /// Stops the node: closes its port, waits up to `grace` for the requests in flight, rejects further ones, closes
+    /// the storage, and releases the data directory. The node remains a member of its cluster. If the node is already
+    /// stopping, this waits until it has stopped.
     public func stop(grace: Duration = .seconds(5)) async {
         let isFirst = lifecycle.withLock { lifecycle in
             guard lifecycle.phase == .running else { return false }
@@ -162,9 +170,12 @@ public final class NodeServer: Sendable {
         watches.forEach { $0.cancel() }
         await listener.close()
         await waitForRequests(grace)
+        // Not earlier: clients pay for a refusal from their retry budget, which would not last for the grace period.
+        gate.close()
         await server.close()
         await datagrams.close()
         await control.stop()
+        await listener.closeWithConnections(grace: min(grace, .seconds(1)))
         for shard in shards {
             try? await shard.stop().get()
         }

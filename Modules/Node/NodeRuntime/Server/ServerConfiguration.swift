@@ -1,9 +1,11 @@
 import AntiEntropy
 import Causality
+import ConnectionAdmission
 public import Coordinator
 public import CoreMetrics
 public import Hashing
 import NodeCore
+import NodeGate
 import RPC
 import Reaping
 import ReplicaHandoff
@@ -119,6 +121,10 @@ public struct ServerConfiguration: Sendable {
     /// The backend of swift-metrics that gets the node's metrics, or `nil` for the one that the program has
     /// bootstrapped before the start, if any.
     public var metricsFactory: (any MetricsFactory)?
+    /// Adds handlers in front of the protocol to each inbound connection, at all TCP ports of the process.
+    package var prepareChannel: ChannelPreparation = { _, _ in }
+    /// Decides which operations of clients pass the node's gate; `nil` to admit all.
+    package var policy: Gate.Policy?
     /// The limits and timeouts of connections. Only tests change them.
     var connections = RPCConfiguration()
     /// The file system, if it is not the default of the engine. Only tests set it.

@@ -1,5 +1,4 @@
 import Coordinator
-import Foundation
 import Gossip
 import Hashing
 import NIOCore
@@ -11,8 +10,8 @@ import Storage
 import Synchronization
 import WireFormat
 
-/// The API of the running node for HTTP, RPC and the embedding program. Requests for keys go to a shard, and questions
-/// about the cluster to the control plane.
+/// The running node behind its gate. Requests for keys go to a shard, and questions about the cluster to the control
+/// plane.
 final class LocalNodeService: NodeService {
     let valueByteLimit: Int
     let clusterName: String
@@ -148,47 +147,6 @@ final class LocalNodeService: NodeService {
                 self.status([self.control.machine.view.own: self.control.ownStatistics()], expectsAnswers: false))
         } stopped: {
             completion($0.status)
-        }
-    }
-
-    /// Answers a request about the cluster that came over RPC.
-    func answer(_ request: ClusterRequest, completion: @escaping @Sendable (ByteBuffer) -> Void) {
-        @Sendable func encode(_ value: any Encodable & Sendable) {
-            let encoder = JSONEncoder()
-            encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-            let data = (try? encoder.encode(value)) ?? Data()
-            completion(ByteBuffer(bytes: data))
-        }
-        func decode<Value: Decodable>(_ json: ByteBuffer, then serve: (Value) -> Void) {
-            do {
-                serve(try JSONDecoder().decode(Value.self, from: Data(json.readableBytesView)))
-            } catch {
-                encode(MembershipAnswer(.invalid, "the request is not the expected JSON"))
-            }
-        }
-        switch request {
-        case .list(let request):
-            list(request) { response in
-                var answer = ByteBuffer()
-                response.encode(into: &answer)
-                completion(answer)
-            }
-        case .routes(let known):
-            readView { view in
-                var answer = ByteBuffer()
-                if known < view.ring.epoch { RoutingTable(view.ring).encode(into: &answer) }
-                completion(answer)
-            }
-        case .cluster: clusterStatus { encode($0) }
-        case .ring: ringStatus { encode($0) }
-        case .locate(let key): locate(key) { encode($0) }
-        case .plan(let json): decode(json) { plan($0) { encode($0) } }
-        case .commit(let json): decode(json) { commit($0) { encode($0) } }
-        case .repair(let json): decode(json) { repair($0) { encode($0) } }
-        case .quarantine(let json): decode(json) { quarantine($0) { encode($0) } }
-        case .explain(let key): explain(key) { encode($0) }
-        case .explainToken(let token): explain(key: nil, token: token) { encode($0) }
-        case .stop: stopFormerMember { encode($0) }
         }
     }
 

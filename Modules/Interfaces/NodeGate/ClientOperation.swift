@@ -1,0 +1,106 @@
+import Coordinator
+import NIOCore
+import NodeCore
+
+/// What a client asks of a node, in the same terms for every interface.
+package struct ClientOperation: Hashable, Sendable {
+    /// What an operation does. One that changes something never shares its kind with one that only looks.
+    package enum Kind: CaseIterable, Sendable {
+        /// Reads a key.
+        case get
+        /// Writes a value.
+        case put
+        /// Writes a tombstone.
+        case delete
+        /// Lists one page of keys.
+        case list
+        /// Asks whether the node is ready.
+        case readiness
+        /// Reads the members, or their statistics.
+        case status
+        /// Reads the owners of the partitions.
+        case ring
+        /// Reads the owners of a key.
+        case locate
+        /// Reads what each member has of a key.
+        case explain
+        /// Reads the node's metrics.
+        case metrics
+        /// Subscribes to the node's events.
+        case events
+        /// Plans changes to the membership.
+        case plan
+        /// Applies a plan.
+        case commit
+        /// Stops the process of a former member.
+        case stop
+        /// Reads how much the copies differ.
+        case repairStatus
+        /// Starts, pauses or resumes repairs or reaping.
+        case repairAction
+        /// Lists quarantined keys.
+        case quarantineListing
+        /// Restores or discards quarantined keys.
+        case quarantineAction
+        /// Takes, reads or releases a snapshot.
+        case backup
+        /// Compares or stores the copies of a backup.
+        case restore
+
+        /// The class of operations of this kind.
+        package var workClass: WorkClass {
+            switch self {
+            case .readiness: .health
+            case .get, .put, .delete, .list: .data
+            case .status, .ring, .locate, .explain, .metrics, .events, .plan, .commit, .stop, .repairStatus,
+                .repairAction, .quarantineListing, .quarantineAction:
+                .administration
+            case .backup, .restore: .background
+            }
+        }
+    }
+
+    /// The classes of work that clients cause.
+    package enum WorkClass: Sendable {
+        /// The checks of load balancers and supervisors.
+        case health
+        /// The reads, writes and listings of applications.
+        case data
+        /// The questions and commands of operators.
+        case administration
+        /// Backups and restores.
+        case background
+    }
+
+    /// The keys that an operation may read, write or reveal.
+    package enum Keys: Hashable, Sendable {
+        /// One key.
+        case key(ByteBuffer)
+        /// The keys that begin with these bytes.
+        case prefix(ByteBuffer)
+
+        /// Any key.
+        package static var all: Keys { .prefix(ByteBuffer()) }
+    }
+
+    /// What the operation does.
+    package let kind: Kind
+    /// The keys that it concerns, or `nil` if it is only about the cluster.
+    package let keys: Keys?
+
+    /// Describes an operation.
+    package init(_ kind: Kind, of keys: Keys? = nil) {
+        self.kind = kind
+        self.keys = keys
+    }
+
+    /// Describes a request for one key.
+    package init(_ request: Request) {
+        switch AnsweredRequest.Operation(request) {
+        case .get: kind = .get
+        case .put: kind = .put
+        case .delete: kind = .delete
+        }
+        keys = .key(request.key)
+    }
+}

@@ -1,0 +1,107 @@
+import AsyncNodeService
+import Coordinator
+import NodeCore
+import Synchronization
+
+/// The one entrance of a node: every operation of a client passes it once, at every interface, before it has any
+/// effect. The interfaces hold the gate, and cannot reach the node behind it.
+///
+/// Thread-safe. It decides on the caller's thread, without a lock or an allocation.
+package final class Gate: Sendable {
+    /// Returns why an operation is refused, or `nil` to admit it. It is called on any thread, mostly on event loops, so
+    /// it must return at once.
+    package typealias Policy = @Sendable (ClientOperation, RequestContext) -> GateRefusal?
+
+    let node: any NodeService
+    private let policy: Policy?
+    private let isClosed = Atomic(false)
+
+    /// Creates a gate in front of a node. Without a policy, it admits everything until it is closed.
+    package init(before node: any NodeService, policy: Policy? = nil) {
+        self.node = node
+        self.policy = policy
+    }
+
+    /// Returns the gate through which `service` leads, or a new one in front of a service that has none.
+    package static func of(_ service: any NodeService) -> Gate {
+        (service as? GatedService)?.gate ?? Gate(before: service)
+    }
+
+    /// The maximum size of a value, in bytes.
+    package var valueByteLimit: Int { node.valueByteLimit }
+
+    /// Refuses all operations on data from now on, because the node could not finish them. It still tells its state.
+    package func close() {
+        isClosed.store(true, ordering: .relaxed)
+    }
+
+    /// Admits an operation that the caller then performs itself, because `NodeService` does not have it.
+    package func admit(_ operation: ClientOperation, in context: RequestContext) throws(GateRefusal) {
+        if isClosed.load(ordering: .relaxed), operation.kind.workClass == .data { throw .stopping }
+        if let refusal = policy?(operation, context) { throw refusal }
+    }
+
+    /// Admits a request for one key.
+    package func admit(_ request: Request, in context: RequestContext) throws(GateRefusal) -> AdmittedRequest {
+        try admit(ClientOperation(request), in: context)
+        return AdmittedRequest(request: request, interface: context.interface, node: node)
+    }
+
+    /// Admits and serves a request for one key. The response to one that is refused is the ``GateRefusal/failure``.
+    package func serve(
+        _ request: Request, in context: RequestContext, completion: @escaping @Sendable (Response) -> Void
+    ) {
+        do {
+            try admit(request, in: context).serve(completion: completion)
+        } catch {
+            completion(.failed(error.failure))
+        }
+    }
+
+    /// Admits and begins a call. Unless it throws, it calls `completion` once, on any thread.
+    package func perform<Answer>(
+        _ call: NodeCall<Answer>, in context: RequestContext, completion: @escaping @Sendable (Answer) -> Void
+    ) throws(GateRefusal) {
+        try admit(call.operation, in: context)
+        call.begin(node, completion)
+    }
+
+    /// Admits a call, and returns its answer. Throws a ``GateRefusal``, or `CallCancelled`.
+    package func answer<Answer>(to call: NodeCall<Answer>, in context: RequestContext) async throws -> Answer {
+        try admit(call.operation, in: context)
+        return try await withCallback { call.begin(node, $0) }
+    }
+
+    /// Admits a subscriber to the node's events, and returns the source of the status that it may see among them.
+    package func admitSubscriber(in context: RequestContext) throws(GateRefusal) -> StatusSource {
+        try admit(ClientOperation(.events), in: context)
+        return StatusSource(node: node)
+    }
+}
+
+/// A request for one key that has passed the gate, which alone can create one.
+package struct AdmittedRequest: Sendable {
+    /// The request.
+    package let request: Request
+    fileprivate let interface: ClientInterface
+    fileprivate let node: any NodeService
+
+    /// Passes the request to the node, which calls `completion` once, on any thread.
+    package func serve(completion: @escaping @Sendable (Response) -> Void) {
+        node.serve(request, via: interface, completion: completion)
+    }
+}
+
+/// The status for subscribers that have passed the gate. It is gathered once for all of them, so it is not an operation
+/// of any one client.
+package struct StatusSource: Sendable {
+    fileprivate let node: any NodeService
+
+    /// Returns the status of the cluster and of its repairs. Throws if the task is cancelled.
+    package func gather() async throws -> (cluster: ClusterStatus, repair: RepairStatus) {
+        // Concurrently, because each waits for up to a second if a member does not answer.
+        async let repair = node.repair(RepairRequest())
+        let cluster = try await node.clusterStatus()
+        return (cluster, try await repair)
+    }
+}

@@ -1,0 +1,17 @@
+import Coordinator
+
+/// Why the ``Gate`` has refused an operation. The operation has had no effect, and will have none.
+package enum GateRefusal: Error, Hashable, Sendable {
+    /// The node is stopping. Another one may serve the operation.
+    case stopping
+    /// The policy does not allow the operation, for this reason.
+    case denied(String)
+
+    /// The refusal for an interface that has no form of its own for it. Clients of all releases can decode it.
+    package var failure: RequestFailure {
+        switch self {
+        case .stopping: .unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)
+        case .denied(let reason): .invalid(reason)
+        }
+    }
+}

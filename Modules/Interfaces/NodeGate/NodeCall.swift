@@ -1,0 +1,64 @@
+import Coordinator
+import NIOCore
+import NodeCore
+
+/// A method of `NodeService` with its arguments, and the operation that the ``Gate`` sees for it. Only this file pairs
+/// the two, so an interface cannot describe one operation and perform another.
+package struct NodeCall<Answer: Sendable> {
+    typealias Begin = (any NodeService, @escaping @Sendable (Answer) -> Void) -> Void
+
+    let operation: ClientOperation
+    let begin: Begin
+
+    private init(_ kind: ClientOperation.Kind, of keys: ClientOperation.Keys? = nil, begin: @escaping Begin) {
+        operation = ClientOperation(kind, of: keys)
+        self.begin = begin
+    }
+
+    package static func list(_ request: ListRequest) -> Self where Answer == ListResponse {
+        Self(.list, of: .prefix(request.prefix)) { $0.list(request, completion: $1) }
+    }
+
+    package static func readiness() -> Self where Answer == Readiness {
+        Self(.readiness) { $0.readiness(completion: $1) }
+    }
+
+    package static func clusterStatus() -> Self where Answer == ClusterStatus {
+        Self(.status) { $0.clusterStatus(completion: $1) }
+    }
+
+    package static func knownStatus() -> Self where Answer == ClusterStatus {
+        Self(.status) { $0.knownStatus(completion: $1) }
+    }
+
+    package static func ringStatus() -> Self where Answer == RingStatus {
+        Self(.ring) { $0.ringStatus(completion: $1) }
+    }
+
+    package static func locate(_ key: ByteBuffer) -> Self where Answer == KeyLocation {
+        Self(.locate, of: .key(key)) { $0.locate(key, completion: $1) }
+    }
+
+    package static func explain(_ key: ByteBuffer) -> Self where Answer == KeyExplanation {
+        Self(.explain, of: .key(key)) { $0.explain(key, completion: $1) }
+    }
+
+    package static func plan(_ request: PlanRequest) -> Self where Answer == MembershipAnswer {
+        Self(.plan) { $0.plan(request, completion: $1) }
+    }
+
+    package static func commit(_ request: CommitRequest) -> Self where Answer == MembershipAnswer {
+        Self(.commit) { $0.commit(request, completion: $1) }
+    }
+
+    package static func repair(_ request: RepairRequest) -> Self where Answer == RepairStatus {
+        Self(request.action == nil ? .repairStatus : .repairAction) { $0.repair(request, completion: $1) }
+    }
+
+    package static func quarantine(_ request: QuarantineRequest) -> Self where Answer == QuarantinePage {
+        let keys = request.key.map { ClientOperation.Keys.key(ByteBuffer(bytes: $0)) } ?? .all
+        return Self(request.action == nil ? .quarantineListing : .quarantineAction, of: keys) {
+            $0.quarantine(request, completion: $1)
+        }
+    }
+}

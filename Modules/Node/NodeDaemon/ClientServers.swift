@@ -1,0 +1,45 @@
+import Logging
+import NodeCore
+import NodeHTTPAPI
+import NodeRedisAPI
+import NodeRuntime
+import NodeSettings
+import StateMachines
+
+/// Creates the servers of a process for HTTP and the Redis protocol. They share the node's gate, event loops, limit on
+/// clients, preparation of channels, tracer and clock.
+struct ClientServers {
+    let node: NodeServer
+    let configuration: DaemonConfiguration
+    let events: EventFeed
+    let logger: Logger
+
+    /// Returns the server for HTTP. `onListening` gets the bound port.
+    func http(at endpoint: Endpoint, onListening: @escaping @Sendable (Int) -> Void) -> HTTPApplication {
+        var settings = HTTPAPIConfiguration()
+        settings.allowedHosts =
+            [configuration.server.host, configuration.server.reachableHost] + configuration.allowedHosts
+        settings.allowedOrigins = configuration.allowedOrigins
+        settings.wallClock = { [node] in node.clusterTime() }
+        settings.metrics = { [node] in await node.metrics() }
+        settings.onRefusal = { [logger] in logger.warning("an HTTP request was refused: \($0)") }
+        settings.prepareChannel = configuration.server.prepareChannel
+        let api = HTTPAPI(
+            service: node.service, configuration: settings, connections: node.clients, tracer: node.tracer,
+            events: events, observer: { [node] in node.observers.observe(.http($0)) })
+        return api.application(host: endpoint.host, port: endpoint.port, on: node.group, onListening: onListening)
+    }
+
+    /// Returns the server for the Redis protocol. `onListening` gets the bound port.
+    func redis(at endpoint: Endpoint, onListening: @escaping @Sendable (Int) -> Void) -> RedisApplication {
+        var settings = RedisAPIConfiguration()
+        settings.advertised = configuration.advertisedRedisEndpoint
+        settings.warn = { [logger] in logger.warning("\($0)") }
+        settings.prepareChannel = configuration.server.prepareChannel
+        let api = RedisAPI(
+            service: node.service, configuration: settings, connections: node.clients,
+            wallClock: { [node] in node.clusterTime() }, tracer: node.tracer,
+            observer: { [node] in node.observers.observe(.redis($0)) })
+        return api.application(host: endpoint.host, port: endpoint.port, on: node.group, onListening: onListening)
+    }
+}

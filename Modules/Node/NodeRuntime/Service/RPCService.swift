@@ -1,0 +1,86 @@
+import Backup
+import Coordinator
+import Foundation
+import NIOCore
+import NodeCore
+import NodeGate
+import Ring
+import WireFormat
+
+/// Passes the requests about the cluster, and those of backups, from an RPC connection through the gate to the node.
+struct RPCService: Sendable {
+    let gate: Gate
+    /// Performs the operations that only RPC has.
+    private let node: LocalNodeService
+
+    init(of node: LocalNodeService, behind gate: Gate) {
+        self.gate = gate
+        self.node = node
+    }
+
+    /// Answers a request about the cluster, on any thread.
+    func answer(
+        _ request: ClusterRequest, ofPeer isPeer: Bool, completion: @escaping @Sendable (ByteBuffer) -> Void
+    ) throws(GateRefusal) {
+        let client = RequestContext(via: .rpc)
+        @Sendable func encode(_ value: any Encodable & Sendable) {
+            let encoder = JSONEncoder()
+            encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+            completion(ByteBuffer(bytes: (try? encoder.encode(value)) ?? Data()))
+        }
+        func perform<Answer: Encodable>(_ call: NodeCall<Answer>) throws(GateRefusal) {
+            try gate.perform(call, in: client) { encode($0) }
+        }
+        func perform<Value: Decodable, Answer: Encodable>(
+            _ json: ByteBuffer, as call: (Value) -> NodeCall<Answer>
+        ) throws(GateRefusal) {
+            guard let value = try? JSONDecoder().decode(Value.self, from: Data(json.readableBytesView)) else {
+                return encode(MembershipAnswer(.invalid, "the request is not the expected JSON"))
+            }
+            try perform(call(value))
+        }
+        switch request {
+        // A node that replaces a member asks this at its start. Nodes send none of the other requests.
+        case .cluster where isPeer: node.clusterStatus { encode($0) }
+        case .cluster: try perform(.clusterStatus())
+        case .ring: try perform(.ringStatus())
+        case .locate(let key): try perform(.locate(key))
+        case .explain(let key): try perform(.explain(key))
+        case .plan(let json): try perform(json, as: NodeCall<MembershipAnswer>.plan)
+        case .commit(let json): try perform(json, as: NodeCall<MembershipAnswer>.commit)
+        case .repair(let json): try perform(json, as: NodeCall<RepairStatus>.repair)
+        case .quarantine(let json): try perform(json, as: NodeCall<QuarantinePage>.quarantine)
+        case .list(let request):
+            try gate.perform(.list(request), in: client) { response in
+                var answer = ByteBuffer()
+                response.encode(into: &answer)
+                completion(answer)
+            }
+        case .routes(let known):
+            try gate.admit(ClientOperation(.ring), in: client)
+            node.readView { view in
+                var answer = ByteBuffer()
+                if known < view.ring.epoch { RoutingTable(view.ring).encode(into: &answer) }
+                completion(answer)
+            }
+        case .explainToken(let token):
+            try gate.admit(ClientOperation(.explain, of: .all), in: client)
+            node.explain(key: nil, token: token) { encode($0) }
+        case .stop:
+            try gate.admit(ClientOperation(.stop), in: client)
+            node.stopFormerMember { encode($0) }
+        }
+    }
+
+    /// Serves a request of a backup or a restore, and calls `completion` on any thread.
+    func serve(_ request: BackupRequest, completion: @escaping @Sendable (BackupResponse) -> Void) throws(GateRefusal) {
+        let operation: ClientOperation =
+            switch request.operation {
+            case .describe: ClientOperation(.status)
+            case .snapshot: ClientOperation(.backup, of: .all)
+            case .contexts, .merge, .quarantine: ClientOperation(.restore, of: .all)
+            }
+        try gate.admit(operation, in: RequestContext(via: .rpc))
+        node.backups.serve(request, completion: completion)
+    }
+}

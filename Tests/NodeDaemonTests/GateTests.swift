@@ -1,0 +1,115 @@
+import ClusterClient
+import FoundationEssentials
+import NIOCore
+import NodeCore
+import NodeGate
+import NodeRuntime
+import Synchronization
+import Testing
+
+@testable import Toystore
+
+/// A policy that records what it is asked.
+private final class RecordingPolicy: Sendable {
+    typealias Entry = (operation: ClientOperation, context: RequestContext)
+
+    let refusal = Mutex<GateRefusal?>(nil)
+    private let entries = Mutex<[Entry]>([])
+
+    /// Returns what was recorded since the last call.
+    func take() -> [Entry] {
+        entries.withLock { entries in
+            defer { entries = [] }
+            return entries
+        }
+    }
+
+    func install(in configuration: inout ServerConfiguration) {
+        configuration.policy = { operation, context in
+            self.entries.withLock { $0.append((operation, context)) }
+            return self.refusal.withLock { $0 }
+        }
+    }
+}
+
+@Suite(.timeLimit(.minutes(2))) struct GateTests {
+    private let policy = RecordingPolicy()
+
+    /// One member reads directly for the embedding program. Two forward and replicate, and share the policy.
+    @Test(arguments: [1, 2])
+    func `every operation of a client passes once, and nothing that nodes send each other`(members: Int) async throws {
+        try await ServedNode.run(members: members, configure: policy.install) { node in
+            #expect(policy.take().isEmpty, "a join is not an operation of a client")
+            for visit in Visit.all {
+                try await node.embedded.put("old", for: "k")
+                _ = policy.take()
+                let start = NIODeadline.now()
+                let answer = try await visit.run(node)
+                let (entries, time) = (policy.take(), start...NIODeadline.now())
+                let comment: Comment = "\(visit.interface) \(visit.name): \(answer.prefix(300))"
+                #expect(entries.count == visit.operations.count, comment)
+                #expect(Set(entries.map(\.operation)) == Set(visit.operations), comment)
+                for (_, context) in entries {
+                    #expect(context.interface == visit.interface && time.contains(context.arrival), comment)
+                    #expect(context.principal == (visit.interface == .embedded ? .program : .anonymous), comment)
+                }
+            }
+        }
+    }
+
+    @Test func `each interface reports a refusal, and the operation has no effect`() async throws {
+        try await ServedNode.run(configure: policy.install) { node in
+            try await node.embedded.put("old", for: "k")
+            policy.refusal.withLock { $0 = .denied("not today") }
+            for visit in Visit.all {
+                let answer = try await visit.run(node)
+                let isRefused = answer.contains(visit.name.hasPrefix("HEAD") ? "403 Forbidden" : "not today")
+                #expect(isRefused == !visit.operations.isEmpty, "\(visit.interface) \(visit.name): \(answer)")
+            }
+            let response = try await node.http("PUT /v1/kv/k")
+            #expect(response.hasPrefix("HTTP/1.1 403 ") && response.contains(#""outcome":"not-applied""#))
+            #expect(try await node.redis("SET k 1") == "-ERR not today\r\n+OK\r\n")
+            policy.refusal.withLock { $0 = nil }
+            #expect(try await node.embedded.get("k").values.map(\.text) == ["old"])
+            #expect(try await node.embedded.status().members[0].load?.puts == 1)
+        }
+    }
+
+    @Test func `a closed gate refuses the operations on data at every interface, and no others`() async throws {
+        try await ServedNode.run(configure: policy.install) { node in
+            node.embedded.server.gate.close()
+            for visit in Visit.all {
+                let answer = try await visit.run(node)
+                let isRefused = answer.contains("0 can be reached") || answer == "\(ClientFailure.closed)"
+                let isOnData = visit.operations.contains { [.get, .put, .delete, .list].contains($0.kind) }
+                #expect(isRefused == isOnData, "\(visit.interface) \(visit.name): \(answer.prefix(300))")
+            }
+            #expect(try await node.http("GET /v1/kv/k").hasPrefix("HTTP/1.1 503 "))
+            #expect(try await node.redis("GET k").hasPrefix("-CLUSTERDOWN "))
+        }
+    }
+
+    @Test func `a stop closes the gate`() async throws {
+        let node = try await ToystoreNode.start(.inMemory(), logger: ServedNode.logger)
+        await node.stop()
+        #expect(throws: GateRefusal.stopping) {
+            try node.server.gate.admit(Visit.operation(.put), in: RequestContext(via: .rpc))
+        }
+    }
+
+    @Test func `the visits have every kind of operation, and every route of HTTP`() async throws {
+        #expect(Set(Visit.all.flatMap(\.operations).map(\.kind)) == Set(ClientOperation.Kind.allCases))
+        struct Document: Decodable {
+            struct Path: Decodable {}
+            var paths: [String: Path]
+        }
+        try await ServedNode.run(configure: policy.install) { node in
+            let body = try await node.http("GET /openapi.json").drop { $0 != "{" }
+            let routes = try JSONDecoder().decode(Document.self, from: Data(body.utf8)).paths.keys
+            let visited = Visit.all.filter { $0.interface == .http }.map { visit in
+                String(visit.name.drop { $0 != "/" }.prefix { $0 != "?" })
+            }
+            #expect(Set(routes.map { $0.replacing("{key}", with: "k") }) == Set(visited))
+        }
+    }
+}

@@ -1,0 +1,99 @@
+import Logging
+import NIOCore
+import NIOPosix
+import NodeHTTPAPI
+import NodeRedisAPI
+import NodeRuntime
+import NodeSettings
+import RPC
+import StateMachines
+import Testing
+import WireFormat
+
+@testable import NodeDaemon
+@testable import Toystore
+
+/// A node in memory with all of its interfaces, connected as in `toystore-node`, on ports that the system chooses.
+struct ServedNode {
+    static let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+
+    let embedded: ToystoreNode
+    let httpPort: Int
+    let redisPort: Int
+
+    /// Runs a test with the first node of a cluster of `members`, all of which are configured alike.
+    static func run(
+        members: Int = 1, configure: (inout ServerConfiguration) -> Void, _ body: (ServedNode) async throws -> Void
+    ) async throws {
+
+        var configuration = DaemonConfiguration()
+        configuration.server = try .inMemory()
+        (configuration.server.partitions, configuration.server.eventLoops) = (64, 2)
+        configure(&configuration.server)
+        var nodes: [ToystoreNode] = []
+        for _ in 0..<members {
+            nodes.append(try await .start(configuration.server, logger: logger))
+            try await nodes.last?.whenServing()
+            configuration.server.seeds = [nodes[0].server.endpoint]
+        }
+        let servers = ClientServers(
+            node: nodes[0].server, configuration: configuration, events: EventFeed(), logger: logger)
+        let (bound, report) = AsyncStream.makeStream(of: Int.self)
+        var ports = bound.makeAsyncIterator()
+        let anyPort = Endpoint(host: "127.0.0.1", port: 0)
+        let http = Task { try await servers.http(at: anyPort) { report.yield($0) }.run() }
+        let httpPort = try #require(await ports.next())
+        let redis = Task { try await servers.redis(at: anyPort) { report.yield($0) }.run() }
+        let redisPort = try #require(await ports.next())
+        do {
+            try await body(ServedNode(embedded: nodes[0], httpPort: httpPort, redisPort: redisPort))
+        } catch {
+            Issue.record(error)
+        }
+        for task in [http, redis] {
+            task.cancel()
+            try await task.value
+        }
+        for node in nodes { await node.stop() }
+    }
+
+    /// Sends a request whose line begins with `start`, and returns the whole response.
+    func http(_ start: String, fields: String = "", body: String = "") async throws -> String {
+        try await Self.exchange(
+            "\(start) HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\n\(fields)"
+                + "Content-Length: \(body.utf8.count)\r\n\r\n\(body)", at: httpPort)
+    }
+
+    /// Sends an inline command, and returns its reply, followed by that of `QUIT`.
+    func redis(_ command: String) async throws -> String {
+        try await Self.exchange("\(command)\r\nQUIT\r\n", at: redisPort)
+    }
+
+    /// Sends the request that `encode` writes, and returns the response.
+    func rpc(_ kind: FrameKind, asPeer: Bool = false, _ encode: (inout ByteBuffer) -> Void) async throws -> Frame {
+        let hello = try Hello(role: asPeer ? .peer : .client, nodeID: NodeID(high: 7, low: 7), clusterName: "toystore")
+        let connection = try await RPCClientConnection.connect(
+            to: embedded.server.endpoint, with: PeerDialer(as: hello), on: MultiThreadedEventLoopGroup.singleton.next())
+        var payload = ByteBuffer()
+        encode(&payload)
+        let response = try await connection.call(kind, payload: payload, timeout: .seconds(30))
+        await connection.close()
+        return response
+    }
+
+    /// Sends text, and returns all that the node sends until it closes the connection.
+    private static func exchange(_ text: String, at port: Int) async throws -> String {
+        let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
+            .connect(host: "127.0.0.1", port: port) { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try NIOAsyncChannel<ByteBuffer, ByteBuffer>(wrappingChannelSynchronously: channel)
+                }
+            }
+        return try await channel.executeThenClose { inbound, outbound in
+            try await outbound.write(ByteBuffer(string: text))
+            var answer = ByteBuffer()
+            for try await bytes in inbound { answer.writeImmutableBuffer(bytes) }
+            return String(buffer: answer)
+        }
+    }
+}

@@ -1,0 +1,183 @@
+import AsyncNodeService
+import Backup
+import Causality
+import ClusterClient
+import Coordinator
+import NIOCore
+import NodeCore
+import NodeGate
+import NodeRuntime
+import Ring
+import StateMachines
+import WireFormat
+
+@testable import Toystore
+
+/// A request at one interface, and the operations that the gate has to see for it.
+struct Visit: Sendable {
+    let name: String
+    let interface: ClientInterface
+    /// In any order.
+    let operations: [ClientOperation]
+    /// Sends the request, and returns the answer or the failure as text.
+    let run: @Sendable (ServedNode) async throws -> String
+}
+
+// The key "k" has a value before each visit.
+extension Visit {
+    private static let key = ByteBuffer(string: "k")
+    private static let get = Request.get(GetRequest(key: key))
+    private static let put = Request.put(PutRequest(key: key, content: .value(key, contentType: "")))
+    private static let delete = Request.put(PutRequest(key: key, content: .tombstone))
+
+    static let all = overHTTP + overRedis + overRPC + embedded
+
+    static func operation(_ kind: ClientOperation.Kind, of key: String = "k") -> ClientOperation {
+        ClientOperation(kind, of: .key(ByteBuffer(string: key)))
+    }
+
+    private static let listing = ClientOperation(.list, of: .prefix(key))
+
+    private static let overHTTP: [Visit] = [
+        http("GET /v1/kv/k", [operation(.get)]),
+        http("PUT /v1/kv/k", body: "1", [operation(.put)]),
+        http("DELETE /v1/kv/k", [operation(.delete)]),
+        http(
+            "POST /v1/kv:batch",
+            body: #"[{"op":"get","key":"a"},{"op":"put","key":"k","value":"AA=="},{"op":"delete","key":"b"}]"#,
+            [operation(.get, of: "a"), operation(.put), operation(.delete, of: "b")]),
+        http("GET /v1/keys?prefix=k", [listing]),
+        http("GET /v1/keys?prefix=k", fields: "Accept: application/x-ndjson\r\n", [listing]),
+        http("GET /v1/cluster", [.init(.status)]),
+        http("POST /v1/cluster/plan", body: #"{"changes":[]}"#, [.init(.plan)]),
+        http("POST /v1/cluster/commit", body: #"{"plan":"?"}"#, [.init(.commit)]),
+        http("POST /v1/cluster/cancel", body: #"{"leave":"nobody"}"#, [.init(.plan)]),
+        http("GET /v1/ring", [.init(.ring)]),
+        http("GET /v1/repair", [.init(.repairStatus)]),
+        http("POST /v1/repair", [.init(.repairAction)]),
+        http("GET /v1/locate/k", [operation(.locate)]),
+        http("GET /v1/explain/k", [operation(.explain)]),
+        http("GET /v1/quarantine", [.init(.quarantineListing, of: .all)]),
+        http("POST /v1/quarantine/k?action=discard", [operation(.quarantineAction)]),
+        http("GET /metrics", [.init(.metrics)]),
+        http("GET /readyz", [.init(.readiness)]),
+        http("HEAD /v1/events", [.init(.events)]),
+        http("GET /healthz", []),
+        http("GET /", []),
+        http("GET /openapi.json", []),
+    ]
+
+    private static let overRedis: [Visit] = [
+        redis("GET k", [operation(.get)]),
+        redis("SET k 1", [operation(.put)]),
+        redis("DEL k", [operation(.get), operation(.delete)]),
+        redis("MGET a k", [operation(.get, of: "a"), operation(.get)]),
+        redis("SCAN 0 MATCH k*", [listing]),
+        redis("DBSIZE", [.init(.status)]),
+        redis("INFO keyspace", [.init(.status)]),
+        redis("CLUSTER SLOTS", [.init(.status)]),
+        redis("PING", []),
+    ]
+
+    private static let overRPC: [Visit] = [
+        rpc(get, operation(.get)),
+        rpc(put, operation(.put)),
+        rpc(delete, operation(.delete)),
+        rpc(.list(ListRequest(prefix: key)), listing),
+        rpc(.cluster, .init(.status)),
+        rpc(.ring, .init(.ring)),
+        rpc(.routes(after: .zero), .init(.ring)),
+        rpc(.locate(key: key), operation(.locate)),
+        rpc(.explain(key: key), operation(.explain)),
+        rpc(.explainToken(1), .init(.explain, of: .all)),
+        rpc(.plan(ByteBuffer(string: #"{"changes":[]}"#)), .init(.plan)),
+        rpc(.commit(ByteBuffer(string: #"{"plan":"?"}"#)), .init(.commit)),
+        rpc(.stop, .init(.stop)),
+        rpc(.repair(ByteBuffer(string: #"{"local":true}"#)), .init(.repairStatus)),
+        rpc(.repair(ByteBuffer(string: #"{"local":true,"action":"resume"}"#)), .init(.repairAction)),
+        rpc(.quarantine(ByteBuffer(string: #"{"from":0}"#)), .init(.quarantineListing, of: .all)),
+        rpc(.quarantine(ByteBuffer(string: #"{"from":0,"action":"restore"}"#)), .init(.quarantineAction, of: .all)),
+        backup(.describe, .init(.status)),
+        backup(.snapshot(1, .release), .init(.backup, of: .all)),
+        backup(.contexts([key]), .init(.restore, of: .all)),
+        backup(.merge([], readUnder: nil), .init(.restore, of: .all)),
+        backup(.quarantine([]), .init(.restore, of: .all)),
+        rpc("statistics", .statistics, [.init(.status)]) { StatisticsRequest().encode(into: &$0) },
+        rpc("statistics for a peer", .statistics, asPeer: true, []) { StatisticsRequest().encode(into: &$0) },
+        rpc("status for a peer", .query, asPeer: true, []) { ClusterRequest.cluster.encode(into: &$0) },
+        rpc("a client's put from a peer", .request, asPeer: true, [operation(.put)]) { put.encode(into: &$0) },
+        rpc("a client's query from a peer", .query, asPeer: true, [.init(.stop)]) {
+            ClusterRequest.stop.encode(into: &$0)
+        },
+    ]
+
+    private static let embedded: [Visit] = [
+        call("get", operation(.get)) { try await $0.get("k") },
+        call("put", operation(.put)) { try await $0.put("1", for: "k") },
+        call("delete", operation(.delete)) { try await $0.delete("k") },
+        call("list", listing) { try await $0.perform(ListRequest(prefix: key)) },
+        call("status", .init(.status)) { try await $0.status() },
+        call("ring", .init(.ring)) { try await $0.ring() },
+        call("locate", operation(.locate)) { try await $0.locate("k") },
+        call("plan", .init(.plan)) { try await $0.plan([]) },
+        call("commit", .init(.commit)) {
+            try await $0.commit(ChangePlan(plan: "?", changes: [], failuresTolerated: 0))
+        },
+        call("service: put", operation(.put)) { try await $0.server.service.serve(put) },
+        call("service: list", listing) { try await $0.server.service.list(ListRequest(prefix: key)) },
+        call("service: readiness", .init(.readiness)) { try await $0.server.service.readiness() },
+        call("service: plan", .init(.plan)) { try await $0.server.service.plan(PlanRequest(changes: [])) },
+        call("service: commit", .init(.commit)) { try await $0.server.service.commit(CommitRequest(plan: "?")) },
+        call("service: quarantine", .init(.quarantineListing, of: .all)) {
+            try await $0.server.service.quarantine(QuarantineRequest())
+        },
+    ]
+
+    private static func http(
+        _ start: String, fields: String = "", body: String = "", _ operations: [ClientOperation]
+    ) -> Visit {
+        Visit(name: start, interface: .http, operations: operations) {
+            try await $0.http(start, fields: fields, body: body)
+        }
+    }
+
+    private static func redis(_ command: String, _ operations: [ClientOperation]) -> Visit {
+        Visit(name: command, interface: .redis, operations: operations) { try await $0.redis(command) }
+    }
+
+    private static func rpc(
+        _ name: String, _ kind: FrameKind, asPeer: Bool = false, _ operations: [ClientOperation],
+        encode: @escaping @Sendable (inout ByteBuffer) -> Void
+    ) -> Visit {
+        Visit(name: name, interface: .rpc, operations: operations) { node in
+            let frame = try await node.rpc(kind, asPeer: asPeer, encode)
+            var payload = frame.payload
+            return frame.flags.contains(.failure) ? "\(try RequestFailure(decoding: &payload))" : "answered"
+        }
+    }
+
+    private static func rpc(_ request: Request, _ operation: ClientOperation) -> Visit {
+        rpc("\(operation.kind)", .request, [operation]) { request.encode(into: &$0) }
+    }
+
+    private static func rpc(_ request: ClusterRequest, _ operation: ClientOperation) -> Visit {
+        rpc("\(request)", .query, [operation]) { request.encode(into: &$0) }
+    }
+
+    private static func backup(_ request: BackupRequest.Operation, _ operation: ClientOperation) -> Visit {
+        rpc("\(request)", .backup, [operation]) { BackupRequest(request, to: .zero).encode(into: &$0) }
+    }
+
+    private static func call(
+        _ name: String, _ operation: ClientOperation,
+        _ body: @escaping @Sendable (ToystoreNode) async throws -> any Sendable
+    ) -> Visit {
+        Visit(name: name, interface: .embedded, operations: [operation]) { node in
+            do {
+                return "\(try await body(node.embedded))"
+            } catch {
+                return "\(error)"
+            }
+        }
+    }
+}
