@@ -1,7 +1,7 @@
 import NIOCore
 import NodeCore
 
-/// Who asks for an operation, through which interface, and since when. The operations of a batch share one context.
+/// The caller of an operation, its interface, and its time of arrival. The operations of a batch share one context.
 package struct RequestContext: Hashable, Sendable {
     /// The party on whose behalf an operation runs.
     package enum Principal: Hashable, Sendable {
@@ -11,7 +11,7 @@ package struct RequestContext: Hashable, Sendable {
         case anonymous
     }
 
-    /// Who asks.
+    /// The caller.
     package let principal: Principal
     /// How the request has reached the node.
     package let interface: ClientInterface
