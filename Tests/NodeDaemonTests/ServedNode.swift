@@ -71,7 +71,8 @@ struct ServedNode {
 
     /// Sends the request that `encode` writes, and returns the response.
     func rpc(_ kind: FrameKind, asPeer: Bool = false, _ encode: (inout ByteBuffer) -> Void) async throws -> Frame {
-        let hello = try Hello(role: asPeer ? .peer : .client, nodeID: NodeID(high: 7, low: 7), clusterName: "toystore")
+        let id = asPeer ? NodeID(high: 7, low: 7) : .zero
+        let hello = try Hello(role: asPeer ? .peer : .client, nodeID: id, clusterName: "toystore")
         let connection = try await RPCClientConnection.connect(
             to: embedded.server.endpoint, with: PeerDialer(as: hello), on: MultiThreadedEventLoopGroup.singleton.next())
         var payload = ByteBuffer()

@@ -40,7 +40,8 @@ struct EventTests {
         feed.observe(.awaitsHolders(names: ["a\n\nevent: b"]))
         feed.observe(.notPersisted)
         let subscriber = EventFeed.Subscriber(wantsStatus: false) { _ in }
-        let stream = try #require(feed.subscribe(subscriber, to: FakeNode(), limits: HTTPAPIConfiguration()))
+        let source = try Gate(before: FakeNode()).admitSubscriber(in: RequestContext(via: .http))
+        let stream = try #require(feed.subscribe(subscriber, to: source, limits: HTTPAPIConfiguration()))
         #expect(
             String(buffer: stream.beginning) == """
                 retry: 2000
@@ -121,17 +122,18 @@ struct EventTests {
         let (statuses, input) = AsyncStream.makeStream(of: ByteBuffer.self)
         var received = statuses.makeAsyncIterator()
         let subscriber = EventFeed.Subscriber(wantsStatus: true) { input.yield($0) }
+        let source = try Gate(before: node).admitSubscriber(in: RequestContext(via: .http))
 
-        let first = try #require(feed.subscribe(subscriber, to: node, limits: limits))
+        let first = try #require(feed.subscribe(subscriber, to: source, limits: limits))
         let status = String(buffer: try #require(await received.next()))
         #expect(status.hasPrefix("event: status\ndata: {\"cluster\":{\"cluster\":\"toys\""))
-        let second = try #require(feed.subscribe(subscriber, to: node, limits: limits))
+        let second = try #require(feed.subscribe(subscriber, to: source, limits: limits))
         #expect(String(buffer: second.beginning).hasSuffix(status))
         #expect(node.withState { $0.statusRequests } == 1)
 
         feed.unsubscribe(first.subscription)
         feed.unsubscribe(second.subscription)
-        let third = try #require(feed.subscribe(subscriber, to: node, limits: limits))
+        let third = try #require(feed.subscribe(subscriber, to: source, limits: limits))
         try #require(String(buffer: third.beginning) == "retry: 2000\n\n")
         _ = await received.next()
         #expect(node.withState { $0.statusRequests } == 2)
