@@ -10,7 +10,7 @@ build=$(dirname "$node_program")
 new_port
 start node --port "$port" --engine memory
 says node '^ready ' 60
-PYTHONPATH=$root/tools/lib/promises python3 "$root/Tests/BlackBox/promises/self_test.py" "$folder" "$build" "$port" ||
-    fail "the check itself is wrong"
 python3 "$root/tools/lib/promises" "$root" "$build" "$port" "$root"/Tests/EarlierReleases/*/promises.txt.gz ||
     fail "what was released must keep working; Tests/README.md says what a change may do"
+PYTHONPATH=$root/tools/lib/promises python3 "$root/Tests/BlackBox/promises/self_test.py" "$folder" "$build" "$port" ||
+    fail "the check itself is wrong"
