@@ -30,7 +30,7 @@ struct Candidates: Sendable {
         }
         zoneCount = numbers.count
         balancesWeights =
-            weights.min() != weights.max() && members.allSatisfy { Release.balancesWeights($0.softwareVersion) }
+            weights.min() != weights.max() && members.allSatisfy { $0.supports(.balancedWeights) }
         // If each zone has owners of every partition, members compete only within their zone.
         let contests = (1...configuration.replicas).contains(zoneCount) ? zoneCount : 1
         let winners = balancesWeights ? (configuration.replicas + contests - 1) / contests : 1

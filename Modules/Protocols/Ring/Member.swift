@@ -36,7 +36,8 @@ public struct Member: Hashable, Sendable, Identifiable {
     public var zone: String
     /// The member's share of the data relative to the others', within ``weightLimits``.
     public var weight: UInt32
-    /// The release that the member runs, at most 64 bytes.
+    /// The release that the member runs, at most 64 bytes. Build metadata after a `+` announces what the member can do
+    /// beyond that release.
     public var softwareVersion: String
     /// The partitions of which the member has a complete copy.
     public var holdings: PartitionSet
@@ -63,6 +64,9 @@ public struct Member: Hashable, Sendable, Identifiable {
     public static let bootIDLimit = 8
     /// The greatest version, 2^48 − 1, so that the measure of a whole membership fits into 64 bits.
     public static let versionLimit: UInt64 = (1 << 48) - 1
+
+    /// The ``softwareVersion`` of a node that runs this build.
+    package static let ownSoftwareVersion = Capabilities.own.announcement(by: Release.version)
 
     /// Creates a member's first record. Use ``check()`` if texts or weights come from outside.
     public init(

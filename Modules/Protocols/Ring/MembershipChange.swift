@@ -89,7 +89,7 @@ extension Membership {
         guard let record = self[change.member], record.effectiveState.isInRing else { return .notAMember }
         if record.directive.kind == .remove, change != .remove(record.id) { return .beingRemoved }
         switch change {
-        case .leave(let id): return Release.readsExtensions(record.softwareVersion) ? nil : .oldRelease(id)
+        case .leave(let id): return record.supports(.directives) ? nil : .oldRelease(id)
         case .setWeight, .setZone: return record.effectiveState == .leaving ? .leaving : oldRelease()
         case .admit: return record.effectiveState == .waiting ? oldRelease() : .notWaiting
         case .stay, .remove: return nil
@@ -121,9 +121,7 @@ extension Membership {
     /// Returns a member in the ring that runs a release before 0.2, or `nil` if there is none. It cannot read records
     /// of members that wait, or with weights, zones and replacements that operators have chosen.
     public func oldMember(except exception: NodeID? = nil) -> Member? {
-        records.first {
-            $0.effectiveState.isInRing && !Release.readsExtensions($0.softwareVersion) && $0.id != exception
-        }
+        records.first { $0.effectiveState.isInRing && !$0.supports(.directives) && $0.id != exception }
     }
 }
 

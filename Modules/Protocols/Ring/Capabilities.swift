@@ -1,0 +1,101 @@
+import StateMachines
+
+/// What a member can do that some other member may not. A feature asks for its own capability, never for a release.
+///
+/// A member announces its capabilities in ``Member/softwareVersion``. The release implies those that it had when it was
+/// published. Further ones follow as build metadata of Semantic Versioning, with their bits in hexadecimal:
+/// `0.3.0+caps800`. The module's page says why they are there.
+package struct Capabilities: OptionSet, Hashable, Sendable {
+    package let rawValue: UInt64
+
+    package init(rawValue: UInt64) {
+        self.rawValue = rawValue
+    }
+
+    // A bit keeps its meaning for good, because members announce it.
+
+    /// Skips fields that it does not know at the end of a message (`ExtensionTag`).
+    package static let extensionFields = Self(rawValue: 1 << 0)
+    /// Keeps to the lease of a forwarded write, and reports the dots that a write has not seen.
+    package static let leases = Self(rawValue: 1 << 1)
+    /// Leaves out of a pull what the requesting node has already.
+    package static let knownEntries = Self(rawValue: 1 << 2)
+    /// Leaves on request, and reads the weights, zones, admissions and replacements that operators have chosen.
+    package static let directives = Self(rawValue: 1 << 3)
+    /// Keeps the loads of members with unequal weights near their shares.
+    package static let balancedWeights = Self(rawValue: 1 << 4)
+    /// Compares its copies with those of other owners, and takes operators' commands about repair and reaping.
+    package static let antiEntropy = Self(rawValue: 1 << 5)
+    /// Takes part in rounds of reaping.
+    package static let reaping = Self(rawValue: 1 << 6)
+    /// Scans its keys for a listing.
+    package static let listing = Self(rawValue: 1 << 7)
+    /// Describes its copy of a key for an operator.
+    package static let explanation = Self(rawValue: 1 << 8)
+    /// Sends partitions in the order of its log.
+    package static let bulkCopy = Self(rawValue: 1 << 9)
+    /// Answers an offer that has only a digest.
+    package static let offerDigests = Self(rawValue: 1 << 10)
+
+    /// What release 0.2 and all later ones imply.
+    package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
+    /// What release 0.3 and all later ones imply in addition.
+    package static let sinceRelease3: Self = [
+        .balancedWeights, .antiEntropy, .reaping, .listing, .explanation, .bulkCopy, .offerDigests,
+    ]
+    /// What this build can do. A new capability is added here, and not to what a release implies.
+    package static let own: Self = [.sinceRelease2, .sinceRelease3]
+}
+
+extension Capabilities {
+    /// Releases up to 0.3 split a version at dots and hyphens, so the metadata has neither.
+    private static let marker = "caps"
+
+    /// Reads the capabilities of a software version, including those that this build does not know. Text that is not a
+    /// version implies none, and other build metadata announces none.
+    package init(announcedIn version: String) {
+        // Each view asks this for every member, and nearly all of them run this build.
+        guard version != Member.ownSoftwareVersion else {
+            self = .own
+            return
+        }
+        self = Self.implied(by: version)
+        let parts = version.split(separator: "+", maxSplits: 1)
+        if parts.count == 2, parts[1].hasPrefix(Self.marker),
+            let bits = UInt64(parts[1].dropFirst(Self.marker.count), radix: 16)
+        {
+            formUnion(Self(rawValue: bits))
+        }
+    }
+
+    /// Returns the software version with which a node of a release announces these capabilities.
+    package func announcement(by release: String) -> String {
+        let further = subtracting(.implied(by: release))
+        return further.isEmpty ? release : "\(release)+\(Self.marker)\(String(further.rawValue, radix: 16))"
+    }
+
+    /// Returns why a feature that needs these capabilities at some members is refused, in a sentence that names those
+    /// to upgrade; `nil` if all of them have the capabilities. Members that have left or were removed do not count.
+    package func refusal(by members: some Sequence<Member>) -> String? {
+        let names = members.filter { $0.effectiveState.isInRing && !$0.supports(self) }.map(\.name).sorted()
+        guard !names.isEmpty else { return nil }
+        return names.count == 1
+            ? "\(names[0]) runs a release that does not support this: upgrade it first"
+            : "\(names.joined(separator: ", ")) run releases that do not support this: upgrade them first"
+    }
+
+    private static func implied(by version: String) -> Self {
+        guard Release.readsExtensions(version) else { return [] }
+        return Release.comparesCopies(version) ? [.sinceRelease2, .sinceRelease3] : .sinceRelease2
+    }
+}
+
+extension Member {
+    /// What the member can do.
+    package var capabilities: Capabilities { Capabilities(announcedIn: softwareVersion) }
+
+    /// Returns whether the member has all of some capabilities.
+    package func supports(_ needed: Capabilities) -> Bool {
+        capabilities.isSuperset(of: needed)
+    }
+}

@@ -1,0 +1,63 @@
+import Ring
+import StateMachines
+import Testing
+
+@Suite struct CapabilitiesTests {
+    /// A capability of a later build.
+    private let later = Capabilities(rawValue: 1 << 63)
+    private let released: Capabilities = [.sinceRelease2, .sinceRelease3]
+
+    private func member(_ number: UInt64, _ version: String) -> Member {
+        var member = makeMember(makeID(number))
+        (member.name, member.softwareVersion) = ("n\(number)", version)
+        return member
+    }
+
+    @Test func `a member that announces nothing has what its release implies`() {
+        let found = ["", "x+caps", "0.1.9", "0.2.0", "0.3.0", "0.3.1-beta.1", "1.0.0"].map {
+            Capabilities(announcedIn: $0).rawValue
+        }
+        #expect(found == [0, 0, 0, 0xf, 0x7ff, 0x7ff, 0x7ff])
+    }
+
+    @Test(arguments: ["0.3.0", "0.4.0-beta.1"])
+    func `further capabilities need no new release, and leave the release readable`(release: String) {
+        let version = released.union(later).announcement(by: release)
+        #expect(version == release + "+caps8000000000000000")
+        #expect(Capabilities(announcedIn: version) == released.union(later))
+        #expect(Release.readsExtensions(version) && Release.comparesCopies(version) && Release.balancesWeights(version))
+        #expect(released.announcement(by: release) == release)
+    }
+
+    @Test(arguments: ["+800", "+caps", "+capsule", "+caps10000000000000800", "+build+caps800"])
+    func `other build metadata announces nothing`(metadata: String) {
+        #expect(Capabilities(announcedIn: "0.3.0" + metadata) == released)
+    }
+
+    @Test func `all capabilities fit into a record`() throws {
+        try member(1, Capabilities(rawValue: .max).announcement(by: Release.version)).check()
+    }
+
+    @Test func `an announcement travels in the record, and ends with a start of an earlier build`() throws {
+        var membership = Membership([member(1, released.union(later).announcement(by: "0.3.0"))])
+        var bytes = ByteBuffer()
+        membership.encode(into: &bytes)
+        var peers = try Membership(decoding: &bytes)
+        #expect(peers[makeID(1)]?.supports(later) == true)
+        membership.restart(makeID(1), bootID: 1, wasPublished: true) { $0.softwareVersion = "0.3.0" }
+        peers.merge(membership)
+        #expect(peers[makeID(1)]?.supports(later) == false)
+    }
+
+    @Test func `a refusal names the members to upgrade, but not former ones`() {
+        var members = [member(3, "0.1.0"), member(1, "0.3.0"), member(2, "0.2.0"), member(4, "0.1.0")]
+        members[3].state = .left
+        #expect(
+            Capabilities.leases.refusal(by: members) == "n3 runs a release that does not support this: upgrade it first"
+        )
+        #expect(
+            Capabilities([.leases, .listing]).refusal(by: members)
+                == "n2, n3 run releases that do not support this: upgrade them first")
+        #expect(Capabilities.leases.refusal(by: members.dropFirst()) == nil)
+    }
+}
