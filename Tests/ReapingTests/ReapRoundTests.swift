@@ -25,23 +25,23 @@ func survey(_ generation: UInt64, _ condition: StoreSurvey.Condition = .sound) -
     private static let polls = [0, 2, 3, 4, 5, 6]
 
     /// Runs a round among members of generation 10. `change` can alter the answer of one member in one step.
-    private func run(step wanted: Int = -1, at member: Int = 3, _ change: (inout HandoffResponse) -> Void = { _ in })
+    private func run(step wanted: Int = -1, at member: Int = 3, _ change: (inout ReapAnswer?) -> Void = { _ in })
         -> (dropped: [Entry], generation: UInt64, blockers: Set<NodeID>)
     {
         var round = ReapRound(entries, view: view, highest: .first, configuration: ReapConfiguration())
         var (dropped, generation) = ([Entry](), UInt64(10))
         for step in 0..<20 where !round.isOver {
-            let answers: [Inquiry.Answer] = round.requests.map { node, request in
-                var response = HandoffResponse.wanted([])
+            let answers: [ReapRound.Reply] = round.requests.map { node, request in
+                var response: ReapAnswer? = .unconfirmed([])
                 if case .poll(let next, let since) = request {
                     #expect(since == (step == 0 ? .max : 100 * node.low))
                     #expect(next.number <= generation + 1)
                     generation = max(generation, next.number)
                     var state = survey(generation)
                     state.sequence = 100 * node.low + UInt64(step)
-                    response = .inspected(.surveyed(state))
+                    response = .surveyed(state)
                 } else if case .drop(let entries) = request {
-                    (dropped, response) = (entries, .delivered)
+                    (dropped, response) = (entries, .dropped)
                 }
                 if step == wanted, node == nodes[member] { change(&response) }
                 return (node, response)
@@ -52,11 +52,11 @@ func survey(_ generation: UInt64, _ condition: StoreSurvey.Condition = .sound) -
         return (dropped, generation, round.blockers)
     }
 
-    private func surveyed(_ change: @escaping (inout StoreSurvey) -> Void) -> (inout HandoffResponse) -> Void {
+    private func surveyed(_ change: @escaping (inout StoreSurvey) -> Void) -> (inout ReapAnswer?) -> Void {
         { response in
-            guard case .inspected(.surveyed(var state)) = response else { return }
+            guard case .surveyed(var state) = response else { return }
             change(&state)
-            response = .inspected(.surveyed(state))
+            response = .surveyed(state)
         }
     }
 
@@ -67,8 +67,8 @@ func survey(_ generation: UInt64, _ condition: StoreSurvey.Condition = .sound) -
 
     @Test(arguments: polls)
     func `a member that cannot vouch for its store ends the round`(step: Int) {
-        let flaws: [(inout HandoffResponse) -> Void] = [
-            { $0 = .failed }, { $0 = .differentView(.zero) }, surveyed { $0.condition = .incomplete },
+        let flaws: [(inout ReapAnswer?) -> Void] = [
+            { $0 = nil }, { $0 = .dropped }, surveyed { $0.condition = .incomplete },
             surveyed { $0.condition = .suspended }, surveyed { $0.incidents = 1 },
             surveyed { $0.generation = ReapGeneration(8) }, surveyed { $0.used = .none(of: 4) },
         ]
@@ -91,8 +91,8 @@ func survey(_ generation: UInt64, _ condition: StoreSurvey.Condition = .sound) -
 
     @Test(arguments: 0..<3)
     func `a key leaves the round if an owner does not confirm it`(owner: Int) {
-        #expect(run(step: 1, at: owner) { $0 = .wanted([1]) } == ([entries[0]], 14, [nodes[owner]]))
-        for response in [HandoffResponse.wanted([0, 1]), .wanted([2]), .failed] {
+        #expect(run(step: 1, at: owner) { $0 = .unconfirmed([1]) } == ([entries[0]], 14, [nodes[owner]]))
+        for response in [ReapAnswer.unconfirmed([0, 1]), .unconfirmed([2]), nil] {
             #expect(run(step: 1, at: owner) { $0 = response } == ([], 10, [nodes[owner]]))
         }
     }

@@ -14,7 +14,7 @@ import Testing
             from: ReapGeneration(stored), to: ReapGeneration(20), configuration: ReapConfiguration())
         _ = revalidation.handle(.done, under: view)
         _ = revalidation.handle(scanned, under: view)
-        _ = revalidation.handle(zip(nodes[1...], surveys).map { ($0, $1.map { .inspected(.surveyed($0)) } ?? .failed) })
+        _ = revalidation.handle(zip(nodes[1...], surveys).map { ($0, $1.map(CopyReport.surveyed)) })
         _ = revalidation.handle(scanned, under: view)
         return revalidation
     }
@@ -41,8 +41,8 @@ import Testing
 
     @Test func `a copy stays if any witness has it`() {
         var revalidation = revalidation(survey(20), survey(20))
-        _ = revalidation.handle([(nodes[1], .inspected(.missing([0])))])
-        _ = revalidation.handle([(nodes[2], .inspected(.missing([])))])
+        _ = revalidation.handle([(nodes[1], .missing([0]))])
+        _ = revalidation.handle([(nodes[2], .missing([]))])
         #expect(revalidation.step == .store(.enter(ReapGeneration(20))))
     }
 
@@ -51,9 +51,9 @@ import Testing
         let objects = ["a", "b"].map {
             TransferEntry(key: ByteBuffer(string: $0), object: Object(), generation: ReapGeneration(20))
         }
-        for node in nodes[1...2] { _ = revalidation.handle([(node, .inspected(.missing([0])))]) }
+        for node in nodes[1...2] { _ = revalidation.handle([(node, .missing([0]))]) }
         for (node, object) in zip(nodes[1...], objects) {
-            _ = revalidation.handle([(node, .inspected(.loaded([object], count: 1)))])
+            _ = revalidation.handle([(node, .loaded([object], count: 1))])
         }
         #expect(revalidation.step == .store(.replace([entries[0]], by: objects)))
         _ = revalidation.handle(.failed, under: view)

@@ -27,8 +27,8 @@ struct Comparison: Sendable {
     private var search: DifferenceSearch
     private var exchange: ObjectExchange?
     /// The tickets of the results that have not arrived, and the results that have.
-    private var local: (ticket: TransferTicket?, answer: StorageAnswer?)
-    private var remote: (ticket: TransferTicket?, response: HandoffResponse?)
+    private var local: (ticket: TransferTicket?, answer: RepairAnswer?)
+    private var remote: (ticket: TransferTicket?, answer: RepairAnswer?)
 
     init(
         of partitions: PartitionSet, with peer: NodeID, in space: TokenSpace, configuration: RepairConfiguration,
@@ -59,25 +59,24 @@ struct Comparison: Sendable {
     mutating func start(
         epoch: RingEpoch, _ tickets: inout TicketSource, at now: Instant, into effects: inout Effects<TransferEffect>
     ) -> Int {
-        var task: StorageTask?
-        var request: HandoffRequest?
+        var (ours, theirs): (RepairStep?, RepairStep?) = (nil, nil)
         var objects: [TransferEntry] = []
         switch exchange?.step {
-        case nil, .done: (task, request) = (.inspect(search.query), .inspect(search.query, epoch: epoch))
-        case .fetch(let entries): request = .inspect(.load(entries, byteLimit: configuration.batchBytes), epoch: epoch)
-        case .merge(let entries): (task, objects) = (.merge(entries), entries)
-        case .load(let entries): task = .inspect(.load(entries, byteLimit: configuration.batchBytes))
-        case .deliver(let entries): (request, objects) = (.deliver(entries: entries, epoch: epoch), entries)
+        case nil, .done: (ours, theirs) = (.query(search.query), .query(search.query))
+        case .fetch(let entries): theirs = .query(.load(entries, byteLimit: configuration.batchBytes))
+        case .merge(let entries): (ours, objects) = (.merge(entries), entries)
+        case .load(let entries): ours = .query(.load(entries, byteLimit: configuration.batchBytes))
+        case .deliver(let entries): (theirs, objects) = (.merge(entries), entries)
         }
-        if let request {
+        if let theirs {
             let ticket = tickets.next()
             remote.ticket = ticket
-            effects.emit(.send(request, to: peer, ticket))
+            effects.emit(.send(theirs.request(under: epoch), to: peer, ticket))
         }
-        if let task {
+        if let ours {
             let ticket = tickets.next()
             local.ticket = ticket
-            effects.emit(.store(task, ticket))
+            effects.emit(.store(ours.task, ticket))
         }
         phase = .waiting(until: now.advanced(by: configuration.requestTimeout))
         return objects.storedByteCount
@@ -87,23 +86,19 @@ struct Comparison: Sendable {
     mutating func receive(
         _ event: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {
-        switch event {
-        case .stored(_, let answer):
-            local = (nil, answer)
-        case .answered(_, .differentView, _):
+        if case .failed = event { return abandon() }
+        guard let (ticket, reply) = RepairStep.result(in: event) else { return }
+        if case .differentView = reply {
             effects.emit(.exchangeNeeded(with: peer))
             return abandon()
-        case .answered(_, let response, _):
-            remote = (nil, response)
-        default:
-            return abandon()
         }
+        if ticket == local.ticket { local = (nil, reply.answer) } else { remote = (nil, reply.answer) }
         guard local.ticket == nil, remote.ticket == nil else { return }
-        let (answer, response) = (local.answer.take(), remote.response.take())
+        let (ourAnswer, theirAnswer) = (local.answer.take(), remote.answer.take())
         phase = .ready(at: now)
         if exchange != nil {
-            exchange?.handle(local: answer, remote: response)
-        } else if case .inspected(let ours) = answer, case .inspected(let theirs) = response {
+            exchange?.handle(ourAnswer ?? theirAnswer)
+        } else if case .report(let ours) = ourAnswer, case .report(let theirs) = theirAnswer {
             apply(search.handle(local: ours, remote: theirs), at: now)
         } else {
             abandon()

@@ -58,25 +58,25 @@ struct ObjectExchange: Sendable {
     /// The tokens that have not been repaired, in ascending order.
     var remaining: [UInt64] { lackedLocally.union(lackedRemotely).sorted() }
 
-    /// Handles the result of the step.
-    mutating func handle(local: StorageAnswer?, remote: HandoffResponse?) {
-        switch (step, local, remote) {
-        case (.fetch, _, .inspected(.loaded(let objects, let count))) where count > 0:
+    /// Handles the answer of the one store that the step has asked; `nil` if it has given none.
+    mutating func handle(_ answer: RepairAnswer?) {
+        switch (step, answer) {
+        case (.fetch, .report(.loaded(let objects, let count))) where count > 0:
             toFetch = toFetch.dropFirst(count)
             let wanted = objects.filter { lackedLocally.contains(token(of: $0)) }
             if !wanted.isEmpty { return step = .merge(wanted) }
-        case (.merge(let objects), .done, _):
+        case (.merge(let objects), .merged):
             lackedLocally.subtract(objects.map(token(of:)))
-        case (.load, .inspected(.loaded(let objects, let count)), _):
+        case (.load, .report(.loaded(let objects, let count))):
             toLoad = toLoad.dropFirst(count)
             lackedRemotely.subtract(objects.filter(isAtPeer).map(token(of:)))
             let wanted = objects.filter { !isAtPeer($0) }
             if !wanted.isEmpty { return step = .deliver(wanted) }
-        case (.deliver(let objects), _, .delivered):
+        case (.deliver(let objects), .merged):
             lackedRemotely.subtract(objects.map(token(of:)))
-        case (.fetch, _, _), (.merge, _, _):
+        case (.fetch, _), (.merge, _):
             toFetch = []
-        case (.load, _, _), (.deliver, _, _), (.done, _, _):
+        case (.load, _), (.deliver, _), (.done, _):
             toLoad = []
         }
         proceed()

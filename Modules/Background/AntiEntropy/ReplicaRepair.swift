@@ -97,7 +97,7 @@ public struct ReplicaRepair: TransferMachine, Sendable {
             known = known.drop { $0.node < node }
             var peer =
                 known.first.flatMap { $0.node == node ? $0 : nil } ?? Peer(node: node, due: time(1...6, after: now))
-            let isReachable = view.isReachable(node) && !view.membersWithoutRepair.contains(node)
+            let isReachable = view.isReachable(node) && view.supports(.antiEntropy, at: node)
             if isReachable, !peer.isReachable {
                 // Hints get a head start, because they need no search.
                 peer.due = max(peer.due, now.advanced(by: retryDelay))

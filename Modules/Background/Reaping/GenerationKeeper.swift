@@ -14,7 +14,7 @@ public struct GenerationKeeper: TransferMachine, Sendable {
     private enum Activity {
         case none
         case storing(TransferTicket)
-        case asking(Inquiry)
+        case asking(Inquiry<CopyQuery>)
         case waiting(until: Instant)
     }
 
@@ -78,7 +78,7 @@ public struct GenerationKeeper: TransferMachine, Sendable {
         while true {
             switch activity {
             case .asking(let inquiry) where inquiry.isOver(at: now):
-                endStep(hasSucceeded: revalidation?.handle(inquiry.answers) ?? true, at: now)
+                endStep(hasSucceeded: revalidation?.handle(inquiry.replies) ?? true, at: now)
             case .waiting(let end) where end <= now:
                 activity = .none
             case .none:
@@ -153,8 +153,7 @@ public struct GenerationKeeper: TransferMachine, Sendable {
         _ nodes: [NodeID], _ query: CopyQuery, under view: TransferView, at now: Instant,
         into effects: inout Effects<TransferEffect>
     ) {
-        let requests = nodes.map { ($0, HandoffRequest.inspect(query, epoch: view.epoch)) }
-        activity = .asking(
-            Inquiry(requests, until: now.advanced(by: configuration.requestTimeout), &tickets, into: &effects))
+        let (questions, deadline) = (nodes.map { ($0, query) }, now.advanced(by: configuration.requestTimeout))
+        activity = .asking(Inquiry(questions, under: view.epoch, until: deadline, &tickets, into: &effects))
     }
 }

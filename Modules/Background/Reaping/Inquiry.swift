@@ -1,50 +1,44 @@
 import ReplicaHandoff
+import Ring
 import StateMachines
 
 /// A key's token and the hash of its object.
 typealias Entry = OfferRequest.Entry
 
-/// Requests to several members at once, and their answers so far.
-struct Inquiry: Sendable {
-    /// A member's answer. It is `failed` until one arrives.
-    typealias Answer = (node: NodeID, response: HandoffResponse)
+/// Questions to several members at once, and their answers so far.
+struct Inquiry<Question: PeerQuestion>: Sendable {
+    /// A member's answer; `nil` if it has given none.
+    typealias Reply = (node: NodeID, answer: Question.Answer?)
 
-    /// The answers, in the order of the requests.
-    private(set) var answers: [Answer] = []
-    /// The index of each answer that has not arrived. Only looked up, never iterated.
+    /// The replies, in the order of the questions.
+    private(set) var replies: [Reply] = []
+    /// The index of each reply that has not arrived. Only looked up, never iterated.
     private var outstanding: [TransferTicket: Int] = [:]
     let deadline: Instant
 
-    /// Sends the requests.
+    /// Sends the questions.
     init(
-        _ requests: [(NodeID, HandoffRequest)], until deadline: Instant, _ tickets: inout TicketSource,
-        into effects: inout Effects<TransferEffect>
+        _ questions: [(NodeID, Question)], under epoch: RingEpoch, until deadline: Instant,
+        _ tickets: inout TicketSource, into effects: inout Effects<TransferEffect>
     ) {
         self.deadline = deadline
-        for (node, request) in requests {
+        for (node, question) in questions {
             let ticket = tickets.next()
-            outstanding[ticket] = answers.count
-            answers.append((node, .failed))
-            effects.emit(.send(request, to: node, ticket))
+            outstanding[ticket] = replies.count
+            replies.append((node, nil))
+            effects.emit(.send(question.request(under: epoch), to: node, ticket))
         }
     }
 
-    /// Returns whether all answers have arrived, or the time for them is over.
+    /// Returns whether all replies have arrived, or the time for them is over.
     func isOver(at now: Instant) -> Bool {
         outstanding.isEmpty || deadline <= now
     }
 
-    /// Records an event if it is the result of one of the requests. This node's own store answers those to itself.
+    /// Records an event if it is the result of one of the questions. This node's own store answers those to itself.
     mutating func record(_ event: TransferEvent) {
-        switch event {
-        case .answered(let ticket, let response, _): record(response, for: ticket)
-        case .stored(let ticket, let answer): record(HandoffResponse(answer), for: ticket)
-        case .failed(let ticket): record(.failed, for: ticket)
-        default: break
-        }
-    }
-
-    private mutating func record(_ response: HandoffResponse, for ticket: TransferTicket) {
-        if let index = outstanding.removeValue(forKey: ticket) { answers[index].response = response }
+        guard let (ticket, reply) = Question.result(in: event), let index = outstanding.removeValue(forKey: ticket)
+        else { return }
+        replies[index].answer = reply.answer
     }
 }

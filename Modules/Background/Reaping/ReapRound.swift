@@ -13,6 +13,8 @@ import StateMachines
 /// The round ends early if a member does not answer, or may have forgotten something. It leaves out the keys that an
 /// owner has in another state, and the partitions that any other member has used. The module's page has the proof.
 struct ReapRound: Sendable {
+    typealias Reply = Inquiry<ReapRequest>.Reply
+
     private enum Phase: Equatable {
         /// Each member reports its last sequence number. Later polls ask for the partitions written after it.
         case survey
@@ -74,24 +76,24 @@ struct ReapRound: Sendable {
     }
 
     /// Handles the answers to the ``requests``, in the same order.
-    mutating func handle(_ answers: [Inquiry.Answer]) {
+    mutating func handle(_ replies: [Reply]) {
         switch phase {
         case .survey:
-            guard review(answers) != nil else { return }
+            guard review(replies) != nil else { return }
             pending = ArraySlice(pending.filter(isInRound))
             phase = .confirm
         case .confirm:
-            confirm(answers)
+            confirm(replies)
         case .measure:
-            guard let lowest = review(answers) else { return }
+            guard let lowest = review(replies) else { return }
             phase = .advance(next: lowest.advanced(by: 1), goal: highest.advanced(by: Self.distance))
         case .advance(let next, let goal):
-            guard let lowest = review(answers, atLeast: next) else { return }
+            guard let lowest = review(replies, atLeast: next) else { return }
             guard lowest >= goal else { return phase = .advance(next: lowest.advanced(by: 1), goal: goal) }
             (pending, confirmed) = (ArraySlice(confirmed.filter(isInRound)), [])
             phase = pending.isEmpty ? .over : .drop
         case .drop:
-            guard require(answers, { $0.response == .delivered }) else { return }
+            guard require(replies, { $0.answer == .dropped }) else { return }
             reapedCount += batch.count
             pending = pending.dropFirst(batch.count)
             if pending.isEmpty { phase = .over }
@@ -127,16 +129,17 @@ struct ReapRound: Sendable {
         partitions.contains(view.tokenSpace.partition(of: entry.token))
     }
 
-    private mutating func confirm(_ answers: [Inquiry.Answer]) {
+    private mutating func confirm(_ replies: [Reply]) {
         var rejected: Set<Entry> = []
-        for (share, answer) in zip(shares, answers) {
-            guard case .wanted(let indices) = answer.response, indices.allSatisfy(share.entries.indices.contains) else {
-                blockers.insert(answer.node)
+        for (share, reply) in zip(shares, replies) {
+            guard case .unconfirmed(let indices) = reply.answer, indices.allSatisfy(share.entries.indices.contains)
+            else {
+                blockers.insert(reply.node)
                 return phase = .over
             }
             if PlantedBug.ownersNeedNotHaveTheTombstone.isPlanted { continue }
             rejected.formUnion(indices.map { share.entries[$0] })
-            if !indices.isEmpty { blockers.insert(answer.node) }
+            if !indices.isEmpty { blockers.insert(reply.node) }
         }
         confirmed += batch.filter { !rejected.contains($0) }
         pending = pending.dropFirst(batch.count)
@@ -144,10 +147,9 @@ struct ReapRound: Sendable {
     }
 
     /// Handles the answers to a poll. Returns the lowest generation, or `nil` if the round is over.
-    private mutating func review(_ answers: [Inquiry.Answer], atLeast least: ReapGeneration = .first) -> ReapGeneration?
-    {
+    private mutating func review(_ replies: [Reply], atLeast least: ReapGeneration = .first) -> ReapGeneration? {
         var generations: [NodeID: ReapGeneration] = [:]
-        for case (let node, .inspected(.surveyed(let survey))) in answers {
+        for case (let node, .surveyed(let survey)?) in replies {
             highest = max(highest, survey.generation)
             let baseline = baselines[node] ?? survey
             baselines[node] = baseline
@@ -164,13 +166,13 @@ struct ReapRound: Sendable {
         // A member that is further behind must not catch up in single steps, without a revalidation.
         let isInStep = { [highest] (generation: ReapGeneration) in generation >= least && generation.overlaps(highest) }
         if partitions.isEmpty { phase = .over }
-        guard require(answers, { generations[$0.node].map(isInStep) ?? false }), !isOver else { return nil }
+        guard require(replies, { generations[$0.node].map(isInStep) ?? false }), !isOver else { return nil }
         return generations.values.min()
     }
 
     /// Ends the round unless all answers meet a condition, and returns whether they do.
-    private mutating func require(_ answers: [Inquiry.Answer], _ condition: (Inquiry.Answer) -> Bool) -> Bool {
-        let failed = answers.filter { !condition($0) }.map(\.node)
+    private mutating func require(_ replies: [Reply], _ condition: (Reply) -> Bool) -> Bool {
+        let failed = replies.filter { !condition($0) }.map(\.node)
         blockers.formUnion(failed)
         if !failed.isEmpty { phase = .over }
         return failed.isEmpty

@@ -16,7 +16,7 @@ public struct Reaper: TransferMachine, Sendable {
         case idle(until: Instant?)
         case listing(PartitionSet, TransferTicket)
         case waiting(until: Instant)
-        case asking(Inquiry)
+        case asking(Inquiry<ReapRequest>)
     }
 
     /// A node usually looks only at the partitions of which it is the first owner. One round in this many has all of
@@ -85,7 +85,7 @@ public struct Reaper: TransferMachine, Sendable {
     /// Begins the round or the step that is due.
     public mutating func expire(at now: Instant, into effects: inout Effects<TransferEffect>) {
         if case .asking(let inquiry) = phase, inquiry.isOver(at: now) {
-            round?.handle(inquiry.answers)
+            round?.handle(inquiry.replies)
             phase = .waiting(until: now.advanced(by: round?.delay ?? .zero))
             if round?.isOver == true { finish(blockedBy: round?.blockers.sorted() ?? [], at: now, into: &effects) }
         }
@@ -96,9 +96,8 @@ public struct Reaper: TransferMachine, Sendable {
             let isFull = roundCount.isMultiple(of: Self.fullRoundRarity) && !isServingRequest
             list(isFull ? view.owned : view.owned.filtered { view.owners(of: $0).first == view.own }, into: &effects)
         } else if case .waiting = phase, isDue, let round {
-            let requests = round.requests.map { ($0, HandoffRequest.reap($1, epoch: round.view.epoch)) }
-            phase = .asking(
-                Inquiry(requests, until: now.advanced(by: configuration.requestTimeout), &tickets, into: &effects))
+            let deadline = now.advanced(by: configuration.requestTimeout)
+            phase = .asking(Inquiry(round.requests, under: round.view.epoch, until: deadline, &tickets, into: &effects))
         }
     }
 
@@ -111,8 +110,8 @@ public struct Reaper: TransferMachine, Sendable {
             guard case .scanned(let entries, let next) = answer, let view else {
                 return finish(blockedBy: view.map { [$0.own] } ?? [], at: now, into: &effects)
             }
-            var absent = view.members.filter { !view.isReachable($0) || view.membersWithoutRepair.contains($0) }
-            if PlantedBug.absentMemberIsNotPolled.isPlanted { absent = view.membersWithoutRepair }
+            var absent = view.members.filter { !view.isReachable($0) || !view.supports(.reaping, at: $0) }
+            if PlantedBug.absentMemberIsNotPolled.isPlanted { absent = view.members(lacking: .reaping) }
             listed += entries
             guard listed.isEmpty || absent.isEmpty else {
                 cursor = 0

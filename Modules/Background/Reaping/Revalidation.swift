@@ -89,24 +89,23 @@ struct Revalidation: Sendable {
     }
 
     /// Handles the answers to a query. Returns `false` if the next step should be delayed.
-    mutating func handle(_ answers: [Inquiry.Answer]) -> Bool {
-        switch (step, answers.first?.response) {
+    mutating func handle(_ replies: [Inquiry<CopyQuery>.Reply]) -> Bool {
+        switch (step, replies.first?.answer) {
         case (.survey, _):
             surveys = [:]
-            for case (let node, .inspected(.surveyed(let survey))) in answers {
+            for case (let node, .surveyed(let survey)?) in replies {
                 surveys[node] = survey
                 if survey.generation > goal { (goal, cursor, uncheckedPartitions) = (survey.generation, 0, 0) }
             }
             scan(from: cursor)
-        case (.ask(.missing, let node), .inspected(.missing(let indices)))
-        where indices.allSatisfy(doubtful.indices.contains):
+        case (.ask(.missing, let node), .missing(let indices)) where indices.allSatisfy(doubtful.indices.contains):
             doubtful = indices.map { doubtful[$0] }
             if !doubtful.isEmpty, let other = witness(after: node) {
                 step = .ask(.missing(doubtful), other)
             } else {
                 fetch()
             }
-        case (.ask(.load(let entries, let byteLimit), let node), .inspected(.loaded(let objects, let count)))
+        case (.ask(.load(let entries, let byteLimit), let node), .loaded(let objects, let count))
         where count > 0 && objects.allSatisfy({ $0.generation.advanced(by: 1) >= goal }):
             let batch = Array(entries.prefix(count))
             fetched += objects

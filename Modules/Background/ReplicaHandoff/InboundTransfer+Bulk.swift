@@ -27,7 +27,7 @@ extension InboundTransfer {
         while !new.isEmpty, sources.count(where: { $0.bulk != nil }) < configuration.streams {
             let candidates = sources.indices.filter { index in
                 sources[index].bulk == nil && view.isReachable(sources[index].node)
-                    && !view.membersWithoutRepair.contains(sources[index].node)
+                    && view.supports(.bulkCopy, at: sources[index].node)
             }
             let shares = candidates.map { (index: $0, partitions: sources[$0].wanted.intersection(new)) }
             guard let best = shares.max(by: { $0.partitions.count < $1.partitions.count }), !best.partitions.isEmpty

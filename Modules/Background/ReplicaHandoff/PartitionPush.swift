@@ -47,7 +47,7 @@ struct PartitionPush: Sendable {
         let epoch: RingEpoch
         let partitionCount: Int
         let configuration: TransferConfiguration
-        /// The members of earlier releases, which cannot read a digest.
+        /// The members that cannot read a digest.
         let needList: [NodeID]
 
         init(_ view: TransferView, _ configuration: TransferConfiguration, at now: Instant) {
@@ -55,7 +55,7 @@ struct PartitionPush: Sendable {
             epoch = view.epoch
             partitionCount = view.partitionCount
             self.configuration = configuration
-            needList = view.membersWithoutRepair
+            needList = view.members(lacking: .offerDigests)
         }
     }
 

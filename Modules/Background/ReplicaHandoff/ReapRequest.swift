@@ -6,11 +6,20 @@ public enum ReapRequest: Equatable, Sendable {
     /// Advance to this generation if it is the next one, and answer as to ``CopyQuery/survey(since:)``. Only a member
     /// with exactly the sender's membership does that.
     case poll(ReapGeneration, since: UInt64)
-    /// Find the entries that are not stored in exactly that state, or still have a value. The answer is
-    /// ``HandoffResponse/wanted(_:)``.
+    /// Find the entries that are not stored in exactly that state, or still have a value.
     case confirm([OfferRequest.Entry])
     /// Remove these tombstones, unless their keys were written since.
     case drop([OfferRequest.Entry])
+}
+
+/// A member's answer to a ``ReapRequest``.
+package enum ReapAnswer: Equatable, Sendable {
+    /// The state of its store, after a poll.
+    case surveyed(StoreSurvey)
+    /// The indices of the entries that it cannot confirm.
+    case unconfirmed([Int])
+    /// It has removed the tombstones.
+    case dropped
 }
 
 /// The state of a store, as far as reaping depends on it.

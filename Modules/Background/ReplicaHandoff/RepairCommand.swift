@@ -18,6 +18,21 @@ public enum RepairCommand: UInt8, CaseIterable, Sendable {
     case resumeReaping
 }
 
+/// What a comparison wants of one of its two stores.
+package enum RepairStep: Equatable, Sendable {
+    /// Report on the copies.
+    case query(CopyQuery)
+    /// Merge these objects into the copies.
+    case merge([TransferEntry])
+}
+
+/// A store's answer to a ``RepairStep``.
+package enum RepairAnswer: Equatable, Sendable {
+    case report(CopyReport)
+    /// The merged copies are on disk.
+    case merged
+}
+
 /// What anti-entropy, the scrub and reaping report, for logs and statistics.
 public enum RepairObservation: Hashable, Sendable {
     /// A comparison with a peer has found keys that differ, and has repaired some of them.

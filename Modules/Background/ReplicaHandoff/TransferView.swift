@@ -24,9 +24,9 @@ public struct TransferView: Sendable {
     let releasable: PartitionSet
     /// The members in the ring, sorted.
     public let members: [NodeID]
-    /// The members whose release does not answer a ``CopyQuery`` or a ``ReapRequest``.
-    public var membersWithoutRepair: [NodeID] = []
 
+    /// The members that cannot do all that this node can, with what they can do. Usually there are none.
+    private var limitedMembers: [(node: NodeID, capabilities: Capabilities)] = []
     private let isMemberReachable: [Bool]
     private let owners: MemberLists
     private let holders: MemberLists
@@ -147,6 +147,23 @@ public struct TransferView: Sendable {
         Self.position(of: node, in: members).map { isMemberReachable[Int($0)] } ?? false
     }
 
+    /// Returns the members that lack some of these capabilities of this node.
+    package func members(lacking needed: Capabilities) -> [NodeID] {
+        limitedMembers.filter { !$0.capabilities.isSuperset(of: needed) }.map(\.node)
+    }
+
+    /// Returns whether a member has some capabilities of this node too.
+    package func supports(_ needed: Capabilities, at node: NodeID) -> Bool {
+        !limitedMembers.contains { $0.node == node && !$0.capabilities.isSuperset(of: needed) }
+    }
+
+    /// The members whose release does not answer a ``CopyQuery`` or a ``ReapRequest``. Members that are set here count
+    /// as nodes of release 0.2.
+    public var membersWithoutRepair: [NodeID] {
+        get { members(lacking: .antiEntropy) }
+        set { limitedMembers = newValue.map { ($0, .sinceRelease2) } }
+    }
+
     private static func position(of node: NodeID, in members: [NodeID]) -> UInt16? {
         var low = 0
         var high = members.count
@@ -182,7 +199,7 @@ extension TransferView {
             }
             holders[start...].sort()
         }
-        membersWithoutRepair = ring.members.filter { !Release.comparesCopies($0.softwareVersion) }.map(\.id)
+        limitedMembers = ring.members.filter { !$0.supports(.own) }.map { ($0.id, $0.capabilities) }
     }
 }
 
