@@ -56,7 +56,7 @@ import Testing
         guard let index = inFlight.firstIndex(where: { members.contains($0.member) }) else { return false }
         var scanned = ScannedKeys(generation: ReapGeneration(generation))
         scanned.epoch = view.ring.epoch
-        step(.answered(inFlight.remove(at: index), .inspected(.keys(scanned))))
+        step(.answered(inFlight.remove(at: index), .answered(scanned)))
         return true
     }
 
@@ -76,9 +76,9 @@ import Testing
         #expect(most == 4 && replies == Array(repeating: .success(KeyPage()), count: 64))
     }
 
-    @Test(arguments: [HandoffResponse.failed, .busy])
+    @Test(arguments: [PeerReply<ScannedKeys>.failed, .busy])
     mutating func `a member that hangs gets neither further scans nor, later, those of finished pages`(
-        response: HandoffResponse
+        response: PeerReply<ScannedKeys>
     ) {
         for _ in 0..<100 {
             request()

@@ -36,7 +36,7 @@ import Testing
         control.receive(.backupRead(byteCount: 1), at: .zero, into: &effects)
         #expect(control.pauseEnd == Instant.zero.advanced(by: .milliseconds(200)))
         let all = PartitionSet.all(of: 4)
-        #expect(control.paced(.scan(all, from: 0, limit: 1024), at: .zero) == .scan(all, from: 0, limit: 256))
+        #expect(control.pacing.paced(.scan(all, from: 0, limit: 1024), at: .zero) == .scan(all, from: 0, limit: 256))
     }
 
     @Test(arguments: [true, false])

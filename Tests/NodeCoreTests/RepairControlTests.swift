@@ -25,7 +25,7 @@ import Testing
         control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
         _ = effects.takeAll()
         control.receive(event, at: .zero, into: &effects)
-        return (effects.takeAll(), control.pacer.isPaused)
+        return (effects.takeAll(), control.pacing.pacer.isPaused)
     }
 
     private func effects(of query: CopyQuery) -> [ControlEffect] {

@@ -3,55 +3,143 @@ public import Gossip
 public import ReplicaHandoff
 public import Ring
 public import StateMachines
+public import Storage
+public import WireFormat
 
+// What drivers read. The parts of the control plane have the answers.
 extension ControlPlane {
     /// The records of all members, as they are on disk.
-    public var membership: Membership { durableMembership.current }
+    public var membership: Membership { cluster.membership }
 
     /// This node's record.
-    public var ownRecord: Member? { membership[own] }
+    public var ownRecord: Member? { cluster.ownRecord }
 
     /// Whether this node is in the ring. Otherwise it has left or was removed, and stores nothing any more.
-    public var isInRing: Bool { ownRecord?.effectiveState.isInRing ?? false }
+    public var isInRing: Bool { cluster.isInRing }
 
     /// The view that was published last.
-    public var view: ClusterView { publisher.latest }
+    public var view: ClusterView { cluster.view }
 
     /// The members' clocks, and the cluster's common time.
-    public var clock: ClusterClock { clocks.clock }
+    public var clock: ClusterClock { cluster.clocks.clock }
 
     /// The progress of this node's pulls of the partitions that it owns.
-    public var inboundProgress: InboundTransfer.Progress { transfers.inbound.progress }
+    public var inboundProgress: InboundTransfer.Progress { background.machines.inbound.progress }
 
     /// The partitions of which this node still has to send entries to their owners: strays, and what it holds as a
     /// former owner.
-    public var outboundPartitions: PartitionSet { transfers.outbound.pending }
+    public var outboundPartitions: PartitionSet { background.machines.outbound.pending }
 
     /// The time until which background work waits, so that requests stay fast; `nil` if it need not.
-    public var pauseEnd: Instant? { pacer.nextDeadline }
+    public var pauseEnd: Instant? { pacing.pacer.nextDeadline }
 
     /// The recipients for which this node has hints.
-    public var hintRecipients: [NodeID] { transfers.hints.pending }
+    public var hintRecipients: [NodeID] { background.machines.hints.pending }
 
     /// The status of a member in the gossip protocol, or `nil` if it is unknown there.
     public func gossipStatus(of node: NodeID) -> GossipMember.Status? {
-        gossip.member(node)?.status
+        cluster.gossip.member(node)?.status
     }
 
     /// How much this node doubts its own health in the gossip protocol: 0 is healthy, 8 is the worst.
-    public var gossipHealthScore: Int { gossip.healthScore }
+    public var gossipHealthScore: Int { cluster.gossip.healthScore }
 
     /// The latest incarnation of a member that is known here.
     public func incarnation(of node: NodeID) -> UInt64? {
-        node == own ? gossip.own.incarnation : gossip.member(node)?.incarnation
+        node == cluster.own ? cluster.gossip.own.incarnation : cluster.gossip.member(node)?.incarnation
     }
 
     /// Returns by how many milliseconds a member's clock is ahead of the cluster's common time, or `nil` if that is
     /// unknown.
     public func clockOffset(of node: NodeID) -> Int64? {
-        hasComparedClocks ? clock.offset(of: node) : nil
+        report.clockOffset(of: node)
     }
 
     /// Whether the clocks of most members were read since this node started.
     public var hasComparedClocks: Bool { clock.isCompared }
+
+    /// Returns for how long this node has been unable to reach a member, or `nil` if it can, or has never tried.
+    public func downtime(of member: NodeID, at now: Instant) -> Duration? {
+        report.downtime(of: member, at: now)
+    }
+
+    /// What an operator should know about the membership, in a sentence each: too few copies or zones, and changes that
+    /// do not take effect. Empty in a healthy cluster.
+    public var notes: [String] { report.notes }
+
+    /// Returns what changes to the membership would do. O(members × partitions).
+    public func plan(_ changes: [MembershipChange]) throws(MembershipPlan.Failure) -> MembershipPlan {
+        try cluster.plan(changes, for: membership)
+    }
+
+    /// Whether this node serves requests: the store accepts writes, and the node holds all partitions that it owns.
+    ///
+    /// - Parameter acceptsWrites: Whether this node has asked the others for its record since it started, so that the
+    ///   store accepts writes.
+    public func isServing(acceptsWrites: Bool) -> Bool {
+        condition.isServing(acceptsWrites: acceptsWrites)
+    }
+
+    /// Returns whether this node is ready for requests, and otherwise what it waits for.
+    ///
+    /// - Parameters:
+    ///   - acceptsWrites: As in ``isServing(acceptsWrites:)``.
+    ///   - failure: The failure of the disk that makes the store reject writes.
+    public func readiness(acceptsWrites: Bool, failure: StorageFailure?) -> Readiness {
+        condition.readiness(acceptsWrites: acceptsWrites, failure: failure)
+    }
+
+    /// Whether this node has left the cluster and the others have everything that it had, so that its process can be
+    /// stopped for good, and its data directory deleted.
+    ///
+    /// Other nodes may send copies until they know that it has left. Those are handed over too.
+    public var hasLeft: Bool {
+        ownRecord?.effectiveState == .left && background.handoff.hasHandedOver && departure.isKnown(in: view.ring)
+    }
+
+    /// What keeps this node from being stopped for good, in a sentence; `nil` if nothing does, because it has left or
+    /// was removed.
+    public func unfinishedDeparture(damagedRecords: UInt64, quarantinedKeys: Int = 0) -> String? {
+        condition.unfinishedDeparture(damagedRecords: damagedRecords, quarantinedKeys: quarantinedKeys)
+    }
+
+    /// Returns the statistics that this node reports to others. `reader` reads its store. O(partitions × members).
+    public func statistics(
+        of reader: ObjectReader, for request: StatisticsRequest = StatisticsRequest(), at now: Instant
+    ) -> NodeStatistics {
+        condition.statistics(of: reader, for: request, at: now)
+    }
+
+    /// Returns what keeps this node from serving, or from making progress. It asks no other member. O(partitions).
+    ///
+    /// - Parameters:
+    ///   - reader: Reads this node's store.
+    ///   - acceptsWrites: As in ``isServing(acceptsWrites:)``.
+    ///   - failure: The failure of the disk that makes the store reject writes.
+    ///   - isDiskHanging: Whether a write has been waiting for the disk for many seconds.
+    package func problems(
+        of reader: ObjectReader, acceptsWrites: Bool, failure: StorageFailure?, isDiskHanging: Bool = false
+    ) -> [HealthProblem] {
+        NodeProblems(condition: condition, isReapingStalled: background.reaping.watch.isStalled)
+            .all(of: reader, acceptsWrites: acceptsWrites, failure: failure, isDiskHanging: isDiskHanging)
+    }
+
+    /// Returns the cluster as this node sees it, with the statistics of the members that have answered.
+    ///
+    /// - Parameter expectsAnswers: Whether all members were asked, so that one without statistics is a problem.
+    package func status(
+        from statistics: [NodeID: NodeStatistics], expectsAnswers: Bool = true, at now: Instant
+    ) -> ClusterStatus {
+        report.status(from: statistics, expectsAnswers: expectsAnswers, at: now)
+    }
+
+    var condition: NodeCondition {
+        NodeCondition(
+            cluster: cluster, handoff: background.handoff, departure: departure, awaitedHolders: notices.awaitedHolders)
+    }
+
+    private var report: ClusterReport {
+        ClusterReport(
+            cluster: cluster, evictionObstacle: eviction.obstacle, lateMember: background.reaping.handover.member)
+    }
 }

@@ -37,9 +37,7 @@ struct DurableMembership {
     }
 
     private static func areExtensionsRead(in membership: Membership) -> Bool {
-        membership.records.allSatisfy {
-            $0.effectiveState == .removed || Release.readsExtensions($0.softwareVersion)
-        }
+        membership.records.allSatisfy { $0.effectiveState == .removed || $0.supports(.extensionFields) }
     }
 
     /// Whether all changes are on disk.

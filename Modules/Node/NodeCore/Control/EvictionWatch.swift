@@ -14,8 +14,6 @@ import StateMachines
 struct EvictionWatch {
     /// When the next check is due; `nil` if members are never evicted.
     private(set) var nextDeadline: Instant?
-    /// Why the overdue members are not removed, if there are any.
-    var obstacle: EvictionObstacle?
     /// The number of consecutive checks at which each member was absent.
     private var absences: [NodeID: Int64] = [:]
     private let limit: Duration?

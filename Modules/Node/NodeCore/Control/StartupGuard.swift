@@ -41,6 +41,10 @@ struct StartupGuard {
         isKnown = true
     }
 
+    var hasStarted: Bool {
+        if case .notStarted = phase { false } else { true }
+    }
+
     /// Whether the node is waiting for its peers.
     var isWaiting: Bool {
         if case .waiting = phase { true } else { false }

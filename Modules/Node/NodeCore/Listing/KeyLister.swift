@@ -37,7 +37,7 @@ struct KeyLister: StateMachine {
         /// A client wants a page. The driver chooses the number; `time` is the cluster's, in milliseconds since 1970.
         case requested(ListRequest, number: UInt64, time: UInt64)
         /// A member has answered a scan, or the request has failed.
-        case answered(ListingTicket, HandoffResponse)
+        case answered(ListingTicket, PeerReply<ScannedKeys>)
         /// The ring has changed, or the set of members that can be reached.
         case viewChanged(ClusterView)
     }
@@ -77,11 +77,11 @@ struct KeyLister: StateMachine {
                 request, number: number, time: time, configuration: configuration, view: view, at: now)
             page.begin(in: view, at: now, into: &requested)
             if !page.isFinished { pages.append(page) }
-        case .answered(let ticket, let response):
+        case .answered(let ticket, let reply):
             let next = scans.finish(ticket) { [pages] waiting in pages.contains { $0.waits(for: waiting) } }
             if let next { effects.emit(next) }
             guard let index = pages.firstIndex(where: { $0.number == ticket.request }) else { return }
-            pages[index].receive(response, to: ticket, at: now, into: &requested)
+            pages[index].receive(reply, to: ticket, at: now, into: &requested)
             if pages[index].isFinished { pages.remove(at: index) }
         case .viewChanged(let view):
             self.view = view

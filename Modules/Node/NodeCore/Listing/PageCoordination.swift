@@ -75,25 +75,25 @@ struct PageCoordination {
         ticket.request == number && ticket.round == round && phase != .pausing
     }
 
-    /// Handles a member's response. A request that has failed counts as the response `failed`.
+    /// Handles a member's reply to a scan.
     mutating func receive(
-        _ response: HandoffResponse, to ticket: ListingTicket, at now: Instant,
+        _ reply: PeerReply<ScannedKeys>, to ticket: ListingTicket, at now: Instant,
         into effects: inout Effects<KeyLister.Effect>
     ) {
         guard case .scanning(let part) = phase, ticket.round == round, outstanding.remove(ticket.member) != nil
         else { return }
-        switch response {
+        switch reply {
         // Without the check of the generation, a value could be read before its tombstone is reaped elsewhere.
-        case .inspected(.keys(let scanned))
+        case .answered(let scanned)
         where scanned.epoch == draft.view.ring.epoch && scanned.generation.overlaps(draft.view.generation):
             draft.add(scanned, of: part, from: ticket.member)
-        case .inspected(.keys), .differentView:
+        case .answered, .differentView:
             let node = draft.view.id(of: ticket.member)
             if node != draft.view.own { effects.emit(.exchangeNeeded(with: node)) }
             mayImprove = true
         case .busy:
             mayImprove = true
-        case .failed, .pulled, .bulk, .wanted, .delivered, .inspected:
+        case .failed:
             break
         }
         advance(at: now, into: &effects)
@@ -118,8 +118,7 @@ struct PageCoordination {
         // Half of the time at most, so that the next round has some too.
         alarm = now.advanced(by: min(configuration.patience * attempts, now.duration(to: deadline) / 2))
         for (member, scan) in draft.plan(part) where view.isReachable(member) {
-            // A scan is a query about copies, which earlier releases do not answer.
-            guard Release.comparesCopies(view.ring.members[Int(member)].softwareVersion) else { continue }
+            guard view.ring.members[Int(member)].supports(.listing) else { continue }
             outstanding.insert(member)
             let ticket = ListingTicket(request: number, round: round, member: member)
             effects.emit(.scan(scan, at: view.id(of: member), epoch: view.ring.epoch, ticket))

@@ -55,12 +55,7 @@ public struct ControlCalls {
         case nothing
     }
 
-    private struct Call {
-        let node: NodeID
-        let purpose: Purpose
-    }
-
-    private var calls = WorkTable<Call>(capacity: 1 << 14)
+    private var calls = PeerCalls<Purpose>(capacity: 1 << 14)
     private var pushPulls = SlotTable<ControlCaller>(capacity: 1 << 10)
 
     /// Creates an empty table.
@@ -70,12 +65,12 @@ public struct ControlCalls {
     public var count: Int { calls.count }
 
     /// When the next of them times out.
-    public var nextDeadline: Instant? { calls.nextAlarm }
+    public var nextDeadline: Instant? { calls.nextDeadline }
 
     /// Begins a request, and returns the ID for its frame. Returns `nil` if too many requests are in flight: then the
     /// request has failed, and ``failure(of:to:)`` is its outcome.
     public mutating func begin(_ purpose: Purpose, to node: NodeID, at now: Instant) -> UInt64? {
-        calls.insert(Call(node: node, purpose: purpose), alarm: now.advanced(by: purpose.timeout))?.rawValue
+        calls.begin(purpose, to: node, until: now.advanced(by: purpose.timeout))
     }
 
     /// Returns the outcome of a request that has failed.
@@ -90,27 +85,17 @@ public struct ControlCalls {
 
     /// Ends a request whose frame could not be sent, and returns its outcome.
     public mutating func notSent(_ number: UInt64) -> Outcome? {
-        calls.remove(SlotID(rawValue: number)).map { Self.failure(of: $0.purpose, to: $0.node) }
+        calls.notSent(number).map { Self.failure(of: $0.purpose, to: $0.node) }
     }
 
     /// Ends all requests to a node because the connection to it was lost, and returns their outcomes. O(requests).
     public mutating func lost(_ node: NodeID) -> [Outcome] {
-        calls.ids.compactMap { slot in
-            guard let call = calls[slot], call.node == node else { return nil }
-            calls.remove(slot)
-            return Self.failure(of: call.purpose, to: node)
-        }
+        calls.lost(node).map { Self.failure(of: $0.purpose, to: $0.node) }
     }
 
     /// Ends all requests that have timed out, and returns their outcomes.
     public mutating func expire(at now: Instant) -> [Outcome] {
-        var outcomes: [Outcome] = []
-        while let slot = calls.popAlarm(at: now) {
-            if let call = calls.remove(slot) {
-                outcomes.append(Self.failure(of: call.purpose, to: call.node))
-            }
-        }
-        return outcomes
+        calls.expire(at: now).map { Self.failure(of: $0.purpose, to: $0.node) }
     }
 
     /// Ends the request that a frame answers, and returns its outcome. Returns `nil` if the request has ended already,
@@ -118,14 +103,11 @@ public struct ControlCalls {
     public mutating func answered(
         _ frame: Frame, by node: NodeID, knowing membership: Membership, flaw: inout String?
     ) -> Outcome? {
-        let slot = SlotID(rawValue: frame.requestID)
-        // A node cannot end a request that was sent to another one.
-        guard let call = calls[slot], call.node == node else { return nil }
-        calls.remove(slot)
-        guard !frame.flags.contains(.failure) else { return Self.failure(of: call.purpose, to: node) }
+        guard let purpose = calls.answered(frame.requestID, by: node) else { return nil }
+        guard !frame.flags.contains(.failure) else { return Self.failure(of: purpose, to: node) }
         var payload = frame.payload
         do throws(DecodingFailure) {
-            switch call.purpose {
+            switch purpose {
             case .exchange:
                 let exchange = try MembershipExchange(decoding: &payload, knowing: membership)
                 return .event(.exchangeAnswered(exchange, from: node))
@@ -141,7 +123,7 @@ public struct ControlCalls {
             }
         } catch {
             flaw = "\(error)"
-            return Self.failure(of: call.purpose, to: node)
+            return Self.failure(of: purpose, to: node)
         }
     }
 

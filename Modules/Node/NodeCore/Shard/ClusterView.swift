@@ -40,7 +40,7 @@ public final class ClusterView: Sendable {
         hasEverythingAlone =
             ring.members.count == 1 && ring.members[0].id == own
             && ring.ownedCount(of: 0) == ring.configuration.partitions && ring.missingCounts == [0]
-        usesLeases = ring.members.map { Release.readsExtensions($0.softwareVersion) }
+        usesLeases = ring.members.map { $0.supports(.leases) }
         reachable = ring.members.map { $0.id == own || !unreachable.contains($0.id) }
     }
 
@@ -51,7 +51,7 @@ public final class ClusterView: Sendable {
         isReachable(at: Int(member))
     }
 
-    /// Returns whether a member's release understands leases: 0.2 or later.
+    /// Returns whether a member understands leases.
     func understandsLeases(_ member: MemberIndex) -> Bool {
         Int(member) < usesLeases.count && usesLeases[Int(member)]
     }

@@ -30,8 +30,7 @@ public enum TransferKind: Hashable, Sendable, CaseIterable {
 ///   views, returned members, strays, damage ──► all machines
 ///   results of requests and storage tasks ────► the machine whose ticket they carry (``ControlTicket``)
 /// ```
-/// The machines do not know each other. Each ignores the events that do not concern it. The control plane treats all of
-/// them alike, so a new kind needs only a case of ``TransferKind`` and a line in each function here.
+/// The machines do not know each other. Each ignores the events that do not concern it.
 final class TransferHost {
     private(set) var inbound: InboundTransfer
     private(set) var hints: HintDelivery

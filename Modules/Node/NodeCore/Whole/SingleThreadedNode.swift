@@ -148,7 +148,7 @@ public final class SingleThreadedNode: StateMachine {
     }
 
     /// The state of the store's damage, or `nil` if it has none.
-    package var damage: DamageState? { control.damage(of: store.reader) }
+    package var damage: DamageState? { control.condition.damage(of: store.reader) }
 
     /// The statistics of the storage engine.
     public var storageStatistics: StorageStatistics { engine.statistics }

@@ -34,9 +34,7 @@ extension LocalNodeService {
     func explain(key: ByteBuffer?, token: UInt64, completion: @escaping @Sendable (KeyExplanation) -> Void) {
         onControlLoop {
             let (view, time) = (self.control.machine.view, self.control.storage.time.milliseconds())
-            let asked = view.ring.members.filter {
-                view.isReachable($0.id) && Release.comparesCopies($0.softwareVersion)
-            }
+            let asked = view.ring.members.filter { view.isReachable($0.id) && $0.supports(.explanation) }
             let reports = Mutex([NodeID: CopyReport]())
             let countdown = CountdownLatch(asked.count) {
                 completion(

@@ -119,10 +119,8 @@ struct NodeStartRunner {
             try await loopback?.check(members.map { Endpoint(host: $0.host, port: Int($0.port)) }, role: "member")
             try await rejectTakenName(in: membership, reportsDead: configuration.replacedMember == nil)
             let waits = configuration.joinMode == .manual && configuration.replacedMember == nil
-            if waits, let old = membership.oldMember() {
-                throw .configuration(
-                    "--join manual: \(old.name) runs release \(old.softwareVersion), which does not support this: upgrade it first"
-                )
+            if waits, let refusal = Capabilities.directives.refusal(by: membership.records) {
+                throw .configuration("--join manual: \(refusal)")
             }
             guard membership.enroll(try newRecord(waits ? .waiting : .joining, exchange.configuration)) else {
                 throw .configuration(
@@ -203,7 +201,7 @@ struct NodeStartRunner {
         record.respPort = UInt16(clamping: configuration.respPort ?? 0)
         record.zone = configuration.zone
         record.weight = configuration.weight
-        record.softwareVersion = NodeServer.version
+        record.softwareVersion = Member.ownSoftwareVersion
     }
 
     private func newRecord(_ state: MemberState, _ ring: RingConfiguration) throws(StartFailure) -> Member {

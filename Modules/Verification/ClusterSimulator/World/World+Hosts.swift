@@ -100,7 +100,7 @@ extension World {
             record in
             record.host = host.address.host
             record.port = host.address.port
-            record.softwareVersion = host.isEarlierRelease ? "0.1.0" : Release.version
+            record.softwareVersion = host.isEarlierRelease ? "0.1.0" : Member.ownSoftwareVersion
         }
         guard let home else {
             throw .notFound("an identity on host \(host.index)")

@@ -1,14 +1,21 @@
+import Causality
 import Gossip
 import Ring
-package import StateMachines
-package import WireFormat
+import StateMachines
+import WireFormat
 
-extension ControlPlane {
-    /// Returns the cluster as this node sees it, with the statistics of the members that have answered.
-    ///
-    /// - Parameter expectsAnswers: Whether all members were asked, so that one without statistics is a problem.
-    package func status(
-        from statistics: [NodeID: NodeStatistics], expectsAnswers: Bool = true, at now: Instant
+/// Describes the cluster as this node sees it. The functions are documented where ``ControlPlane`` offers them.
+struct ClusterReport {
+    let cluster: ClusterState
+    let evictionObstacle: EvictionObstacle?
+    /// A former member that is still handing over.
+    let lateMember: NodeID?
+
+    private var view: ClusterView { cluster.view }
+    private var membership: Membership { cluster.membership }
+
+    func status(
+        from statistics: [NodeID: NodeStatistics], expectsAnswers: Bool, at now: Instant
     ) -> ClusterStatus {
         let missing = view.ring.missingCounts
         let members = membership.records.map { record in
@@ -58,11 +65,49 @@ extension ControlPlane {
             }
         }
         var status = ClusterStatus(
-            cluster: configuration.cluster, epoch: view.ring.epoch.measure,
+            cluster: cluster.configuration.cluster, epoch: view.ring.epoch.measure,
             partitions: view.ring.configuration.partitions,
             replicas: view.ring.configuration.replicas, self: view.own.description, members: members,
             transfers: transfers, notes: notes)
         status.problems = ClusterHealth.problems(in: status, expectsAnswers: expectsAnswers)
         return status
+    }
+
+    var notes: [String] {
+        let absence =
+            cluster.isInRing ? nil : "the node that answers is not a member any more: it has left, or was removed"
+        return [absence, redundancy].compactMap(\.self) + membership.conflicts.map(membership.explain)
+            + [evictionObstacle?.description, lateHandover].compactMap(\.self)
+    }
+
+    private var lateHandover: String? {
+        lateMember.flatMap { membership[$0] }.map {
+            "\($0.name) is not a member any more, but still hands over copies: reaping waits for it, for up to an hour"
+        }
+    }
+
+    func downtime(of member: NodeID, at now: Instant) -> Duration? {
+        guard view.ring.index(of: member) != nil, !view.isReachable(member) else { return nil }
+        return cluster.reachability.lostSince(member).map { .nanoseconds($0.nanoseconds(to: now)) }
+    }
+
+    func clockOffset(of node: NodeID) -> Int64? {
+        cluster.clocks.clock.isCompared ? cluster.clocks.clock.offset(of: node) : nil
+    }
+
+    private var redundancy: String? {
+        let replicas = cluster.configuration.ring.replicas
+        let placed = view.ring.members.filter(\.effectiveState.isPlaced)
+        if placed.isEmpty { return Wording.noMemberRemains }
+        if placed.count < replicas {
+            return "\(Wording.count(placed.count, "copy", "copies")) of each key: "
+                + "\(Wording.count(replicas - placed.count, "more member is", "more members are")) needed for \(replicas)"
+        }
+        // With three zones, none has a majority of the copies.
+        let (zones, needed) = (Set(placed.map(\.effectiveZone)), min(replicas, 3))
+        guard zones != [""], zones.count < needed else { return nil }
+        return
+            "the \(replicas) copies of each key are in \(Wording.count(zones.count, "zone")), so several can fail "
+            + "together: \(Wording.count(needed - zones.count, "more zone is", "more zones are")) needed"
     }
 }

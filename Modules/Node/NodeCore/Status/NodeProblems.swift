@@ -2,27 +2,26 @@ import Reaping
 import ReplicaHandoff
 import Ring
 import StateMachines
-package import Storage
+import Storage
 
-// What a node reports about itself to `ClusterHealth`. Each message names the node, because any member may show it.
-extension ControlPlane {
-    /// Returns what keeps this node from serving, or from making progress. It asks no other member. O(partitions).
-    ///
-    /// - Parameters:
-    ///   - reader: Reads this node's store.
-    ///   - acceptsWrites: As in ``isServing(acceptsWrites:)``.
-    ///   - failure: The failure of the disk that makes the store reject writes.
-    ///   - isDiskHanging: Whether a write has been waiting for the disk for many seconds.
-    package func problems(
-        of reader: ObjectReader, acceptsWrites: Bool, failure: StorageFailure?, isDiskHanging: Bool = false
+/// What a node reports about itself to `ClusterHealth`. Each message names the node, because any member may show it.
+struct NodeProblems {
+    let condition: NodeCondition
+    let isReapingStalled: Bool
+
+    private var cluster: ClusterState { condition.cluster }
+    private var machines: TransferHost { condition.handoff.machines }
+
+    func all(
+        of reader: ObjectReader, acceptsWrites: Bool, failure: StorageFailure?, isDiskHanging: Bool
     ) -> [HealthProblem] {
-        guard let record = ownRecord else { return [] }
+        guard let record = cluster.ownRecord else { return [] }
         let name = record.name
         var problems = [split, quorum(at: name), departure(of: name, reader)]
         if reader.quarantinedCount > 0 {
             problems.append(.quarantine(of: reader.quarantinedCount, at: name, address: "\(record.endpoint)"))
         }
-        if isInRing {
+        if cluster.isInRing {
             problems += [
                 storage(of: name, failure, isHanging: isDiskHanging), damage(at: name, reader), reach(of: name),
                 service(of: name, acceptsWrites: acceptsWrites), reaping(at: name, reader),
@@ -32,17 +31,18 @@ extension ControlPlane {
     }
 
     private var split: HealthProblem? {
-        guard !splitWatch.estranged.isEmpty else { return nil }
-        let names = names(of: splitWatch.estranged)
+        let estranged = cluster.splitWatch.estranged
+        guard !estranged.isEmpty else { return nil }
+        let names = names(of: estranged)
         return HealthProblem(
             .split,
-            "the cluster is split: the removed \(splitWatch.estranged.count == 1 ? "member" : "members") \(names) "
+            "the cluster is split: the removed \(estranged.count == 1 ? "member" : "members") \(names) "
                 + "can still accept writes that this side does not get: send all clients to one side, "
                 + "toystore export the other, stop its nodes, and toystore import the file")
     }
 
     private func quorum(at name: String) -> HealthProblem? {
-        guard !view.hasQuorum else { return nil }
+        guard !cluster.view.hasQuorum else { return nil }
         return HealthProblem(
             .quorum,
             "\(name) cannot reach a majority of the replicas of some partitions, so requests may fail or miss recent "
@@ -50,7 +50,7 @@ extension ControlPlane {
     }
 
     private func reach(of name: String) -> HealthProblem? {
-        let lost = view.ring.members.map(\.id).filter { !view.isReachable($0) }
+        let lost = cluster.view.ring.members.map(\.id).filter { !cluster.view.isReachable($0) }
         guard !lost.isEmpty else { return nil }
         return HealthProblem(.unreachable, "\(name) cannot reach \(names(of: lost)): check the network between them")
     }
@@ -63,52 +63,53 @@ extension ControlPlane {
         if let failure {
             return HealthProblem(.storage, "\(name) cannot accept writes: \(failure); \(failure.advice)")
         }
-        guard durableMembership.nextDeadline != nil else { return nil }
+        guard cluster.durable.nextDeadline != nil else { return nil }
         return HealthProblem(.storage, "\(name) cannot write its membership: check its disk, and its free space")
     }
 
     private func damage(at name: String, _ reader: ObjectReader) -> HealthProblem? {
-        damage(of: reader).map { HealthProblem(.damage, $0.explanation(of: name)) }
+        condition.damage(of: reader).map { HealthProblem(.damage, $0.explanation(of: name)) }
     }
 
     /// Returns why a member does not serve its share. A join that makes progress is not reported here.
     private func service(of name: String, acceptsWrites: Bool) -> HealthProblem? {
-        if !awaitedHolders.isEmpty {
-            let names = names(of: awaitedHolders)
+        if !condition.awaitedHolders.isEmpty {
+            let names = names(of: condition.awaitedHolders)
             return HealthProblem(
                 .stuck, "\(name) cannot get its partitions without \(names): start or remove what is down")
         }
-        let share = publisher.latestForTransfers
+        let share = cluster.publisher.latestForTransfers
         // A member that only restores its own damage has reported that already.
-        if inboundProgress.partitionsDamaged > 0, !share.owned.subtracting(share.held).isEmpty {
+        if machines.inbound.progress.partitionsDamaged > 0, !share.owned.subtracting(share.held).isEmpty {
             return HealthProblem(
                 .stuck,
                 "\(name) cannot get partitions that are damaged at their holders: write the damaged keys again, "
                     + "restore a backup, or start the damaged node with --accept-loss on")
         }
-        guard !isNew, case .notReady(let reason) = readiness(acceptsWrites: acceptsWrites, failure: nil) else {
-            return nil
-        }
+        guard !cluster.isNew,
+            case .notReady(let reason) = condition.readiness(acceptsWrites: acceptsWrites, failure: nil)
+        else { return nil }
         return HealthProblem(.unready, "\(name) is not ready: \(reason)")
     }
 
     /// Returns why this node's departure cannot end by itself.
     private func departure(of name: String, _ reader: ObjectReader) -> HealthProblem? {
-        guard isDeparting else { return nil }
-        let waitsForMembers = view.ring.members.contains { !view.isReachable($0.id) }
-        guard waitsForMembers || reader.damagedRecords > 0 || !transfers.outbound.failedReads.isEmpty,
-            let reason = unfinishedDeparture(damagedRecords: UInt64(reader.damagedRecords))
+        guard condition.departure.isUnderWay else { return nil }
+        let waitsForMembers = cluster.view.ring.members.contains { !cluster.view.isReachable($0.id) }
+        guard waitsForMembers || reader.damagedRecords > 0 || !machines.outbound.failedReads.isEmpty,
+            let reason = condition.unfinishedDeparture(
+                damagedRecords: UInt64(reader.damagedRecords), quarantinedKeys: 0)
         else { return nil }
         return HealthProblem(.stuck, "\(name) cannot finish leaving: \(reason)")
     }
 
     private func reaping(at name: String, _ reader: ObjectReader) -> HealthProblem? {
         let message: String
-        if transfers.reaper.isPaused, reader.usage(of: 0...UInt64.max).deleted > 0 {
+        if machines.reaper.isPaused, reader.usage(of: 0...UInt64.max).deleted > 0 {
             message = "reaping is paused at \(name), so deletes do not free space: toystore reap --resume"
-        } else if reapingWatch.isStalled {
+        } else if isReapingStalled {
             message =
-                "the rounds of \(name) reap nothing because of \(names(of: transfers.reaper.blockers)): "
+                "the rounds of \(name) reap nothing because of \(names(of: machines.reaper.blockers)): "
                 + "see toystore reap, and their logs"
         } else {
             return nil
@@ -118,7 +119,7 @@ extension ControlPlane {
 
     /// Returns the first names of some members.
     private func names(of members: [NodeID]) -> String {
-        let names = members.map { membership[$0]?.name ?? "\($0)" }.sorted()
+        let names = members.map { cluster.membership[$0]?.name ?? "\($0)" }.sorted()
         return names.prefix(8).joined(separator: ", ") + (names.count > 8 ? " and \(names.count - 8) more" : "")
     }
 }

@@ -1,0 +1,110 @@
+import Gossip
+import Ring
+import StateMachines
+import WireFormat
+
+/// What this node knows about the members. All parts of the ``ControlPlane`` share it, and it calls none of them.
+final class ClusterState {
+    let own: NodeID
+    let configuration: ControlConfiguration
+    var durable: DurableMembership
+    var gossip: SWIM
+    var reachability: Reachability
+    var publisher: ViewPublisher
+    var clocks: MemberClocks
+    var startup = StartupGuard()
+    var exchanges = ExchangeTable()
+    var splitWatch = SplitWatch()
+    private var generator: SeededGenerator
+
+    /// The maximum number of members to contact at once because there has been no connection to them.
+    private static let firstExchangeLimit = 16
+
+    init(
+        _ membership: Membership, gossip: SWIM, publisher: ViewPublisher,
+        configuration: ControlConfiguration, generator: SeededGenerator
+    ) {
+        own = publisher.latest.own
+        self.configuration = configuration
+        durable = DurableMembership(membership, retryDelay: configuration.persistRetry)
+        self.gossip = gossip
+        reachability = Reachability(reconnectTime: configuration.reconnectTime)
+        self.publisher = publisher
+        clocks = MemberClocks(own: publisher.latest.own)
+        self.generator = generator
+    }
+
+    /// The records of all members, as they are on disk.
+    var membership: Membership { durable.current }
+    var ownRecord: Member? { membership[own] }
+    /// The view that was published last.
+    var view: ClusterView { publisher.latest }
+    var isInRing: Bool { ownRecord?.effectiveState.isInRing ?? false }
+    /// Whether this node has never had all partitions that it owns.
+    var isNew: Bool { ownRecord.map { $0.state <= .joining } ?? false }
+
+    var nextDeadline: Instant? {
+        gossip.nextDeadline.orEarlier(durable.nextDeadline).orEarlier(startup.nextDeadline)
+            .orEarlier(reachability.nextDeadline).orEarlier(splitWatch.nextDeadline)
+    }
+
+    /// Returns the sorted names of those of some nodes whose records are known.
+    func names(of nodes: [NodeID]) -> [String] {
+        nodes.compactMap { membership[$0]?.name }.sorted()
+    }
+
+    /// Returns what changes to a membership would do.
+    func plan(
+        _ changes: [MembershipChange], for membership: Membership
+    ) throws(MembershipPlan.Failure) -> MembershipPlan {
+        let view = view
+        // What happens to a member that is replaced depends on whether it can be reached now.
+        let changes = changes.map { change in
+            guard case .replace(let old, let new, _) = change else { return change }
+            return .replace(old, with: new, isAlive: view.isReachable(old))
+        }
+        return try MembershipPlan(changes, to: membership, configuration: configuration.ring, after: view.ring) {
+            view.isReachable($0)
+        }
+    }
+
+    /// Changes this node's record. The change is published when it is on disk.
+    func amendOwnRecord(into effects: inout Effects<ControlEffect>, _ change: (inout Member) -> Void) {
+        if durable.amend(own, change) {
+            durable.write(into: &effects)
+        }
+    }
+
+    /// Has the store use a new actor for the dots of writes.
+    func changeActor(into effects: inout Effects<ControlEffect>) {
+        effects.emit(.adoptActor(NodeID(high: generator.next(), low: generator.next())))
+    }
+
+    /// Lets the node coordinate writes, once its wait for the peers has ended (``StartupGuard``), and everything that
+    /// they have sent is on disk and used by all shards.
+    func acceptWritesIfAdopted(into effects: inout Effects<ControlEffect>) {
+        if startup.finish(isEverythingAdopted: publisher.isAdopted && durable.isOnDisk) {
+            effects.emit(.acceptWrites)
+        }
+    }
+
+    /// Exchanges memberships with a node, unless that is under way.
+    func exchange(with node: NodeID, at now: Instant, into effects: inout Effects<ControlEffect>) {
+        guard node != own, membership[node] != nil, exchanges.begin(with: node, at: now) else { return }
+        effects.emit(
+            .exchange(MembershipExchange(configuration: configuration.ring, membership: membership), with: node))
+    }
+
+    /// Exchanges memberships with a few random members, and with some to which there has been no connection yet.
+    /// Without a connection, this node would notice their failure later.
+    func startExchanges(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        var others = view.ring.members.map(\.id).filter { $0 != own && !reachability.unreachable.contains($0) }
+        for node in others.filter({ !reachability.wasTried($0) }).prefix(Self.firstExchangeLimit) {
+            exchange(with: node, at: now, into: &effects)
+        }
+        for _ in 0..<min(configuration.exchangeFanout, others.count) {
+            let index = Int(generator.below(UInt64(others.count)))
+            exchange(with: others.remove(at: index), at: now, into: &effects)
+        }
+    }
+}

@@ -1,0 +1,77 @@
+import PlantedBugs
+import Ring
+import StateMachines
+
+/// Decides when a node that an operator has told to leave does so, and when it may be stopped (<doc:Leaving>).
+///
+/// ```
+///   staying ◄──► handing over ──nothing is left──► announcing ──enough members know, nothing is left──► done
+/// ```
+/// It follows the node's record, so a node that restarts continues where it was.
+struct Departure {
+    /// What the node has to do next.
+    enum Step: Equatable {
+        /// Change the state in its record to `left`.
+        case leaveRing
+        /// Report that it has left.
+        case report
+    }
+
+    private enum Phase: Equatable {
+        case staying
+        case handingOver(partitionCount: Int)
+        /// Its record says that it has left. Other nodes may send copies until they know.
+        case announcing
+        case done
+    }
+
+    private var phase = Phase.staying
+    /// The members that have on disk that this node has left.
+    private var witnesses: Set<NodeID> = []
+
+    /// Whether this node is leaving, or has left and has not reported that yet.
+    var isUnderWay: Bool { phase != .staying && phase != .done }
+
+    /// While this node hands over, the number of partitions that it had when it began to leave, or when it started.
+    var partitionCount: Int? {
+        if case .handingOver(let count) = phase { count } else { nil }
+    }
+
+    /// Follows this node's record, and returns the step that is due. `hasHandedOver` tells whether no copies and no
+    /// hints are left for other nodes.
+    mutating func advance(_ record: Member, in ring: HashRing, hasHandedOver: @autoclosure () -> Bool) -> Step? {
+        switch record.effectiveState {
+        case .waiting, .joining, .up, .removed:
+            phase = .staying
+            return nil
+        case .leaving:
+            if partitionCount == nil { phase = .handingOver(partitionCount: record.holdings.count) }
+            if PlantedBug.leavesBeforeHandover.isPlanted, hasHandedOver() { return .leaveRing }
+            return record.holdings.isEmpty && hasHandedOver() ? .leaveRing : nil
+        case .left:
+            guard phase != .done else { return nil }
+            phase = hasHandedOver() && isKnown(in: ring) ? .done : .announcing
+            return phase == .done ? .report : nil
+        }
+    }
+
+    /// Notes from a member's answer to an exchange whether it knows that this node has left.
+    mutating func heard(_ known: Membership, from node: NodeID, about record: Member) {
+        guard record.state == .left, known[record.id]?.state == .left || known.hasForgotten(record) else { return }
+        witnesses.insert(node)
+    }
+
+    /// Returns whether as many members know that this node has left as would store a write. If it stopped earlier, it
+    /// could remain in their rings as a member that is down.
+    func isKnown(in ring: HashRing) -> Bool {
+        if PlantedBug.stopsBeforeOthersKnow.isPlanted { return true }
+        let staying = ring.members.filter(\.effectiveState.isPlaced)
+        return staying.count { witnesses.contains($0.id) } > min(staying.count, ring.configuration.replicas) / 2
+    }
+
+    /// Returns whether the node has to ask members if they know. They answer before they have stored the news, and do
+    /// not call a node that has left.
+    func needsWitnesses(in ring: HashRing) -> Bool {
+        (phase == .announcing || phase == .done) && !isKnown(in: ring)
+    }
+}

@@ -1,0 +1,54 @@
+import Gossip
+import Ring
+import StateMachines
+
+/// Removes the members that have been absent for too long, if that loses nothing, and otherwise reports why not.
+///
+/// Several nodes may do this at once. That is harmless: their removals merge into one.
+final class Eviction {
+    private let cluster: ClusterState
+    var watch: EvictionWatch
+    /// Why the overdue members are not removed, if there are any.
+    private(set) var obstacle: EvictionObstacle?
+
+    init(_ cluster: ClusterState) {
+        self.cluster = cluster
+        watch = EvictionWatch(limit: cluster.configuration.evictAfter)
+    }
+
+    func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        guard let deadline = watch.nextDeadline, deadline <= now else { return }
+        let (view, membership) = (cluster.view, cluster.membership)
+        // If a removal is held back, the member has the last copies of something.
+        let unreachable = view.ring.members.filter { !view.isReachable($0.id) && $0.directive.kind != .remove }.map(
+            \.id)
+        // The gossip protocol knows whether other members can still reach it.
+        let absent = unreachable.filter { [.unreachable, .left, nil].contains(cluster.gossip.status(of: $0)) }
+        let overdue = watch.check(absent: absent, in: view, at: now)
+        guard !cluster.startup.isWaiting, cluster.durable.isOnDisk else { return }
+
+        let reported = obstacle.take()
+        guard !overdue.isEmpty else { return }
+        // All unreachable members are judged together. One by one, all of a zone but one would be removed.
+        if let reason = reason(againstRemoving: unreachable) {
+            let found = EvictionObstacle(members: cluster.names(of: overdue), reason: reason)
+            obstacle = found
+            if found != reported { effects.emit(.observe(.notEvicted(found))) }
+        } else if let plan = try? cluster.plan(overdue.map { .remove($0) }, for: membership) {
+            for member in overdue.compactMap({ membership[$0] }) {
+                effects.emit(.observe(.evicted(member)))
+            }
+            cluster.durable.apply(plan)
+            cluster.durable.write(into: &effects)
+        }
+    }
+
+    private func reason(againstRemoving members: [NodeID]) -> EvictionObstacle.Reason? {
+        do throws(MembershipPlan.Failure) {
+            let plan = try cluster.plan(members.map { .remove($0) }, for: cluster.membership)
+            return .init(against: plan, in: cluster.view)
+        } catch {
+            return error == .wrongCount ? .tooMany : .fewerCopies
+        }
+    }
+}

@@ -1,0 +1,176 @@
+import AntiEntropy
+import Reaping
+import ReplicaHandoff
+import Ring
+import StateMachines
+public import Storage
+import WireFormat
+
+/// Describes this node: whether it serves or may be stopped, what it waits for, and what its store has. The functions
+/// are documented where ``ControlPlane`` offers them.
+struct NodeCondition {
+    let cluster: ClusterState
+    let handoff: HandoffService
+    let departure: Departure
+    /// See ``MemberNotices/awaitedHolders``.
+    let awaitedHolders: [NodeID]
+
+    private var machines: TransferHost { handoff.machines }
+
+    func isServing(acceptsWrites: Bool) -> Bool {
+        acceptsWrites && cluster.isInRing && !cluster.isNew && !machines.generations.isRevalidating
+    }
+
+    func readiness(acceptsWrites: Bool, failure: StorageFailure?) -> Readiness {
+        let isServing = isServing(acceptsWrites: acceptsWrites)
+        let writeFailure = failure.map { "this node cannot accept writes: \($0); \($0.advice)" }
+        // With a full disk, a node that has its data still serves reads and deletes.
+        if let writeFailure, failure != .full || !isServing {
+            return .notReady(writeFailure)
+        }
+        if isServing {
+            return .ready(hasQuorum: cluster.view.hasQuorum, writeFailure: writeFailure)
+        }
+        switch cluster.ownRecord?.effectiveState {
+        case .left: return .notReady("this node has left the cluster; \(afterLeaving)")
+        case .removed: return .notReady("this node was removed from the cluster; \(afterLeaving)")
+        case .waiting:
+            let name = cluster.ownRecord?.name ?? ""
+            return .notReady(
+                "this node waits until an operator admits it: toystore plan --admit \(name) --commit; until then, it owns nothing, and only forwards requests"
+            )
+        default: break
+        }
+        if let revalidationProgress, !cluster.isNew || !machines.generations.awaited.isEmpty {
+            return .notReady(revalidationProgress)
+        }
+        guard cluster.isNew else {
+            return .notReady("this node has just started, and is still asking the other members for its record")
+        }
+        return .notReady(joiningProgress)
+    }
+
+    /// What to do with a node that has left or was removed.
+    private var afterLeaving: String {
+        guard handoff.hasHandedOver else { return "keep it running until it has handed over its copies" }
+        return "its quarantine may have late writes among deleted values, so look at toystore quarantine first; "
+            + "then stop it, or let it join again with an empty data directory"
+    }
+
+    /// How many partitions this node has, and what keeps it from getting the others.
+    private var joiningProgress: String {
+        let progress = machines.inbound.progress
+        var text = "this node is joining: it has \(progress.partitionsDone) of \(progress.partitionsTotal) partitions"
+        if progress.partitionsCopied > 0 { text += ", and most of the data of \(progress.partitionsCopied) more" }
+        let silent = cluster.names(of: awaitedHolders)
+        if !silent.isEmpty {
+            text += "; the others may only be at \(silent.joined(separator: ", ")), which cannot be reached: "
+            text += "start what is down, or give it up with toystore remove \(silent.joined(separator: " "))"
+        }
+        if progress.partitionsDamaged > 0 {
+            text += "; \(Wording.count(progress.partitionsDamaged, "is damaged at its", "are damaged at their")) "
+            text += "holders: write the damaged keys again, restore a backup, "
+            text += "or start the damaged node with --accept-loss on"
+        }
+        return text
+    }
+
+    /// Why the store is out of service, in a sentence; `nil` if it is not being revalidated.
+    private var revalidationProgress: String? {
+        guard machines.generations.isRevalidating else { return nil }
+        let text = "this node's store may have values that were deleted, and is being checked against other members"
+        guard !machines.generations.isStoreFailing else {
+            return "\(text); its disk is full or fails: free space, or replace it"
+        }
+        let names = cluster.names(of: machines.generations.awaited)
+        guard !names.isEmpty else { return text }
+        return "\(text); it waits for \(names.joined(separator: ", ")): start what is down, or remove it"
+    }
+
+    func unfinishedDeparture(damagedRecords: UInt64, quarantinedKeys: Int) -> String? {
+        if cluster.ownRecord?.isHeldBack == true { return "its departure is held back; toystore status says why" }
+        switch cluster.ownRecord?.effectiveState {
+        case .leaving where handoff.awaitsRestart, .left where handoff.awaitsRestart:
+            return DamageState.unread.explanation(of: "it")
+        case .left where quarantinedKeys > 0, .removed where quarantinedKeys > 0:
+            return "only it has \(Wording.count(quarantinedKeys, "quarantined key")): "
+                + "restore or discard \(quarantinedKeys == 1 ? "it" : "them") with toystore quarantine"
+        case .removed where handoff.hasHandedOver: return nil
+        case .left where handoff.hasHandedOver:
+            return departure.isKnown(in: cluster.view.ring) ? nil : "too few members know yet that it has left"
+        case .left, .removed: return "it hands over the last copies and hints"
+        case .leaving: break
+        case .waiting, .joining, .up, nil: return "it does not know yet that it should leave"
+        }
+        let count = cluster.ownRecord?.holdings.count ?? 0
+        var text = "it hands over " + (count > 0 ? Wording.count(count, "partition") : "the last copies and hints")
+        let view = cluster.view
+        if let advice = Wording.unreachable(view.ring.members.filter { !view.isReachable($0.id) }.map(\.name)) {
+            text += "; \(advice)"
+        }
+        if damagedRecords > 0 {
+            text += "; \(Wording.count(damagedRecords, "damaged record")) cannot be handed over: "
+            text += "if the other owners have their copies, remove this member instead"
+        } else if !machines.outbound.failedReads.isEmpty {
+            text += "; its disk fails to read records that an owner lacks: if that lasts, remove this member instead"
+        }
+        return text
+    }
+
+    func statistics(of reader: ObjectReader, for request: StatisticsRequest, at now: Instant) -> NodeStatistics {
+        let view = cluster.view
+        let usage = reader.usage(of: 0...UInt64.max)
+        let summaries = reader.summaries(in: view.ring.tokenSpace)
+        var strays = 0
+        for partition in machines.outbound.pending
+        where !(view.ownIndex.map { view.ring.replicas(of: partition).isHolder($0) } ?? false) {
+            strays += summaries[Int(partition.index)].records
+        }
+        let progress = machines.inbound.progress
+        let transfers = progress.sources.filter { $0.partitionsLeft > 0 }.prefix(NodeStatistics.transferLimit).map {
+            TransferProgress(
+                from: $0.node, to: cluster.own, partition: PartitionID(index: 0), bytes: $0.bytesDone,
+                bytesTotal: $0.bytesDone &+ ($0.bytesLeft ?? 0),
+                millisecondsLeft: progress.remaining.map { UInt64(max($0.nanoseconds / 1_000_000, 0)) })
+        }
+        var statistics = NodeStatistics(
+            keys: UInt64(usage.records - usage.deleted), bytes: UInt64(usage.bytes),
+            hintsPending: UInt64(reader.hintCount + strays), transfers: Array(transfers))
+        statistics.damagedRecords = UInt64(reader.damagedRecords)
+        statistics.tombstones = UInt64(usage.deleted)
+        statistics.quarantinedKeys = UInt64(reader.quarantinedCount)
+        statistics.partitionsCopied = UInt64(progress.partitionsCopied)
+        // A rate of zero has not been measured yet.
+        statistics.inboundRate = UInt64(exactly: progress.bytesPerSecond.rounded()).flatMap { $0 > 0 ? $0 : nil }
+        statistics.partitionsToMove = UInt64(departure.partitionCount ?? progress.partitionsTotal)
+        if request.wantsPartitionSizes {
+            statistics.partitionSizes = summaries.map { UInt64($0.bytes) }
+        }
+        if request.wantsRepair {
+            statistics.repair = RepairSummary(machines.repair, machines.scrub, at: now)
+            statistics.reaping = ReapSummary(
+                machines.reaper, machines.generations, quarantinedKeys: reader.quarantinedCount)
+        }
+        return statistics
+    }
+
+    /// Returns the state of the damage in the store that `reader` reads, or `nil` if it has none.
+    func damage(of reader: ObjectReader) -> DamageState? {
+        DamageState(
+            hasUnreadLog: reader.hasUnreadLog, mayLackRecords: reader.mayLackRecords,
+            hasDamagedRecords: reader.damagedRecords > 0, failsToHandOver: !machines.outbound.failedReads.isEmpty,
+            repair: machines.generations.isRevalidating ? .running : machines.inbound.repair)
+    }
+}
+
+extension StorageFailure {
+    /// What an operator can do about a failed write.
+    public var advice: String {
+        switch self {
+        case .full: "delete keys, or free space on the disk of the data directory; no restart is needed"
+        case .readOnly, .outcomeUnknown: "check the disk and the system log, then restart the node"
+        case .inputOutput: "check the disk and the system log"
+        default: "the node tries again with the next write"
+        }
+    }
+}

@@ -1,0 +1,71 @@
+import Reaping
+import ReplicaHandoff
+import Ring
+import StateMachines
+
+/// Passes events to the machines of the ``TransferHost``, and the effects of each to the service that carries them out.
+struct BackgroundWork {
+    let cluster: ClusterState
+    let handoff: HandoffService
+    let reaping: ReapingService
+
+    var machines: TransferHost { handoff.machines }
+
+    /// Passes an event to all machines. Each ignores what does not concern it.
+    func notify(_ event: TransferEvent, at now: Instant, into effects: inout Effects<ControlEffect>) {
+        if case .inventory(let inventory) = event { handoff.inventory = inventory }
+        for kind in TransferKind.allCases {
+            notify(event, kind, at: now, into: &effects)
+        }
+    }
+
+    /// Passes an event to one machine.
+    func notify(
+        _ event: TransferEvent, _ kind: TransferKind, at now: Instant, into effects: inout Effects<ControlEffect>
+    ) {
+        carryOut(machines.receive(event, by: kind, at: now), of: kind, at: now, into: &effects)
+    }
+
+    func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        reaping.handover.expire(at: now)
+        for kind in TransferKind.allCases {
+            carryOut(machines.expire(kind, at: now), of: kind, at: now, into: &effects)
+        }
+        reaping.watchProgress(at: now)
+    }
+
+    /// Carries out an operator's command about repair or reaping, and passes it on to the members that can be reached.
+    /// Their summaries show whether it has arrived.
+    func broadcast(_ command: RepairCommand, at now: Instant, into effects: inout Effects<ControlEffect>) {
+        let view = cluster.publisher.latestForTransfers
+        for node in view.members
+        where node != view.own && view.isReachable(node) && view.supports(.antiEntropy, at: node) {
+            effects.emit(.handoff(.direct(command, epoch: view.epoch), to: node, .transfer(.repair, .ignored)))
+        }
+        notify(.directed(command), at: now, into: &effects)
+    }
+
+    private func carryOut(
+        _ requested: [TransferEffect], of kind: TransferKind, at now: Instant,
+        into effects: inout Effects<ControlEffect>
+    ) {
+        for effect in requested {
+            switch kind {
+            case .inbound, .hints, .outbound, .repair, .scrub:
+                handoff.carryOut(effect, of: kind, at: now, into: &effects)
+            case .reaper, .generations: reaping.carryOut(effect, of: kind, at: now, into: &effects)
+            }
+        }
+        forgetLossIfRestored(into: &effects)
+    }
+
+    /// Tells the store when its last damaged partition was restored, or has left this node. A revalidation has to end
+    /// first, because the loss is what makes it begin again after a restart.
+    private func forgetLossIfRestored(into effects: inout Effects<ControlEffect>) {
+        guard handoff.inventory?.mayLackRecords == true, machines.inbound.damaged.isEmpty,
+            !machines.generations.isRevalidating
+        else { return }
+        handoff.inventory?.mayLackRecords = false
+        effects.emit(.forgetLoss)
+    }
+}
