@@ -34,15 +34,8 @@ struct PutWork {
     /// The position of this node in the plan.
     var own: Int
     var coordination: PutCoordination
-    /// The object that the local store made for the write, and the write's dot.
-    var prepared: (object: Object, dot: Dot)?
+    var local = LocalWrite.preparing
     var plain = PlainWrite()
-    var isCommitted = false
-    /// Whether the local store has rejected the object that it made earlier, when the write was restarted under another
-    /// view. Its next commit does not contain the object then.
-    var isRejected = false
-    /// The reason why the local store failed to commit the write.
-    var storageFailure: StorageFailure?
     /// Whether a replica had a different view of the partition. The write is sent again with the next view.
     var isStale = false
     /// The nodes that rejected the write before, when they were asked to coordinate it.

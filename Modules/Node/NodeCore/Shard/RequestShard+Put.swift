@@ -89,13 +89,13 @@ extension RequestShard {
         guard let work = puts[call.slot], call.position == work.own else { return }
         switch operation {
         case .written(let object, let dot):
-            guard work.prepared == nil else {
+            guard work.local.made == nil else {
                 // The write was restarted under another view, and the local copy has reported like any other.
                 puts.change(call.slot) { $0.plain.note(object) }
                 return
             }
             let step = puts.change(call.slot) { work in
-                work.prepared = (object, dot)
+                work.local = .prepared((object, dot))
                 return work.coordination.prepared()
             }
             apply(step, of: call.slot, at: now, into: &effects)
@@ -104,21 +104,21 @@ extension RequestShard {
                 let step = puts.change(call.slot) { $0.coordination.acknowledge(work.own, isDurable: isDurable) }
                 apply(step, of: call.slot, at: now, into: &effects)
             }
-        case .refused(let refusal) where work.put.isSecond && work.prepared == nil:
+        case .refused(let refusal) where work.put.isSecond && work.local.made == nil:
             puts.remove(call.slot)
             let failure = Self.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)
             fail(failure, work.put, at: now, into: &effects)
         case .refused(.tooLate) where work.put.isFromPeer:
             puts.remove(call.slot)
             effects.emit(.answerPeer(.tooLate(time(at: now)), to: work.put.caller))
-        case .refused(.storage(.damaged)) where work.prepared == nil:
+        case .refused(.storage(.damaged)) where work.local.made == nil:
             // The local copy is damaged, so read those of the other replicas first.
             let read = GetRequest(key: work.put.request.key, options: RequestOptions())
             let deadline = min(work.put.deadline, now.advanced(byNanoseconds: 2 * configuration.fallbackDelay))
             beginGet(read, for: .write(call.slot), began: now, deadline: deadline, at: now, into: &effects)
-        case .refused where work.prepared != nil:
+        case .refused where work.local.made != nil:
             // The write was restarted under another view (`restartPut`), and the other replicas may have it already.
-            puts.change(call.slot) { $0.isRejected = true }
+            puts.change(call.slot) { $0.local.rejectMerge() }
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         case .refused(let refusal):
             puts.remove(call.slot)

@@ -10,16 +10,11 @@ extension RequestShard {
     mutating func putCommitted(
         _ call: CallID, _ failure: StorageFailure?, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        guard let work = puts[call.slot], call.position == work.own, work.prepared != nil, !work.isRejected else {
-            return
-        }
-        puts.change(call.slot) { $0.storageFailure = failure }
+        guard let work = puts[call.slot], call.position == work.own, work.local.isInBatch else { return }
+        puts.change(call.slot) { $0.local.commit(failure) }
         if failure == nil {
             let isDurable = configuration.isDurable
-            let step = puts.change(call.slot) { work in
-                work.isCommitted = true
-                return work.coordination.acknowledge(work.own, isDurable: isDurable)
-            }
+            let step = puts.change(call.slot) { $0.coordination.acknowledge(work.own, isDurable: isDurable) }
             apply(step, of: call.slot, at: now, into: &effects)
         } else {
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)
@@ -82,7 +77,7 @@ extension RequestShard {
     /// Sends a write that already has its dot to the replicas of the new view. Replicas that have acknowledged it are
     /// asked again, and reply at once.
     mutating func restartPut(_ slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>) {
-        guard let work = puts[slot], work.prepared != nil, !work.coordination.hasReplied else {
+        guard let work = puts[slot], work.local.made != nil, !work.coordination.hasReplied else {
             puts.change(slot) { $0.isStale = false }
             if let work = puts[slot] {
                 puts.setAlarm(work.put.deadline, of: slot)
@@ -102,17 +97,17 @@ extension RequestShard {
         again.plan = plan
         again.own = own
         again.isStale = false
-        again.isRejected = false
+        again.local.restart()
         again.coordination = coordination(of: work.put.request, plan, own: own)
         let alarm = min(work.put.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
         guard let slot = puts.insert(again, alarm: alarm) else { return }
         let step = puts.change(slot) { $0.coordination.resume() }
         apply(step, of: slot, at: now, into: &effects)
-        if work.isCommitted, !work.needsReports {
+        if case .committed = work.local, !work.needsReports {
             let isDurable = configuration.isDurable
             let step = puts.change(slot) { $0.coordination.acknowledge(own, isDurable: isDurable) }
             apply(step, of: slot, at: now, into: &effects)
-        } else if puts[slot] != nil, let object = work.prepared?.object {
+        } else if puts[slot] != nil, let object = work.local.made?.object {
             // The store will report the commit for the old slot, which is ignored. Merging the same object again gives
             // a report for the new one. And if this node has only now become a holder, it may have more than it had.
             let merge = StoreOperation(

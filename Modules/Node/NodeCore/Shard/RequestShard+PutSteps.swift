@@ -12,7 +12,7 @@ extension RequestShard {
     ) {
         // Check first, because copying the entry is expensive.
         guard let step, !step.isEmpty, let work = puts[slot] else { return }
-        if let object = work.prepared?.object {
+        if let object = work.local.made?.object {
             let key = work.put.request.key
             for position in step.send {
                 var placement = work.plan.placement
@@ -35,7 +35,7 @@ extension RequestShard {
                 let recipient = work.plan.node(at: position)
                 effects.emit(.store(.ignored, .hint(recipient: recipient, token: work.put.token.value, key: key)))
                 effects.emit(.transferNeeded(.hint(recipient)))
-                if let dot = work.prepared?.dot {
+                if let dot = work.local.made?.dot {
                     effects.emit(.observe(.hinted(recipient: recipient, key: key, dot: dot)))
                 }
             }
@@ -44,7 +44,7 @@ extension RequestShard {
             puts.remove(slot)
         }
         guard let outcome = step.reply else { return }
-        if outcome == .written, let object = work.prepared?.object,
+        if outcome == .written, let object = work.local.made?.object,
             let second = work.plain.second(after: work.put, made: object)
         {
             // The first write keeps its entry until its other replicas have answered or got their hints.
@@ -80,11 +80,11 @@ extension RequestShard {
     private func response(for outcome: PutOutcome, of work: PutWork) -> Response {
         switch outcome {
         case .written:
-            work.prepared.map { .written(dot: $0.dot, object: work.put.request.returnsObject ? $0.object : nil) }
+            work.local.made.map { .written(dot: $0.dot, object: work.put.request.returnsObject ? $0.object : nil) }
                 ?? .failed(.storage("the write has no dot", outcome: .unknown))
         case .unavailable(let required, let available, let outcome):
             // If one acknowledgement is enough, the cause is this node's disk rather than a missing member.
-            if let failure = work.storageFailure, required <= 1 {
+            if let failure = work.local.failure, required <= 1 {
                 .failed(.storage(failure.description, outcome: outcome))
             } else {
                 .failed(
