@@ -51,13 +51,19 @@ struct StateFingerprint {
 
     /// Properties of `ObjectStore` that do not count.
     private static let leftOutOfStore: Set<String> = [
-        "configuration", "engine", "reader",
+        "configuration", "engine",
+        // Only for handoff.
+        "hints",
+    ]
+
+    /// Properties of the store's `Batch` that do not count.
+    private static let leftOutOfBatch: Set<String> = [
         // Only the result of the batch counts, which ``addStore(_:)`` adds.
-        "batch", "batchByteCount", "pending",
+        "records", "byteCount", "lastOperations",
         // Working memory.
         "scratch",
         // Only for handoff.
-        "hintsInBatch", "hintKeysInBatch", "marks", "marksInBatch", "unwrittenMarks", "partitionsOfLostHints",
+        "hints", "hintKeys", "marks",
     ]
 
     /// Returns the names above that are not names of a node's properties: those of properties that were removed or
@@ -68,7 +74,10 @@ struct StateFingerprint {
         for part in parts {
             let parts = Mirror(reflecting: part.value).children
             switch part.label {
-            case "store": unknown.formUnion(leftOutOfStore.subtracting(parts.compactMap(\.label)))
+            case "store":
+                unknown.formUnion(leftOutOfStore.subtracting(parts.compactMap(\.label)))
+                let batch = parts.filter { $0.label == "batch" }.flatMap { Mirror(reflecting: $0.value).children }
+                unknown.formUnion(leftOutOfBatch.subtracting(batch.compactMap(\.label)))
             case "shards":
                 let names = parts.flatMap { Mirror(reflecting: $0.value).children.compactMap(\.label) }
                 unknown.formUnion(leftOutOfShard.subtracting(names))
@@ -108,7 +117,11 @@ struct StateFingerprint {
         hasUncommitted = !pending.isEmpty
         add(pending)
         for part in Mirror(reflecting: store).children {
-            add(part, unlessIn: Self.leftOutOfStore)
+            if part.label == "batch" {
+                for part in Mirror(reflecting: part.value).children { add(part, unlessIn: Self.leftOutOfBatch) }
+            } else {
+                add(part, unlessIn: Self.leftOutOfStore)
+            }
         }
     }
 
@@ -210,7 +223,8 @@ extension StateFingerprint {
             add(value.identity as Any)
         } else if type == Void.self {
             preconditionFailure("a part of a node cannot be copied, so reflection does not show it")
-        } else if type != ClusterView.self {
+        } else if type != ClusterView.self, type != ObjectReader.self {
+            // There is only one view, and what a reader shows is added by `init`.
             addParts(of: value)
         }
     }

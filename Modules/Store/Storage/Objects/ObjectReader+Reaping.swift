@@ -22,6 +22,12 @@ extension ObjectReader {
     /// it neither serves nor accepts any.
     public var isSuspended: Bool { shared.isSuspended.load(ordering: .acquiring) }
 
+    /// Returns why a copy that was read under a generation must not be stored, or `nil` if it may be.
+    func refusal(ofCopyFrom other: ReapGeneration) -> StoreRefusal? {
+        if isSuspended { return .suspended }
+        return generation.overlaps(other) || PlantedBug.oldCopyIsMerged.isPlanted ? nil : .otherGeneration
+    }
+
     /// How often the store may have forgotten something since it was opened: failed commits, and rebuilt copies.
     public var incidents: UInt64 { shared.incidents.load(ordering: .acquiring) }
 

@@ -1,6 +1,6 @@
 import Causality
 import Hashing
-import StateMachines
+public import StateMachines
 
 /// The engine's value for an object: the node's epoch for the key as a varint, then the object in its canonical form.
 /// The epoch never leaves the node.
@@ -35,6 +35,16 @@ struct ObjectRecord {
         (try? value.decodeVarint("key epoch")) == nil ? nil : value
     }
 
+    /// When the last value expires, or that there is none.
+    var state: ValueState {
+        var last: UInt64 = 0
+        for sibling in object.siblings where sibling.content != .tombstone && !sibling.isShrunken {
+            guard sibling.expiry != 0 else { return .lasting }
+            last = max(last, sibling.expiry)
+        }
+        return last == 0 ? .deleted : ValueState(endingAt: last)
+    }
+
     var encodedByteLimit: Int { ByteBuffer.varintByteLimit + object.encodedByteLimit }
 
     func encode(into writer: inout FieldWriter) {
@@ -46,5 +56,26 @@ struct ObjectRecord {
         var buffer = ByteBuffer()
         buffer.writeFields(byteLimit: encodedByteLimit, encode)
         return buffer
+    }
+}
+
+/// What an engine needs to know about these records.
+extension ObjectStore {
+    /// Returns the state of a value that a release before 0.2 has stored (``LogEngine/Configuration/earlierState``).
+    public static func earlierState(of value: ByteBuffer, in space: Space) -> ValueState {
+        var value = value
+        guard space == .objects, let record = try? ObjectRecord(decoding: &value) else { return .lasting }
+        return record.state
+    }
+
+    /// Returns the record of an object without the bytes of its values (``LogEngine/Configuration/shrink``), or `nil`
+    /// if one of them has not expired by this time, in seconds since 1970, or if there are no bytes to remove.
+    public static func shrunk(_ value: ByteBuffer, in space: Space, endedBy time: UInt32) -> ByteBuffer? {
+        var value = value
+        guard space == .objects, var record = try? ObjectRecord(decoding: &value),
+            let object = record.object.shrunk(at: UInt64(time) * 1000)
+        else { return nil }
+        record.object = object
+        return record.encoded()
     }
 }

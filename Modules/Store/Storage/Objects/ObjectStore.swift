@@ -1,7 +1,6 @@
 public import Causality
-import PlantedBugs
 public import Ring
-package import StateMachines
+public import StateMachines
 import Synchronization
 
 /// The objects and hints of one node, in a storage engine. It merges copies from other replicas, gives each client's
@@ -52,82 +51,16 @@ public final class ObjectStore {
     /// Reads objects on any thread.
     public let reader: ObjectReader
 
-    let engine: any StorageEngine
-    let configuration: Configuration
-    let identity: IdentityFile
-    /// A record with an earlier epoch may lack dots that were issued, so it needs a fresh one before its next dot.
-    var epochFloor: UInt64
-    var epochs: EpochAllocator
-    /// Whether no client's write is accepted yet (``Configuration/rejectsWritesAtStart``).
-    var isHoldingBack: Bool
-    /// The actor for further dots, if it is not on disk yet.
-    var actorToTake: NodeID?
-    var clock = HybridLogicalClock()
-    var batch = WriteBatch()
-    /// The buffer in which objects are encoded for hashing.
-    var scratch = ByteBuffer()
-
-    /// The index of the batch's last operation on each object. The objects are not kept, because few are needed again,
-    /// and freeing thousands after the commit would miss the processor's caches for each.
-    var pending: [ByteBuffer: Int] = [:]
-    /// The objects that the batch will store in the quarantine.
-    var pendingQuarantine: [ByteBuffer: Object] = [:]
-    /// The hints of the batch. If it fails, their partitions are marked.
-    var hintsInBatch: [(recipient: NodeID, token: UInt64)] = []
-    /// The engine's keys of these hints. Only looked up, never iterated.
-    var hintKeysInBatch: Set<ByteBuffer> = []
-    /// The marked partitions, and how often each was marked since the start. At most owners × partitions.
-    var marks: [MarkKey: UInt64]
-    /// The marks of the batch.
-    var marksInBatch: [MarkKey] = []
-    /// The marks of failed batches. Every commit tries to store them again.
-    var unwrittenMarks: Set<MarkKey> = []
-    /// The failure of a batch, until one as large is stored. In the meantime, no client's write is accepted.
-    public internal(set) var failing: StorageFailure?
-    /// Whether the disk had too little space for a client's write when this was last checked. Such writes are rejected,
-    /// but nothing has failed.
-    public internal(set) var isOutOfRoom = false
-    /// How many damaged or lost copies were rebuilt from another replica's copy. A rebuilt copy may lack writes that
-    /// only a third replica has, until it is repaired.
-    public internal(set) var rebuiltCopies = 0 {
-        didSet { reader.shared.incidents.add(1, ordering: .releasing) }
-    }
-    /// The generation that the batch will store, and whether that ends a suspension.
-    var generationInBatch: ReapGeneration?
-    var endsSuspension = false
-    /// The sequence numbers at which the last few generations have begun, oldest first.
-    var generationStarts: [(generation: ReapGeneration, sequence: UInt64)] = []
-    /// Tells the simulator's checkers of each copy that the store is about to give up.
-    package var willRemove: ((_ key: ByteBuffer, Object, Removal) -> Void)?
-    /// The size of the largest failed batch in the log. A full disk may still have space for a smaller one.
-    var failedByteCount = 0
-    /// The size of the last value that a client wrote. If it was rejected, ``checkFreeSpace()`` looks for space for as
-    /// much.
-    var lastByteCount = 0
-    /// Whether a write was rejected because of ``failing``. The next commit then checks whether the disk works again.
-    var isProbeDue = false
+    private let engine: any StorageEngine
+    private let configuration: Configuration
+    private var gate: WriteGate
+    private var batch: Batch
+    private var writer: ObjectWriter
+    private var remover: ObjectRemover
+    private var hints: HintLedger
+    private var generation: StoreGeneration
     /// The last record of a probe. With it, the next probe does not have to read from a disk that may fail.
-    var probeSequence: UInt64?
-    /// Partitions that were marked in place of the hints of a failed batch, and not returned to the caller yet.
-    var partitionsOfLostHints: [DirtyPartition] = []
-
-    /// The size of the batch so far. The caller commits before it gets too large.
-    public internal(set) var batchByteCount = 0
-    /// The size up to which the batch is known to fit on the disk.
-    private var confirmedRoom = 0
-
-    /// This node's copy of a key, as the next operation of the batch finds it.
-    struct LocalCopy {
-        var object: Object?
-        /// The epoch of this node's record of the key (``KeyEpoch``), or 0 if there is none.
-        var epoch: UInt64
-        /// The sequence number of the record, or `nil` if there is none or it is in the batch.
-        var sequence: UInt64?
-        /// Whether this counts as all that was stored here. It does not if the copy is damaged or may be lost.
-        var isKnown = true
-        /// Whether neither the engine nor the batch has a record of the key.
-        var isNew = false
-    }
+    private var probeSequence: UInt64?
 
     /// Opens the store of a node, on an open engine and with the identity of its data directory.
     ///
@@ -138,33 +71,57 @@ public final class ObjectStore {
         engine: any StorageEngine, identity: IdentityFile, configuration: Configuration
     ) throws(StorageFailure) {
         self.engine = engine
-        self.identity = identity
         self.configuration = configuration
-        isHoldingBack = configuration.rejectsWritesAtStart
-        reader = ObjectReader(engine: engine)
-        epochs = EpochAllocator(resumingAt: identity.identity.epochBound)
+        let reader = ObjectReader(engine: engine)
+        self.reader = reader
         let recovery = engine.recovery
-        if recovery.isNew, identity.identity.epochBound > 1 {
-            // The node has had a store before.
-            try engine.assumeLoss()
-        }
-        let isTrusted =
-            recovery.isNew && identity.identity.epochBound <= 1
-            || (recovery.wasClean && !recovery.isDamaged && recovery.bytesCut == 0)
-        epochFloor = isTrusted ? identity.identity.epochFloor : epochs.firstOfThisRun
-        if PlantedBug.uncleanStopKeepsEpochs.isPlanted { epochFloor = identity.identity.epochFloor }
-        if PlantedBug.cleanStopTrustsAll.isPlanted, isTrusted { epochFloor = 1 }
-        marks = try Self.readMarks(from: engine)
+        let isFirstStore = identity.identity.epochBound <= 1
+        if recovery.isNew, !isFirstStore { try engine.assumeLoss() }
+        let isComplete =
+            recovery.isNew && isFirstStore || (recovery.wasClean && !recovery.isDamaged && recovery.bytesCut == 0)
+        gate = WriteGate(isOpen: !configuration.rejectsWritesAtStart)
+        batch = Batch(reader: reader)
+        writer = ObjectWriter(
+            reader: reader, epochs: Epochs(file: identity, areRecordsComplete: isComplete), limits: configuration.limits
+        )
+        remover = ObjectRemover(reader: reader)
+        hints = try HintLedger(reader: reader, limit: configuration.hintLimit, tokenSpace: configuration.tokenSpace)
         // The first call reads the whole index, which would stall requests later.
         _ = engine.summaries(in: configuration.tokenSpace)
-        loadGeneration()
-        reserveEpochs()
+        generation = StoreGeneration(reader: reader)
         // A store opens even if it cannot write.
+        do throws(StorageFailure) {
+            try writer.epochs.reserveAtStart()
+        } catch {
+            // The new floor of the epochs is not on disk, so the next start must not trust the old one.
+            engine.denyCleanStop()
+        }
         try? mergeOverlookedObjects()
+    }
+
+    /// Merges the objects that an earlier start could not read into the copies that have replaced them since, which
+    /// came from other replicas and may be older.
+    ///
+    /// It leaves out those that are old enough to have been reaped. A member that has missed a write stops the
+    /// generations, so they are not needed for that. Without the whole log, the store's generation may be an old one,
+    /// which does not tell what is young.
+    private func mergeOverlookedObjects() throws(StorageFailure) {
+        guard engine.recovery.hasKnownDamage, reader.isComplete, let log = engine as? LogEngine else { return }
+        try log.forEachReplacedObject(since: reader.firstYoungSequence(under: reader.generation)) {
+            (record) throws(StorageFailure) in
+            guard let old = ObjectReader.object(in: record),
+                let copy = try? batch.localCopy(token: record.token, key: record.key), copy.object?.covers(old) == false
+            else { return }
+            _ = try? writer.merge(old, token: record.token, key: record.key, wall: 0, into: &batch)
+            if batch.byteCount >= 1 << 20 { try commit() }
+        }
+        if !batch.records.isEmpty { try commit() }
     }
 
     /// The tokens and partitions of keys.
     public var tokenSpace: TokenSpace { configuration.tokenSpace }
+
+    // MARK: - Batches
 
     /// How many tokens to pass to ``prefetch(_:)`` at a time.
     public static let prefetchCount = TokenIndex.prefetchCount
@@ -182,25 +139,44 @@ public final class ObjectStore {
         do throws(StorageFailure) {
             switch consume operation {
             case .write(let write):
-                return try self.write(write, wall: wall)
+                return try writer.write(write, wall: wall, through: &gate, into: &batch)
             case .merge(let token, let key, let object, let generation):
-                if let refusal = refusal(ofCopyFrom: generation) { return .refused(refusal) }
-                return try merge(object, token: token, key: key, wall: wall)
+                if let refusal = reader.refusal(ofCopyFrom: generation) { return .refused(refusal) }
+                return try writer.merge(object, token: token, key: key, wall: wall, into: &batch)
             case .hint(let recipient, let token, let key):
-                return addHint(recipient: recipient, token: token, key: key)
+                return hints.add(recipient: recipient, token: token, key: key, to: &batch)
             case .dropHint(let recipient, let token, let key, let sequence):
-                return dropHint(recipient: recipient, token: token, key: key, sequence: sequence)
+                hints.drop(HintRecord(recipient: recipient, token: token, key: key, sequence: sequence), in: &batch)
             case .dropIfUnchanged(let token, let hash):
-                return try dropIfUnchanged(token: token, hash: hash)
+                try remover.dropIfUnchanged(token: token, hash: hash, in: &batch)
             case .clearDirty(let dirtyPartition):
-                clearDirty(dirtyPartition)
-                return .accepted
+                hints.clear(dirtyPartition, in: &batch)
             case .reaping(let operation):
                 return try perform(operation, wall: wall)
             }
+            return .accepted
         } catch {
             return .refused(.storage(error))
         }
+    }
+
+    private func perform(_ operation: ReapingOperation, wall: UInt64) throws(StorageFailure) -> PreparedOperation {
+        switch operation {
+        case .enter(let next):
+            generation.enter(next, with: &batch)
+        case .suspend:
+            generation.suspend(overriding: &batch)
+        case .reap(let token, let hash):
+            // One record that cannot be read must not end every round.
+            try? remover.dropIfUnchanged(token: token, hash: hash, reaping: (generation.reapCheck, wall), in: &batch)
+        case .replace(let token, let hash, let others):
+            return try remover.replace(token: token, hash: hash, by: others, epochs: &writer.epochs, in: &batch)
+        case .quarantine(let token, let key, let object):
+            try Quarantine(reader: reader).add(object, token: token, key: key, to: &batch)
+        case .discard(let token, let hash):
+            try Quarantine(reader: reader).discard(token: token, hash: hash, in: &batch)
+        }
+        return .accepted
     }
 
     /// Stores the batch. When this returns, every operation that was prepared since the last call is stored, and
@@ -211,109 +187,142 @@ public final class ObjectStore {
     /// a probe of the same size is stored; copies from other replicas are still merged. The marks stay in force, and
     /// are stored with the next batch. So are those in place of lost hints (``takePartitionsOfLostHints()``).
     public func commit() throws(StorageFailure) {
-        defer {
-            (batchByteCount, confirmedRoom) = (0, 0)
-            (generationInBatch, endsSuspension) = (nil, false)
-            // Most are empty, and even emptying an empty one takes time.
-            if !batch.isEmpty { batch.removeAll() }
-            if !pending.isEmpty { pending.removeAll(keepingCapacity: true) }
-            if !pendingQuarantine.isEmpty { pendingQuarantine = [:] }
-            if !hintsInBatch.isEmpty { hintsInBatch.removeAll(keepingCapacity: true) }
-            if !hintKeysInBatch.isEmpty { hintKeysInBatch.removeAll(keepingCapacity: true) }
-            if !marksInBatch.isEmpty { marksInBatch.removeAll(keepingCapacity: true) }
-        }
-        if let bound = epochs.reservation() {
-            reserve(upTo: bound)
-        }
-        adoptActor()
-        for markKey in unwrittenMarks.sorted() {
-            put(markKey)
-        }
-        let mustProbe = isProbeDue
-        isProbeDue = false
-        if !batch.isEmpty {
-            try append()
-        }
-        if let generationInBatch { publish(generationInBatch) }
-        if mustProbe, failing != nil {
-            // No operation depends on the result.
-            try? probe()
-        }
+        defer { batch.removeAll() }
+        // After a failure, new keys are written until the reserved epochs are used up, and each commit tries again.
+        try? writer.epochs.reserveIfDue()
+        storeAwaitedActor()
+        hints.addUnwrittenMarks(to: &batch)
+        let mustProbe = gate.takeProbe()
+        if !batch.records.isEmpty { try append() }
+        if let next = batch.generation { generation.publish(next, endingSuspension: batch.endsSuspension) }
+        // No operation depends on the result.
+        if mustProbe, failing != nil { try? probe() }
     }
 
     private func append() throws(StorageFailure) {
+        // ``prepare(_:wall:)`` has checked the space for each operation's own use.
+        batch.records.use = .maintenance
+        batch.records.attachValues()
         do {
-            // ``prepare(_:wall:)`` has checked the space for each operation's own use.
-            batch.use = .maintenance
-            batch.attachValues()
-            try engine.append(batch, durability: generationInBatch == nil ? configuration.durability : .sync)
-            unwrittenMarks.removeAll()
+            try engine.append(batch.records, durability: batch.generation == nil ? configuration.durability : .sync)
         } catch {
             reader.shared.incidents.add(1, ordering: .releasing)
-            failing = error
-            failedByteCount = max(failedByteCount, (try? batch.byteCount()) ?? 0)
-            abandonEpochs()
-            keepMarksOfFailedBatch()
+            gate.failed(error, byteCount: (try? batch.records.byteCount()) ?? 0)
+            writer.epochs.abandon()
+            hints.batchFailed(batch)
             throw error
         }
-        if failing != nil, batch.operations.contains(where: { $0.value != nil }),
-            (try? batch.byteCount()) ?? 0 >= failedByteCount
-        {
-            endFailing()
+        hints.batchStored()
+        if failing != nil, batch.records.operations.contains(where: { !$0.isDrop }) {
+            gate.stored(byteCount: (try? batch.records.byteCount()) ?? 0)
         }
     }
 
-    private func endFailing() {
-        failing = nil
-        failedByteCount = 0
-    }
+    /// The size of the batch so far. The caller commits before it gets too large.
+    public var batchByteCount: Int { batch.byteCount }
+
+    /// The size up to which batches suit the engine, in bytes.
+    public var batchByteLimit: Int { engine.batchByteLimit }
 
     /// The number of records that the batch writes.
-    public var batchOperationCount: Int { batch.count }
+    public var batchOperationCount: Int { batch.records.count }
 
     /// Whether a commit would write nothing.
-    public var isBatchEmpty: Bool { batch.isEmpty && unwrittenMarks.isEmpty && !isProbeDue }
+    public var isBatchEmpty: Bool { batch.records.isEmpty && !hints.hasUnwrittenMarks && !gate.isProbeDue }
+
+    /// The values that the batch will store for objects, or `nil` for those that it drops. The model checker compares
+    /// states by them.
+    package var pendingValues: [ByteBuffer: ByteBuffer?] { batch.objectValues }
+
+    // MARK: - Whether clients may write
+
+    /// The failure of a batch, until one as large is stored. In the meantime, no client's write is accepted.
+    public var failing: StorageFailure? { gate.failure?.reason }
+
+    /// Whether the disk had too little space for a client's write when this was last checked. Such writes are rejected,
+    /// but nothing has failed.
+    public var isOutOfRoom: Bool { gate.missingRoom != nil }
+
+    /// Starts to accept clients' writes, if ``Configuration/rejectsWritesAtStart`` has prevented it.
+    public func acceptWrites() {
+        gate.open()
+    }
+
+    /// Changes the actor of new dots. This is needed if the node's data was rolled back to an older state (a restored
+    /// backup, or a clone of the disk): the node may already have issued the next dots of the old actor.
+    ///
+    /// No client's write is accepted until the actor is on disk. Each commit tries to store it again.
+    public func take(actor: NodeID) {
+        gate.awaitActor(actor)
+        storeAwaitedActor()
+    }
+
+    private func storeAwaitedActor() {
+        guard let actor = gate.awaitedActor, (try? writer.epochs.adopt(actor)) != nil else { return }
+        gate.actorStored()
+    }
 
     /// Writes a record without a meaning, as large as the largest failed batch, and drops it, to find out whether the
     /// disk accepts writes again. Does not change the batch.
     public func probe() throws(StorageFailure) {
-        let key = ByteBuffer(string: "probe")
+        let (key, byteCount) = (ByteBuffer(string: "probe"), gate.failure?.byteCount ?? 0)
         var probe = WriteBatch()
         probe.put(
-            .meta, token: 0, key: key, value: ByteBuffer(repeating: 0, count: failedByteCount), hash: 0,
+            .meta, token: 0, key: key, value: ByteBuffer(repeating: 0, count: byteCount), hash: 0,
             replacing: probeSequence)
         probe.drop(.meta, token: 0, key: key, replacing: probeSequence)
         // If there is only space for deletes, the store can continue with these.
         probe.use = .delete
         do {
             probeSequence = try engine.append(probe, durability: configuration.durability) + 1
-            endFailing()
+            gate.stored(byteCount: byteCount)
         } catch {
-            failing = error
+            gate.failed(error, byteCount: byteCount)
             throw error
         }
     }
 
     /// Checks whether the disk has space for clients' writes again, even if there are none at the moment.
     public func checkFreeSpace() {
-        if isOutOfRoom { isOutOfRoom = !hasRoom(for: lastByteCount, .write) }
+        guard let byteCount = gate.missingRoom else { return }
+        gate.checkedRoom(for: byteCount, found: batch.hasRoom(for: byteCount, .write))
     }
 
-    /// Returns whether the disk has space for `byteCount` more bytes, in addition to the batch.
-    func hasRoom(for byteCount: Int, _ use: SpaceUse) -> Bool {
-        // The framing of a record takes less than 128 bytes.
-        let needed = batchByteCount + byteCount + (batch.count + 1) * 128
-        if needed <= confirmedRoom { return true }
-        // Each question may be a system call, so a large batch asks for more than it needs.
-        if batch.count >= 64, engine.hasRoom(for: 2 * needed, .write) {
-            confirmedRoom = 2 * needed
-            return true
-        }
-        return engine.hasRoom(for: needed, use)
+    // MARK: - Hints and marks
+
+    /// The marks: partitions that have to be sent to a recipient, sorted by recipient and partition.
+    public var dirtyPartitions: [DirtyPartition] { hints.dirtyPartitions }
+
+    /// Marks a partition for a recipient, because a hint cannot be stored. An existing mark gets a new generation, so
+    /// that a transfer that is in progress does not remove it.
+    public func markDirty(_ partition: PartitionID, for recipient: NodeID) -> DirtyPartition {
+        hints.mark(partition, for: recipient, in: &batch)
     }
 
-    /// The size up to which batches suit the engine, in bytes.
-    public var batchByteLimit: Int { engine.batchByteLimit }
+    /// Returns the partitions that were marked since the last call, because a failed commit has lost some of their
+    /// hints. They have to be sent to their recipients as all marked ones. Each is named once, in the order in which
+    /// they were marked.
+    public func takePartitionsOfLostHints() -> [DirtyPartition] {
+        hints.takePartitionsOfLostHints()
+    }
+
+    /// Returns all recipients of hints, sorted, and restores the marks that cannot be read.
+    package func recoverHints(members: [NodeID]) throws(StorageFailure) -> [NodeID] {
+        let recipients = try hints.recover(members: members, into: &batch)
+        // After a failure, the marks are in force, and the next start drops the rest.
+        if !batch.records.isEmpty { try? commit() }
+        return recipients.sorted()
+    }
+
+    // MARK: - Damage and reaping
+
+    /// The hash with which ``StoreOperation/dropIfUnchanged(token:hash:)`` drops a copy only if it is destroyed
+    /// (``ObjectReader/isDestroyed(_:in:)``).
+    package static let hashOfDestroyed: UInt64 = 0
+
+    /// How many damaged or lost copies were rebuilt from another replica's copy. A rebuilt copy may lack writes that
+    /// only a third replica has, until it is repaired.
+    public var rebuiltCopies: Int { writer.rebuiltCopies }
 
     /// Whether records may be missing, so that no partition is certain to be complete.
     public var mayLackRecords: Bool { reader.mayLackRecords }
@@ -323,17 +332,25 @@ public final class ObjectStore {
         try engine.forgetLoss()
     }
 
-    /// Returns the partitions that were marked since the last call, because a failed commit has lost some of their
-    /// hints. They have to be sent to their recipients as all marked ones. Each is named once, in the order in which
-    /// they were marked.
-    public func takePartitionsOfLostHints() -> [DirtyPartition] {
-        defer { partitionsOfLostHints = [] }
-        return partitionsOfLostHints
+    /// Writes the generation again with the next batch, if its record is among the damaged ones. No other node could
+    /// restore it.
+    public func restoreGeneration(damagedIn reports: [SegmentDamage]) {
+        generation.restore(damagedIn: reports, into: &batch)
     }
 
-    /// The marks: partitions that have to be sent to a recipient, sorted by recipient and partition.
-    public var dirtyPartitions: [DirtyPartition] {
-        marks.map { DirtyPartition(recipient: $0.key.recipient, partition: $0.key.partition, generation: $0.value) }
-            .sorted { ($0.recipient, $0.partition) < ($1.recipient, $1.partition) }
+    /// Sets the time up to which values have certainly expired, in seconds since 1970.
+    public func noteExpiry(upTo time: UInt32) {
+        reader.shared.endedBy.store(time, ordering: .relaxed)
+    }
+
+    /// Why the store gives up a copy that has not been handed over.
+    package enum Removal {
+        case reaped, replaced
+    }
+
+    /// Tells the simulator's checkers of each copy that the store is about to give up.
+    package var willRemove: ((_ key: ByteBuffer, Object, Removal) -> Void)? {
+        get { remover.willRemove }
+        set { remover.willRemove = newValue }
     }
 }

@@ -5,23 +5,26 @@ import Synchronization
 ///
 /// It counts, and does not prevent the drop: the store cannot tell a wrong proof from a tombstone that was reaped here,
 /// and has come back from another owner before a late request to drop it.
-extension ObjectStore {
+struct ReapCheck {
     /// The number of generations that a round passes between confirming a tombstone and dropping it.
     private static let restingGenerations: UInt64 = 4
 
+    /// The sequence numbers at which the last few generations have begun, oldest first.
+    private var starts: [(generation: ReapGeneration, sequence: UInt64)] = []
+
     /// Stores the sequence number at which a generation began, and keeps it while later records are too recent to reap.
-    func noteStart(of generation: ReapGeneration, at sequence: UInt64) {
-        guard generationStarts.last?.generation != generation else { return }
-        generationStarts.append((generation, sequence))
-        generationStarts.removeAll { $0.generation.advanced(by: Self.restingGenerations) <= generation }
+    mutating func noteStart(of generation: ReapGeneration, at sequence: UInt64) {
+        guard starts.last?.generation != generation else { return }
+        starts.append((generation, sequence))
+        starts.removeAll { $0.generation.advanced(by: Self.restingGenerations) <= generation }
     }
 
     /// Counts a reap as unproven if the record has a live value, or was written in the last four generations.
     ///
     /// After a restart, the store does not know the first sequence numbers of earlier generations. So it may fail to
     /// count a record that was written in one of them.
-    func checkProof(of record: Record) {
-        let isRecent = generationStarts.first.map { record.sequence > $0.sequence } ?? false
+    func countIfUnproven(_ record: Record, at reader: ObjectReader) {
+        let isRecent = starts.first.map { record.sequence > $0.sequence } ?? false
         // While the time is not certain, only a value that never expires counts.
         let endedBy = reader.shared.endedBy.load(ordering: .relaxed)
         let time = endedBy == 0 ? UInt64.max : UInt64(endedBy) * 1000

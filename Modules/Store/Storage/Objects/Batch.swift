@@ -1,0 +1,136 @@
+import Causality
+import PlantedBugs
+import StateMachines
+
+/// What the next commit of an ``ObjectStore`` will store, and the objects as they will be after it.
+struct Batch {
+    /// This node's copy of a key, as the next operation of the batch finds it.
+    struct LocalCopy {
+        var object: Object?
+        /// The epoch of this node's record of the key (``KeyEpoch``), or 0 if there is none.
+        var epoch: UInt64 = 0
+        /// The sequence number of the record, or `nil` if there is none or it is in the batch.
+        var sequence: UInt64?
+        /// Whether this counts as all that was stored here. It does not if the copy is damaged or may be lost.
+        var isKnown = true
+        /// Whether neither the engine nor the batch has a record of the key.
+        var isNew = false
+    }
+
+    var records = WriteBatch()
+    /// The size of the keys and values so far.
+    var byteCount = 0
+    /// The objects for the quarantine. One that is discarded is empty.
+    var quarantined: [ByteBuffer: Object] = [:]
+    /// The hints. If the batch fails, their partitions are marked.
+    var hints: [(recipient: NodeID, token: UInt64)] = []
+    /// The engine's keys of these hints. Only looked up, never iterated.
+    var hintKeys: Set<ByteBuffer> = []
+    var marks: [MarkKey] = []
+    /// The generation that the store enters.
+    var generation: ReapGeneration?
+    /// Whether ``generation`` ends a suspension.
+    var endsSuspension = false
+
+    private let reader: ObjectReader
+    /// The index of the last operation on each object. The objects are not kept, because few are needed again, and
+    /// freeing thousands after the commit would miss the processor's caches for each.
+    private var lastOperations: [ByteBuffer: Int] = [:]
+    /// The size up to which the batch is known to fit on the disk.
+    private var confirmedRoom = 0
+    /// The buffer in which objects are encoded for hashing.
+    private var scratch = ByteBuffer()
+
+    init(reader: ObjectReader) {
+        self.reader = reader
+    }
+
+    /// The values that will be stored for objects, or `nil` for those that are dropped.
+    var objectValues: [ByteBuffer: ByteBuffer?] { lastOperations.mapValues(records.value(ofOperation:)) }
+
+    func changes(_ key: ByteBuffer) -> Bool { lastOperations[key] != nil }
+
+    /// Returns the copy from the batch, or else from the engine.
+    func localCopy(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> LocalCopy {
+        if let index = lastOperations[key] {
+            guard var value = records.value(ofOperation: index) else { return LocalCopy() }
+            let stored = try? ObjectRecord(decoding: &value)
+            return LocalCopy(object: stored?.object, epoch: stored?.epoch ?? 0, isKnown: stored != nil)
+        }
+        // If the record is damaged or lost, the next write starts a new lifetime of the key.
+        let loss = reader.engine.lossSequence
+        let found: Record?
+        do throws(StorageFailure) {
+            found = try reader.engine.get(.objects, token: token, key: key)
+        } catch .damaged {
+            return LocalCopy(isKnown: false)
+        }
+        guard let record = found else { return LocalCopy(isKnown: loss == 0, isNew: true) }
+        var value = record.value
+        guard let stored = try? ObjectRecord(decoding: &value) else {
+            return LocalCopy(sequence: record.sequence, isKnown: false)
+        }
+        return LocalCopy(
+            object: stored.object, epoch: stored.epoch, sequence: record.sequence,
+            isKnown: ObjectReader.isNewest(stored.object, sequence: record.sequence, loss: loss))
+    }
+
+    /// Returns whether the disk has space for `more` bytes in addition to the batch.
+    mutating func hasRoom(for more: Int, _ use: SpaceUse) -> Bool {
+        // The framing of a record takes less than 128 bytes.
+        let needed = byteCount + more + (records.count + 1) * 128
+        if needed <= confirmedRoom { return true }
+        // Each question may be a system call, so a large batch asks for more than it needs.
+        if records.count >= 64, reader.engine.hasRoom(for: 2 * needed, .write) {
+            confirmedRoom = 2 * needed
+            return true
+        }
+        return reader.engine.hasRoom(for: needed, use)
+    }
+
+    mutating func hash(of object: Object, key: ByteBuffer) -> UInt64 {
+        object.hash(key: key, using: &scratch)
+    }
+
+    /// Adds an object.
+    mutating func put(
+        _ object: Object, epoch: UInt64, token: UInt64, key: ByteBuffer, replacing sequence: UInt64?,
+        isNew: Bool = false
+    ) {
+        let record = ObjectRecord(epoch: epoch, object: object)
+        let hash = hash(of: object, key: key)
+        records.put(
+            .objects, token: token, key: key, value: ByteBuffer(), hash: hash, state: record.state, replacing: sequence)
+        records.operations[records.count - 1].isNew = isNew
+        byteCount += key.readableBytes + records.encodeLastValue(byteLimit: record.encodedByteLimit, record.encode)
+        lastOperations[key] = records.count - 1
+        if PlantedBug.deleteForgetsTheKey.isPlanted, object.siblings.allSatisfy({ $0.content == .tombstone }) {
+            drop(token: token, key: key, replacing: nil)
+        }
+    }
+
+    /// Drops an object.
+    mutating func drop(token: UInt64, key: ByteBuffer, replacing sequence: UInt64?) {
+        records.drop(.objects, token: token, key: key, replacing: sequence)
+        lastOperations[key] = records.count - 1
+    }
+
+    /// Drops the only copy under a token, whose key cannot be read. Does nothing if the batch has another.
+    mutating func drop(unreadable entry: IndexEntry) {
+        guard !records.operations.contains(where: { $0.space == .objects && $0.token == entry.token }) else { return }
+        records.drop(unreadable: entry, in: .objects)
+    }
+
+    /// Begins the next batch, in the memory of this one.
+    mutating func removeAll() {
+        (byteCount, confirmedRoom) = (0, 0)
+        (generation, endsSuspension) = (nil, false)
+        // Most are empty, and even emptying an empty one takes time.
+        if !records.isEmpty { records.removeAll() }
+        if !lastOperations.isEmpty { lastOperations.removeAll(keepingCapacity: true) }
+        if !quarantined.isEmpty { quarantined = [:] }
+        if !hints.isEmpty { hints.removeAll(keepingCapacity: true) }
+        if !hintKeys.isEmpty { hintKeys.removeAll(keepingCapacity: true) }
+        if !marks.isEmpty { marks.removeAll(keepingCapacity: true) }
+    }
+}

@@ -1,0 +1,89 @@
+import Causality
+import PlantedBugs
+import StateMachines
+
+/// Gives up local copies. Each is named by its hash, so no state is removed that the caller has not seen.
+struct ObjectRemover {
+    let reader: ObjectReader
+    /// See ``ObjectStore/willRemove``.
+    var willRemove: ((_ key: ByteBuffer, Object, ObjectStore.Removal) -> Void)?
+
+    /// Drops the copy with this hash, unless it was changed by an operation of the batch.
+    ///
+    /// - Parameter reaping: If the copy is reaped, the check of that, and the time in milliseconds since 1970. A copy
+    ///   with a later timestamp gets another one instead.
+    func dropIfUnchanged(
+        token: UInt64, hash: UInt64, reaping: (check: ReapCheck, wall: UInt64)? = nil, in batch: inout Batch
+    ) throws(StorageFailure) {
+        let all = reader.entries(of: token)
+        if hash == ObjectStore.hashOfDestroyed {
+            if all.count == 1, reader.isDestroyed(all[0]) { batch.drop(unreadable: all[0]) }
+            return
+        }
+        let entries = all.filter {
+            if PlantedBug.changedStrayIsDropped.isPlanted { return true }
+            if PlantedBug.rewrittenKeyIsReaped.isPlanted, reaping != nil { return true }
+            return $0.hash == hash
+        }
+        let records = try reader.engine.read(entries, in: .objects)
+        // The index shows that it is the copy that the caller means.
+        if all.count == 1, records.count == 1, records[0] == nil { batch.drop(unreadable: all[0]) }
+        for case let record? in records where !batch.changes(record.key) {
+            if all.count > 1,
+                try reader.engine.intact(.objects, token: token, key: record.key)?.sequence != record.sequence
+            {
+                // Recovery could not read the key of this older record. Dropping the key would hide the newest one.
+                continue
+            }
+            if let reaping {
+                reaping.check.countIfUnproven(record, at: reader)
+                var value = record.value
+                if let stored = try? ObjectRecord(decoding: &value) {
+                    if let object = stored.object.restamped(at: reaping.wall, hash: hash) {
+                        batch.put(
+                            object, epoch: stored.epoch, token: token, key: record.key, replacing: record.sequence)
+                        continue
+                    }
+                    willRemove?(record.key, stored.object, .reaped)
+                }
+            }
+            batch.drop(token: token, key: record.key, replacing: record.sequence)
+        }
+    }
+
+    /// Performs ``ReapingOperation/replace(token:hash:by:)``.
+    func replace(
+        token: UInt64, hash: UInt64, by others: [(key: ByteBuffer, object: Object)], epochs: inout Epochs,
+        in batch: inout Batch
+    ) throws(StorageFailure) -> PreparedOperation {
+        let engine = reader.engine
+        let entries = reader.entries(of: token).filter { $0.hash == hash }
+        let records = try engine.read(entries, in: .objects)
+        // A record with a wrong checksum is never served, so it can stay. One in a bad sector may be served later.
+        if zip(entries, records).contains(where: { $1 == nil && engine.isGivenUp($0, in: .objects) }) { throw .damaged }
+        for case let record? in records {
+            guard let own = ObjectReader.object(in: record) else { continue }
+            let other = others.filter { $0.key == record.key }.reduce(into: Object()) { $0.merge($1.object) }
+            let isUnknown = own.siblings.contains {
+                $0.content != .tombstone && !$0.isShrunken && !other.context.contains($0.dot)
+            }
+            // The reserve is for this too, because a suspended store accepts no delete that could free space.
+            guard batch.hasRoom(for: other.encodedByteLimit + (isUnknown ? own.encodedByteLimit : 0), .delete) else {
+                return .refused(.storage(.full))
+            }
+            guard let epoch = epochs.epoch(after: Batch.LocalCopy(), incoming: other.context) else {
+                return .refused(.busy)
+            }
+            if isUnknown, !PlantedBug.quarantineIsSkipped.isPlanted {
+                try Quarantine(reader: reader).merge(own, token: token, key: record.key, into: &batch)
+            }
+            if !other.covers(own) { willRemove?(record.key, own, .replaced) }
+            if other.isEmpty {
+                batch.records.drop(.objects, token: token, key: record.key, replacing: record.sequence)
+            } else {
+                batch.put(other, epoch: epoch, token: token, key: record.key, replacing: record.sequence)
+            }
+        }
+        return .accepted
+    }
+}

@@ -1,0 +1,98 @@
+import Causality
+import StateMachines
+import Synchronization
+
+/// Adds clients' writes and other replicas' copies to the local copies.
+struct ObjectWriter {
+    var epochs: Epochs
+    /// See ``ObjectStore/rebuiltCopies``.
+    private(set) var rebuiltCopies = 0
+    private let reader: ObjectReader
+    private let limits: SiblingLimits
+    private var clock = HybridLogicalClock()
+
+    init(reader: ObjectReader, epochs: Epochs, limits: SiblingLimits) {
+        self.reader = reader
+        self.epochs = epochs
+        self.limits = limits
+    }
+
+    /// Adds a client's write to the local copy, with a new dot, unless there is a reason to reject it.
+    mutating func write(
+        _ write: ClientWrite, wall: UInt64, through gate: inout WriteGate, into batch: inout Batch
+    ) throws(StorageFailure) -> PreparedOperation {
+        if case .replicated = write.stage, let object = write.recovered {
+            if let refusal = reader.refusal(ofCopyFrom: write.generation) { return .refused(refusal) }
+            return try merge(object, token: write.token, key: write.key, wall: wall, reportsUnseen: true, into: &batch)
+        }
+        try gate.admit()
+        if let refusal = reader.refusal(ofCopyFrom: write.recovered == nil ? reader.generation : write.generation) {
+            return .refused(refusal)
+        }
+        let copy = try batch.localCopy(token: write.token, key: write.key)
+        var object = copy.object ?? Object()
+        if let recovered = write.recovered { object.merge(recovered) }
+        let isDelete = write.content == .tombstone
+        let byteCount = write.key.readableBytes + write.content.byteCount + (isDelete ? 0 : object.encodedByteLimit)
+        let hasRoom = batch.hasRoom(for: byteCount, isDelete ? .delete : .write)
+        if !isDelete { gate.checkedRoom(for: byteCount, found: hasRoom) }
+        guard hasRoom else { return .refused(.storage(.full)) }
+        guard copy.isKnown || write.recovered != nil else { return .refused(.storage(.damaged)) }
+        guard write.precondition.holds(for: object, at: wall) else { return .refused(.preconditionFailed) }
+        if case .second(let first) = write.stage {
+            object.removeRepeatedWrites(of: epochs.actor, before: first)
+        }
+        let certainTime = UInt64(reader.shared.endedBy.load(ordering: .relaxed)) * 1000
+        if let refusal = limits.makeRoom(
+            for: write.content, in: &object, seeing: write.seeing, at: wall, certainTime: certainTime)
+        {
+            return .refused(.overLimit(refusal))
+        }
+        var incoming = write.recovered?.context ?? CausalContext()
+        if case .seen(let context) = write.seeing { incoming.merge(context) }
+        guard gate.mayIssueDots, let epoch = epochs.epoch(after: copy, incoming: incoming) else {
+            return .refused(.busy)
+        }
+        clock.comeBack(to: wall)
+        let timestamp = if case .second(let first) = write.stage { first } else { clock.now(wall: wall) }
+        let dot = object.write(
+            write.content, expiry: write.expiry.time(from: wall), timestamp: timestamp,
+            seeing: write.seeing, as: ActorID(node: epochs.actor, epoch: epoch))
+        if !copy.isKnown { countRebuiltCopy() }
+        batch.put(object, epoch: epoch, token: write.token, key: write.key, replacing: copy.sequence, isNew: copy.isNew)
+        return .written(object: object, dot: dot)
+    }
+
+    /// Merges another replica's copy into the local one. Does nothing if that has everything already.
+    mutating func merge(
+        _ incoming: Object, token: UInt64, key: ByteBuffer, wall: UInt64, reportsUnseen: Bool = false,
+        into batch: inout Batch
+    ) throws(StorageFailure) -> PreparedOperation {
+        let copy = try batch.localCopy(token: token, key: key)
+        var result = PreparedOperation.accepted
+        if reportsUnseen, let unseen = copy.object?.unseen(by: incoming), let dot = incoming.siblings.last?.dot {
+            result = .written(object: unseen, dot: dot)
+        }
+        if let object = copy.object, object.covers(incoming), !object.lacksBytes(of: incoming, at: wall) {
+            return result
+        }
+        let isDelete = incoming.siblings.allSatisfy { $0.content == .tombstone }
+        guard batch.hasRoom(for: key.readableBytes + incoming.encodedByteLimit, isDelete ? .delete : .copy) else {
+            return .refused(.storage(.full))
+        }
+        for sibling in incoming.siblings {
+            _ = clock.observe(sibling.timestamp, wall: wall)
+        }
+        guard let epoch = epochs.epoch(after: copy, incoming: incoming.context) else { return .refused(.busy) }
+        var object = copy.object ?? Object()
+        object.merge(incoming)
+        if !copy.isKnown { countRebuiltCopy() }
+        batch.put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence, isNew: copy.isNew)
+        return result
+    }
+
+    private mutating func countRebuiltCopy() {
+        rebuiltCopies += 1
+        reader.shared.incidents.add(1, ordering: .releasing)
+    }
+}
