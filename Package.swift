@@ -305,7 +305,7 @@ let package = Package(
             [
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
-                "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", deque,
+                "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "ProcessOutput", deque,
             ]),
         tests(
             "ClusterSimulator",
@@ -417,7 +417,9 @@ let package = Package(
         executable(
             "toystore-storage-table", in: "Benchmarks/StorageTable",
             ["PosixDisk", "Hashing", "Ring", "StateMachines", "Storage"]),
-        executable("toystore-placement-table", in: "Benchmarks/PlacementTable", ["StateMachines", "Hashing", "Ring"]),
+        executable(
+            "toystore-placement-table", in: "Benchmarks/PlacementTable",
+            ["StateMachines", "Hashing", "Ring", "ProcessOutput"]),
         executable(
             "toystore-rpc-echo", in: "Benchmarks/RPCEcho",
             ["StateMachines", "WireFormat", "RPC", nioCore, nioPosix]),

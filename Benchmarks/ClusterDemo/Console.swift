@@ -1,4 +1,5 @@
 import Foundation
+import ProcessOutput
 
 /// Shows the progress of the demo: a moving bar on a terminal, a line now and then elsewhere.
 @MainActor
@@ -63,13 +64,5 @@ extension Duration {
 
 extension Int {
     /// The number with separated thousands: `1,234,567`.
-    var grouped: String {
-        var digits = String(abs(self))
-        var groups: [String] = []
-        while digits.count > 3 {
-            groups.insert(String(digits.suffix(3)), at: 0)
-            digits.removeLast(3)
-        }
-        return (self < 0 ? "-" : "") + ([digits] + groups).joined(separator: ",")
-    }
+    var grouped: String { NumberText.grouped(self) }
 }

@@ -1,3 +1,5 @@
+import ProcessOutput
+
 /// The results of the demo, as a table with a line for each step.
 struct Report {
     /// What has happened in one step.
@@ -37,17 +39,9 @@ struct Report {
                 [step.name, step.time.text, step.moved?.grouped ?? "–"]
                     + [\Tally.written, \.checked, \.failed, \.wrong].map { step.tally?[keyPath: $0].grouped ?? "–" }
             }
-        let widths = rows[0].indices.map { column in rows.map { $0[column].count }.max() ?? 0 }
-        let line = String(repeating: "─", count: widths.reduce(2 * (widths.count - 1), +))
-        Swift.print(line)
-        for row in rows {
-            let cells = zip(row, widths).enumerated().map { column, cell in
-                let space = String(repeating: " ", count: cell.1 - cell.0.count)
-                return column == 0 ? cell.0 + space : space + cell.0
-            }
-            Swift.print(cells.joined(separator: "  "))
-        }
-        Swift.print(line)
+        let table = Table(figures: rows)
+        let rule = String(repeating: "─", count: table.lines[0].count)
+        Swift.print(rule + "\n" + table.text() + rule)
         Swift.print(
             """
             moved: copies of partitions that got another owner, of \((3 * partitions).grouped)

@@ -1,4 +1,5 @@
 import Hashing
+import ProcessOutput
 import Ring
 import StateMachines
 
@@ -169,9 +170,6 @@ enum PlacementTable {
 
     /// Formats a number with `digits` decimal places, without Foundation.
     static func text(_ value: Double, digits: Int = 2) -> String {
-        let scale = (0..<digits).reduce(1) { product, _ in product * 10 }
-        let rounded = Int((value * Double(scale)).rounded())
-        let fraction = String(rounded % scale)
-        return "\(rounded / scale)." + String(repeating: "0", count: digits - fraction.count) + fraction
+        NumberText.fixed(value, digits: digits) ?? "–"
     }
 }

@@ -1,6 +1,7 @@
 import ClusterLoadGenerator
 import Coordinator
 import Foundation
+import ProcessOutput
 import StateMachines
 
 /// The result of a load, as text and as JSON.
@@ -95,13 +96,14 @@ struct LoadReport: Codable {
         let pace =
             switch plan.pace {
             case .closed(let inFlight): "closed loop, \(plan.connections) connections × \(inFlight) in flight"
-            case .open(let rate, _): "open loop, \(Figure.grouped(rate)) requests/s on \(plan.connections) connections"
+            case .open(let rate, _):
+                "open loop, \(NumberText.grouped(rate)) requests/s on \(plan.connections) connections"
             }
         let quorums = [plan.options.read.map { "R \($0)" }, plan.options.write.map { "W \($0)" }].compactMap { $0 }
         return
             ([
-                pace, "\(plan.mix)", "values of \(Figure.grouped(plan.valueByteCount)) bytes",
-                "\(Figure.grouped(plan.keys)) keys",
+                pace, "\(plan.mix)", "values of \(NumberText.grouped(plan.valueByteCount)) bytes",
+                "\(NumberText.grouped(plan.keys)) keys",
             ] + (quorums.isEmpty ? ["default R and W"] : quorums)).joined(separator: ", ")
     }
 
@@ -120,16 +122,21 @@ struct LoadReport: Codable {
         for operation in operations {
             let latencies = operation.latency.map { [$0.p50, $0.p90, $0.p99, $0.p999, $0.max].map(Figure.latency) }
             rows.append(
-                [operation.name, Figure.grouped(operation.operations), Figure.fixed(operation.perSecond, digits: 0)]
+                [
+                    operation.name, NumberText.grouped(operation.operations),
+                    Figure.fixed(operation.perSecond, digits: 0),
+                ]
                     + (latencies ?? Array(repeating: "–", count: 5))
-                    + [Figure.grouped(operation.failures.values.reduce(0, +))])
+                    + [NumberText.grouped(operation.failures.values.reduce(0, +))])
         }
         var notes = [
             ("cluster", cluster), ("load", load), ("machine", "\(machine.cores) cores, \(machine.model)"),
             ("measured", "\(Figure.fixed(seconds, digits: 1)) s"),
         ]
         for operation in operations where !operation.failures.isEmpty {
-            let kinds = operation.failures.sorted { $0.key < $1.key }.map { "\($0.key) \(Figure.grouped($0.value))" }
+            let kinds = operation.failures.sorted { $0.key < $1.key }.map {
+                "\($0.key) \(NumberText.grouped($0.value))"
+            }
             notes.append(("failed \(operation.name)s", kinds.joined(separator: ", ")))
         }
         if !lostNodes.isEmpty {
@@ -139,15 +146,16 @@ struct LoadReport: Codable {
             notes.append(
                 (
                     "not sent",
-                    "\(Figure.grouped(unsent)) requests could not be sent in time: the cluster is slower than the rate, and the real latencies are longer than shown"
+                    "\(NumberText.grouped(unsent)) requests could not be sent in time: the cluster is slower than the rate, and the real latencies are longer than shown"
                 ))
         }
         if absent > 0 {
-            notes.append(("absent", "\(Figure.grouped(absent)) gets found no key"))
+            notes.append(("absent", "\(NumberText.grouped(absent)) gets found no key"))
         }
         if unwrittenKeys > 0 {
             notes.append(
-                ("not written", "\(Figure.grouped(unwrittenKeys)) keys could not be written before the measurement"))
+                ("not written", "\(NumberText.grouped(unwrittenKeys)) keys could not be written before the measurement")
+            )
         }
         if let each = cpuMicrosecondsPerOperation, let own = generatorMicrosecondsPerOperation {
             let share =
@@ -159,6 +167,6 @@ struct LoadReport: Codable {
                     "\(Figure.fixed(cpuSeconds, digits: 1)) s in this process, \(Figure.fixed(each, digits: 1)) µs per operation\(share)"
                 ))
         }
-        return Figure.table(rows) + "\n" + notes.map { "\($0): \($1)\n" }.joined()
+        return Table(figures: rows).text() + "\n" + notes.map { "\($0): \($1)\n" }.joined()
     }
 }

@@ -35,9 +35,9 @@ struct ProgressLine {
 
     /// Returns the line for the last second.
     static func line(_ what: String, seconds: Int, _ progress: LoadProgress, since last: LoadProgress) -> String {
-        let rate = Figure.grouped(max(0, progress.answered - last.answered))
+        let rate = NumberText.grouped(max(0, progress.answered - last.answered))
         let p99 = progress.latencies.summary.map { ", p99 \(Figure.latency($0.p99))" } ?? ""
-        let failures = progress.failures > 0 ? ", \(Figure.grouped(progress.failures)) failed" : ""
+        let failures = progress.failures > 0 ? ", \(NumberText.grouped(progress.failures)) failed" : ""
         return "\(what), \(seconds) s: \(rate) requests/s\(p99), \(progress.inFlight) in flight\(failures)"
     }
 }

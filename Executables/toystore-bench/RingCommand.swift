@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import Hashing
+import ProcessOutput
 import Ring
 import StateMachines
 
@@ -69,12 +70,12 @@ struct RingReport: Codable {
         let heads = ["members", "token → owners", "key → owners", "build"]
         let cells = rows.map { row in
             [
-                Figure.grouped(row.members), Figure.fixed(row.tokenNanoseconds, digits: 1) + " ns",
+                NumberText.grouped(row.members), Figure.fixed(row.tokenNanoseconds, digits: 1) + " ns",
                 Figure.fixed(row.keyNanoseconds, digits: 1) + " ns",
                 Figure.fixed(row.buildMilliseconds, digits: 1) + " ms",
             ]
         }
-        return Figure.table([heads] + cells)
+        return Table(figures: [heads] + cells).text()
             + "\npartitions: \(partitions)\nmachine: \(machine.cores) cores, \(machine.model)\n"
     }
 }

@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterClient
 import FoundationEssentials
 import NodeCore
+import ProcessOutput
 import StateMachines
 
 /// The options of commands that change the membership.

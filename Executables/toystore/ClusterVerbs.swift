@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterClient
 import NodeCore
+import ProcessOutput
 import StateMachines
 
 /// Shows the members and the transfers in progress.

@@ -1,4 +1,5 @@
 import NodeCore
+import ProcessOutput
 import StateMachines
 
 /// What each member has of a key, for people.

@@ -1,6 +1,7 @@
 import ArgumentParser
 import FoundationEssentials
 import NodeCore
+import ProcessOutput
 import StateMachines
 
 /// The load of the members between two points in time, for people and for programs.

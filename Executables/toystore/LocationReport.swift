@@ -1,4 +1,5 @@
 import NodeCore
+import ProcessOutput
 
 /// Where a key is stored, formatted as a small tree.
 struct LocationReport {

@@ -1,4 +1,5 @@
 import NodeCore
+import ProcessOutput
 import StateMachines
 
 /// How far a member is with the partitions that it receives or hands over.

@@ -1,4 +1,5 @@
 import NodeCore
+import ProcessOutput
 import StateMachines
 
 /// A plan, formatted for people.

@@ -1,3 +1,5 @@
+import ProcessOutput
+
 /// Shows the progress of something on the standard error: in place if that is a terminal, and otherwise as a line every
 /// few seconds.
 struct ProgressDisplay {

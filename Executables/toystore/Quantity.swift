@@ -1,14 +1,10 @@
-/// Formats numbers for people.
+import ProcessOutput
+
+/// Numbers with their units, as the commands write them.
 enum Quantity {
     /// Formats an integer with a space between thousands.
     static func count(_ number: UInt64) -> String {
-        var digits = String(number)[...]
-        var groups: [Substring] = []
-        while digits.count > 3 {
-            groups.append(digits.suffix(3))
-            digits = digits.dropLast(3)
-        }
-        return ([digits] + groups.reversed()).joined(separator: " ")
+        NumberText.grouped(number, by: " ")
     }
 
     /// Formats a size in the largest unit of 1024 in which it is at least one: `512 B`, `1.5 KiB`.
@@ -56,10 +52,6 @@ enum Quantity {
 
     /// Formats a number that is not negative with `digits` decimal places.
     static func decimal(_ value: Double, digits: Int) -> String {
-        let scale = (0..<digits).reduce(1) { product, _ in product * 10 }
-        let scaled = UInt64(max(0, min(value.isFinite ? value : 0, 1e12)) * Double(scale) + 0.5)
-        guard digits > 0 else { return String(scaled) }
-        let fraction = String(scaled % UInt64(scale))
-        return "\(scaled / UInt64(scale))." + String(repeating: "0", count: digits - fraction.count) + fraction
+        NumberText.fixed(max(0, min(value.isFinite ? value : 0, 1e12)), digits: digits) ?? "0"
     }
 }

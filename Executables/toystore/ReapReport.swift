@@ -1,4 +1,5 @@
 import NodeCore
+import ProcessOutput
 
 /// The status of reaping, for people.
 struct ReapReport {

@@ -1,4 +1,5 @@
 import NodeCore
+import ProcessOutput
 
 /// The status of anti-entropy, for people.
 struct RepairReport {

@@ -1,4 +1,5 @@
 import NodeCore
+import ProcessOutput
 import StateMachines
 
 /// How evenly the partitions are distributed, formatted as a table.

@@ -1,4 +1,5 @@
 import NodeCore
+import ProcessOutput
 import StateMachines
 
 /// The state of the cluster, formatted as tables.

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterClient
 import NodeCore
+import ProcessOutput
 import StateMachines
 
 /// Shows the load of the members as it changes.

@@ -1,4 +1,5 @@
 import NodeCore
+import ProcessOutput
 import StateMachines
 
 /// Follows the transfers of a cluster from one status to the next, until every member has exactly the partitions that

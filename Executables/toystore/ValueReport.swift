@@ -1,6 +1,7 @@
 import Causality
 import ClusterClient
 import FoundationEssentials
+import ProcessOutput
 import StateMachines
 
 /// The result of a read, for people and for programs.

@@ -97,10 +97,7 @@ import Testing
         #expect(abs(SwimReport.expectedDetection(2000) - 1.582) < 0.001)
     }
 
-    @Test func `a table is aligned, and quantiles are elements of the list`() {
-        var table = AlignedTable(["", "ab"])
-        table.add(["row", "1"])
-        #expect(table.text == "     ab\nrow   1")
+    @Test func `quantiles are elements of the list`() {
         #expect([3.0, 1, 2].quantile(0.5) == 2)
         #expect([3.0, 1, 2].quantile(0.999) == 3)
         #expect([Double]().quantile(0.5).isNaN)

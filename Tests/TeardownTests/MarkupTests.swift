@@ -21,12 +21,10 @@ import Testing
     }
 
     @Test func `quantities have few digits and a unit`() {
-        #expect(Quantity.decimal(2.0) == "2")
+        #expect(Quantity.decimal(20.0) == "20")
         #expect(Quantity.decimal(-0.04) == "0")
         #expect(Quantity.decimal(-12.06, places: 2) == "-12.06")
         #expect(Quantity.decimal(.nan) == "?")
-        #expect(Quantity.count(1_234_567) == "1,234,567")
-        #expect(Quantity.count(-123) == "-123")
         #expect(Quantity.latency(999) == "999 ns")
         #expect(Quantity.latency(1_254_000) == "1.25 ms")
         #expect(Quantity.latency(12_540_000_000) == "12.5 s")

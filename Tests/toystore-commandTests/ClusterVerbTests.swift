@@ -1,5 +1,6 @@
 import FoundationEssentials
 import NodeCore
+import ProcessOutput
 import Testing
 
 @testable import toystore

@@ -1,4 +1,5 @@
 import NodeCore
+import ProcessOutput
 import Testing
 
 @testable import toystore

@@ -1,5 +1,6 @@
 import NIOCore
 import NodeCore
+import ProcessOutput
 import Synchronization
 import Testing
 

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Backup
 import PosixDisk
+import ProcessOutput
 import Ring
 import StateMachines
 

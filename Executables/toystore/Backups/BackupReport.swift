@@ -1,4 +1,5 @@
 import Backup
+import ProcessOutput
 import Ring
 import StateMachines
 import Storage

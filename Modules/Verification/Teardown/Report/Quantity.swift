@@ -1,29 +1,14 @@
+import ProcessOutput
+
 /// Numbers with their units, as the report writes them.
 enum Quantity {
-    /// Returns a number with at most this many decimals, 0 to 3, without trailing zeros.
+    /// Returns a number with at most this many decimals, without trailing zeros.
     static func decimal(_ value: Double, places: Int = 1) -> String {
-        guard value.magnitude < 1e15 else { return value > 0 ? "∞" : value < 0 ? "-∞" : "?" }
-        let scale = [1, 10, 100, 1000][min(max(places, 0), 3)]
-        let scaled = Int((value.magnitude * Double(scale)).rounded())
-        let (whole, rest) = scaled.quotientAndRemainder(dividingBy: scale)
-        var text = value < 0 && scaled > 0 ? "-\(whole)" : "\(whole)"
-        if rest > 0 {
-            var digits = String(String(scale + rest).dropFirst())
-            while digits.last == "0" { digits.removeLast() }
-            text += ".\(digits)"
+        guard var text = NumberText.fixed(value, digits: places) else {
+            return value > 0 ? "∞" : value < 0 ? "-∞" : "?"
         }
+        while text.contains("."), text.last == "0" || text.last == "." { text.removeLast() }
         return text
-    }
-
-    /// Returns a number with a comma between thousands.
-    static func count(_ value: Int) -> String {
-        var digits = String(value.magnitude)
-        var index = digits.count - 3
-        while index > 0 {
-            digits.insert(",", at: digits.index(digits.startIndex, offsetBy: index))
-            index -= 3
-        }
-        return value < 0 ? "-\(digits)" : digits
     }
 
     /// Returns a point in time or a length in seconds, as the stories write it.

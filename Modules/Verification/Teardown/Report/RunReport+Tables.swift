@@ -1,3 +1,5 @@
+import ProcessOutput
+
 /// The tables of a report.
 extension RunReport {
     /// The most faults that are listed one by one.
@@ -15,12 +17,12 @@ extension RunReport {
             })
         tables += Self.table(
             "Reasons of failures", ["reason", "requests"],
-            timeline.reasons.map { [$0.reason, Quantity.count($0.count)] })
+            timeline.reasons.map { [$0.reason, NumberText.grouped($0.count)] })
         tables += Self.table(
             "Nodes", ["node", "starts", "down", "paused", "most memory", "processor time"],
             timeline.nodes.map {
                 [
-                    $0.name, Quantity.count($0.starts), Quantity.seconds($0.length(of: .down)),
+                    $0.name, NumberText.grouped($0.starts), Quantity.seconds($0.length(of: .down)),
                     Quantity.seconds($0.length(of: .paused)), Quantity.bytes($0.peakMemory),
                     Quantity.seconds(Int64(min($0.processorTime, Double(Instants.limit)))),
                 ]
@@ -32,7 +34,7 @@ extension RunReport {
                 guard let faults = byKind[kind], let first = faults.first else { return nil }
                 let lengths = faults.map { $0.end - $0.begin }
                 return [
-                    kind.rawValue, Quantity.count(faults.count), Quantity.seconds(first.begin),
+                    kind.rawValue, NumberText.grouped(faults.count), Quantity.seconds(first.begin),
                     Quantity.seconds(lengths.reduce(0) { min($0 + $1, Instants.limit) }),
                     Quantity.seconds(lengths.max() ?? 0),
                 ]
@@ -43,8 +45,8 @@ extension RunReport {
     private static func cells(of tally: RequestTally) -> [String] {
         let latencies = tally.summarizedLatencies()
         return [
-            Quantity.count(tally.count), Quantity.share(tally.succeeded, of: tally.count),
-            Quantity.count(tally.declined), Quantity.count(tally.failed), Quantity.count(tally.unknown),
+            NumberText.grouped(tally.count), Quantity.share(tally.succeeded, of: tally.count),
+            NumberText.grouped(tally.declined), NumberText.grouped(tally.failed), NumberText.grouped(tally.unknown),
         ] + [latencies?.median, latencies?.p99, latencies?.maximum].map { $0.map(Quantity.latency) ?? "–" }
     }
 

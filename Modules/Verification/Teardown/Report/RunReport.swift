@@ -1,4 +1,5 @@
 import Histories
+import ProcessOutput
 
 /// A page that shows what happened in a run, and when.
 ///
@@ -101,7 +102,7 @@ struct RunReport {
     }
 
     private static func plural(_ count: Int, _ noun: String) -> String {
-        "\(Quantity.count(count)) \(noun)\(count == 1 ? "" : "s")"
+        "\(NumberText.grouped(count)) \(noun)\(count == 1 ? "" : "s")"
     }
 
     private var story: Markup {

@@ -1,3 +1,5 @@
+import ProcessOutput
+
 /// The paper's results next to ours, and which of ours are outside the tolerance.
 public struct LifeguardReport: Sendable {
     /// The maximum number of false verdicts with Lifeguard, as a share of those with SWIM.
@@ -56,10 +58,12 @@ public struct LifeguardReport: Sendable {
     /// The results as a table.
     public var table: String {
         let swim = tally(.swim)
-        var table = AlignedTable([
-            "", "FP", "per run", "paper", "% of SWIM", "paper %", "FP at healthy", "% of SWIM", "paper %",
-            "detection med/99/99.9 s",
-            "paper med", "dissemination med/99/99.9 s", "paper med",
+        var table = Table(figures: [
+            [
+                "", "FP", "per run", "paper", "% of SWIM", "paper %", "FP at healthy", "% of SWIM", "paper %",
+                "detection med/99/99.9 s",
+                "paper med", "dissemination med/99/99.9 s", "paper med",
+            ]
         ])
         let base = LifeguardVariant.swim.published
         for (variant, tally) in zip(LifeguardVariant.allCases, tallies) {
@@ -78,7 +82,7 @@ public struct LifeguardReport: Sendable {
         }
         return
             "\(swim.runs) runs with repeated blocks and \(swim.detectionRuns) for detection times in each "
-            + "row\n\(table.text)"
+            + "row\n\(table.lines.joined(separator: "\n"))"
     }
 
     /// Whether one count exceeds another by more than chance: by three standard deviations of the difference.

@@ -1,4 +1,5 @@
 import Gossip
+import ProcessOutput
 
 /// SWIM's claims next to our measurements, and which of these are outside the tolerance.
 public struct SwimReport: Sendable {
@@ -17,7 +18,9 @@ public struct SwimReport: Sendable {
     /// Runs the experiment, and reports the results.
     public init(_ experiment: SwimExperiment, sizes: [Int] = Self.sizes, samples: Int = 20_000, crashes: Int = 3) {
         var deviations: [String] = []
-        var detection = AlignedTable(["members", "first probe, periods", "± 2 σ", "expected", "longest gap, rounds"])
+        var detection = Table(figures: [
+            ["members", "first probe, periods", "± 2 σ", "expected", "longest gap, rounds"]
+        ])
         for size in sizes {
             let found = experiment.detection(members: size, samples: samples)
             let gap = found.longestGap.map { $0 / Double(size - 1) }
@@ -33,13 +36,17 @@ public struct SwimReport: Sendable {
                 deviations.append("\(size) members: one was not probed for \(gap.rounded(to: 2)) rounds")
             }
         }
-        var load = AlignedTable([
-            "members", "plain: datagrams/s", "bytes/s", "Lifeguard: datagrams/s", "bytes/s",
-            "after a crash: datagrams/s", "bytes/s",
+        var load = Table(figures: [
+            [
+                "members", "plain: datagrams/s", "bytes/s", "Lifeguard: datagrams/s", "bytes/s",
+                "after a crash: datagrams/s", "bytes/s",
+            ]
         ])
-        var crash = AlignedTable([
-            "members", "plain: suspected, s", "first verdict", "last verdict", "Lifeguard: suspected, s",
-            "first verdict", "last verdict",
+        var crash = Table(figures: [
+            [
+                "members", "plain: suspected, s", "first verdict", "last verdict", "Lifeguard: suspected, s",
+                "first verdict", "last verdict",
+            ]
         ])
         for size in sizes {
             let loads = [
@@ -61,12 +68,15 @@ public struct SwimReport: Sendable {
                 deviations.append("\(size) members: a crash was not noticed within a minute")
             }
         }
-        table = [
-            "The first probe of a failed member (paper: e / (e − 1) = 1.58 periods), and the longest gap (paper: 2 "
-                + "rounds)",
-            detection.text, "", "What a member sends (paper: 2 messages per period, whatever the size)", load.text, "",
-            "A crash, with periods of one second", crash.text,
-        ].joined(separator: "\n")
+        table = """
+            The first probe of a failed member (paper: e / (e − 1) = 1.58 periods), and the longest gap (paper: 2 \
+            rounds)
+            \(detection.text())
+            What a member sends (paper: 2 messages per period, whatever the size)
+            \(load.text())
+            A crash, with periods of one second
+            \(crash.lines.joined(separator: "\n"))
+            """
         self.deviations = deviations
     }
 

@@ -1,3 +1,5 @@
+import ProcessOutput
+
 /// The results of an experiment next to those that were published or predicted.
 public struct ExperimentReport: Sendable {
     /// What the experiment did, in one line.
@@ -19,15 +21,7 @@ public struct ExperimentReport: Sendable {
 
     /// Appends a table. The first row is its header.
     package mutating func table(_ rows: [[String]]) {
-        guard let head = rows.first else { return }
-        let widths = head.indices.map { column in rows.map { $0[column].count }.max() ?? 0 }
-        for row in rows {
-            let cells = zip(row, widths).enumerated().map { index, cell in
-                let padding = String(repeating: " ", count: cell.1 - cell.0.count)
-                return index == 0 ? cell.0 + padding : padding + cell.0
-            }
-            lines.append("  " + cells.joined(separator: "   "))
-        }
+        lines += Table(figures: rows, gap: 3).lines.map { "  " + $0 }
     }
 
     /// Records a failure if a condition does not hold.
@@ -56,12 +50,6 @@ public struct ExperimentReport: Sendable {
 
     /// Returns a number with a fixed number of decimals.
     package static func text(_ value: Double, _ digits: Int) -> String {
-        guard value.isFinite, abs(value) < 1e15 else { return "\(value)" }
-        let scale = (0..<digits).reduce(1) { product, _ in product * 10 }
-        let rounded = Int((abs(value) * Double(scale)).rounded())
-        let sign = value < 0 && rounded > 0 ? "-" : ""
-        guard digits > 0 else { return "\(sign)\(rounded)" }
-        let fraction = String(rounded % scale)
-        return "\(sign)\(rounded / scale)." + String(repeating: "0", count: digits - fraction.count) + fraction
+        NumberText.fixed(value, digits: digits) ?? "\(value)"
     }
 }

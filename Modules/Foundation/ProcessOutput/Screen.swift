@@ -1,13 +1,18 @@
 /// What the standard output can show. A file or a pipe has neither a size nor colours.
-struct Screen: Equatable {
+package struct Screen: Equatable, Sendable {
     /// The number of columns and lines of a terminal.
-    struct Size: Equatable {
-        var columns: Int
-        var lines: Int
+    package struct Size: Equatable, Sendable {
+        package var columns: Int
+        package var lines: Int
+
+        package init(columns: Int, lines: Int) {
+            self.columns = columns
+            self.lines = lines
+        }
     }
 
     /// A way to set text apart, with its ANSI code.
-    enum Style: Int {
+    package enum Style: Int, Sendable {
         case heading = 1
         case aside = 2
         case bad = 31
@@ -15,17 +20,22 @@ struct Screen: Equatable {
         case warning = 33
     }
 
-    var size: Size?
-    var hasColours = false
+    package var size: Size?
+    package var hasColours: Bool
+
+    package init(size: Size? = nil, hasColours: Bool = false) {
+        self.size = size
+        self.hasColours = hasColours
+    }
 
     /// Returns the text in a style, or unchanged without colours.
-    func styled(_ text: String, _ style: Style?) -> String {
+    package func styled(_ text: String, _ style: Style?) -> String {
         guard hasColours, let style, !text.isEmpty else { return text }
         return "\u{1B}[\(style.rawValue)m\(text)\u{1B}[0m"
     }
 
     /// Breaks lines that are too long between words. The terminal would break them within one.
-    func wrapped(_ text: String) -> String {
+    package func wrapped(_ text: String) -> String {
         guard let columns = size?.columns else { return text }
         return text.split(separator: "\n", omittingEmptySubsequences: false).map { line in
             var (result, used) = ("", 0)
@@ -52,15 +62,4 @@ struct Screen: Equatable {
             return !isCode
         }
     }
-}
-
-extension Console {
-    /// What the standard output can show now. `NO_COLOR` switches colours off (https://no-color.org).
-    var screen: Screen {
-        guard let size = outputSize() else { return Screen() }
-        return Screen(size: size, hasColours: understandsCodes && environment["NO_COLOR", default: ""].isEmpty)
-    }
-
-    /// Whether a terminal would understand the codes for colours and for moving the cursor.
-    var understandsCodes: Bool { environment["TERM"] != "dumb" }
 }

@@ -1,29 +1,3 @@
-/// A table as text. Each column is as wide as its widest cell; the first one is aligned to the left, the others to the
-/// right.
-struct AlignedTable {
-    private var rows: [[String]]
-
-    init(_ header: [String]) {
-        rows = [header]
-    }
-
-    mutating func add(_ row: [String]) {
-        rows.append(row)
-    }
-
-    var text: String {
-        let widths = (rows.first ?? []).indices.map { column in
-            rows.map { column < $0.count ? $0[column].count : 0 }.max() ?? 0
-        }
-        return rows.map { row in
-            zip(row, widths).enumerated().map { column, cell in
-                let padding = String(repeating: " ", count: cell.1 - cell.0.count)
-                return column == 0 ? cell.0 + padding : padding + cell.0
-            }.joined(separator: "  ")
-        }.joined(separator: "\n")
-    }
-}
-
 extension [Double] {
     /// Returns the smallest element that is greater than or equal to this share of the elements, or NaN if there are no
     /// elements. O(n log n).

@@ -1,10 +1,10 @@
-/// Text in aligned columns, two spaces apart.
+/// Text in aligned columns.
 ///
 /// On a terminal that is too narrow, a table first leaves out its optional columns, and then shortens the widest texts.
 /// It never shortens a number, and it is always complete in a file or a pipe.
-struct Table {
+package struct Table {
     /// The alignment of a column's text.
-    enum Alignment {
+    package enum Alignment {
         case left, right
     }
 
@@ -13,33 +13,47 @@ struct Table {
         let styles: [Int: Screen.Style]
     }
 
-    private static let gap = 2
     /// The width below which a text is not shortened.
     private static let narrowest = 8
 
     private let columns: [Alignment]
+    /// The number of spaces between two columns.
+    private let gap: Int
     private var header: [String] = []
     private var optional: [Int] = []
     private var rows: [Row] = []
 
-    init(columns: [Alignment]) {
+    package init(columns: [Alignment], gap: Int = 2) {
         self.columns = columns
+        self.gap = gap
+    }
+
+    /// Creates a table of figures: the first column is aligned to the left, the others to the right.
+    package init(figures rows: [[String]], gap: Int = 2) {
+        let count = rows.map(\.count).max() ?? 0
+        self.init(columns: (0..<count).map { $0 == 0 ? .left : .right }, gap: gap)
+        for row in rows { add(row + repeatElement("", count: count - row.count)) }
+    }
+
+    /// The rows, without line ends.
+    package var lines: [String] {
+        text().split(separator: "\n", omittingEmptySubsequences: false).dropLast().map(String.init)
     }
 
     /// Adds the titles of the columns. Those named as optional may be left out, in that order.
-    mutating func add(header: [String], optional: [String] = []) {
+    package mutating func add(header: [String], optional: [String] = []) {
         self.header = header
         self.optional = optional.compactMap { header.firstIndex(of: $0) }
         add(header, styles: Dictionary(uniqueKeysWithValues: columns.indices.map { ($0, .heading) }))
     }
 
     /// Adds a row with a text for each column, and styles by the index of the column.
-    mutating func add(_ row: [String], styles: [Int: Screen.Style] = [:]) {
+    package mutating func add(_ row: [String], styles: [Int: Screen.Style] = [:]) {
         rows.append(Row(cells: row.map(Self.printable), styles: styles))
     }
 
     /// Returns the rows, each on a line, and a line that names the columns for which the screen has no room.
-    func text(indent: Int = 0, for screen: Screen = Screen()) -> String {
+    package func text(indent: Int = 0, for screen: Screen = Screen()) -> String {
         let widths = widths(within: screen.size.map { $0.columns - indent } ?? .max)
         let lines = rows.map { row in
             var line = String(repeating: " ", count: indent)
@@ -49,7 +63,7 @@ struct Table {
                 let padding = String(repeating: " ", count: width - text.count)
                 let styled = screen.styled(text, row.styles[column])
                 line += columns[column] == .left ? styled + padding : padding + styled
-                line += String(repeating: " ", count: Self.gap)
+                line += String(repeating: " ", count: gap)
             }
             while line.last == " " { line.removeLast() }
             return line + "\n"
@@ -64,7 +78,7 @@ struct Table {
         var shown = columns.indices.map { column in
             (column: column, width: rows.map { $0.cells[column].count }.max() ?? 0)
         }
-        func isTooWide() -> Bool { shown.reduce(-Self.gap) { $0 + $1.width + Self.gap } > room }
+        func isTooWide() -> Bool { shown.reduce(-gap) { $0 + $1.width + gap } > room }
         for column in optional where isTooWide() {
             shown.removeAll { $0.column == column }
         }
