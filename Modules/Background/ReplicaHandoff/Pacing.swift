@@ -14,25 +14,12 @@ public struct BackoffConfiguration: Sendable {
     }
 }
 
-/// Counts consecutive failures.
-struct Backoff: Sendable {
-    private(set) var failures: UInt64 = 0
-
-    /// Counts a failure, and returns the time of the next attempt. The delay is random, between half of the nominal
-    /// delay and all of it, so that nodes that failed together do not try again together.
+extension Backoff {
+    /// Counts a failure, and returns the time of the next attempt.
     mutating func fail(
         at now: Instant, _ configuration: BackoffConfiguration, using generator: inout SeededGenerator
     ) -> Instant {
-        let base = max(1, configuration.base.nanoseconds)
-        let limit = max(base, configuration.limit.nanoseconds)
-        let doublings = min(failures, 32)
-        let wait = min(limit, base > limit >> doublings ? limit : base << doublings)
-        failures += 1
-        return now.advanced(byNanoseconds: wait / 2 + Int64(generator.below(UInt64(wait - wait / 2) + 1)))
-    }
-
-    mutating func reset() {
-        failures = 0
+        now.advanced(by: fail(base: configuration.base, limit: configuration.limit, using: &generator))
     }
 }
 

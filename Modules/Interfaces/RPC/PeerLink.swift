@@ -22,7 +22,7 @@ final class PeerLink: RPCConnectionDelegate {
     /// The owner; released when the link is closed.
     private var owner: PeerConnections?
     private var state = State.idle
-    private var backoff: Backoff
+    private var backoff = Backoff()
     /// Whether this link is in the owner's list of links to flush.
     var isUnflushed = false
 
@@ -30,8 +30,6 @@ final class PeerLink: RPCConnectionDelegate {
         self.peer = peer
         self.endpoints = endpoints
         self.owner = owner
-        let configuration = owner.dialer.configuration
-        backoff = Backoff(base: configuration.backoffBase, limit: configuration.backoffLimit)
     }
 
     private var endpoint: Endpoint { endpoints[endpointIndex] }
@@ -138,8 +136,9 @@ final class PeerLink: RPCConnectionDelegate {
         case .idle, .waiting, .closed: return
         }
         guard let owner else { return }
-        let isNew = backoff.isFresh
-        let delay = haveAllFailed ? backoff.nextDelay(from: &owner.generator) : .zero
+        let isNew = backoff.failures == 0
+        let (base, limit) = (owner.dialer.configuration.backoffBase, owner.dialer.configuration.backoffLimit)
+        let delay = haveAllFailed ? backoff.fail(base: base, limit: limit, using: &owner.generator) : .zero
         let timer = owner.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(delay)) { [weak self] in
             guard let self, case .waiting = self.state else { return }
             _ = self.connect()

@@ -88,8 +88,8 @@ extension DaemonConfiguration: Configurable {
         package static let title = "Storage"
         private static let standardReserve =
             "1/\(LogEngine.Configuration.reserveDivisor) of the disk, from "
-            + SettingText.describe(byteCount: LogEngine.Configuration.reserveLimits.lowerBound) + " to "
-            + SettingText.describe(byteCount: LogEngine.Configuration.reserveLimits.upperBound)
+            + ByteCountText.describe(LogEngine.Configuration.reserveLimits.lowerBound) + " to "
+            + ByteCountText.describe(LogEngine.Configuration.reserveLimits.upperBound)
         package static let settings: [Setting<DaemonConfiguration>] = [
             Setting(
                 "data-dir", \.server.dataDirectory, .path(.directory), default: "toystore-data/<host>-<port>",

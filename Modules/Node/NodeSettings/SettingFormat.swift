@@ -66,12 +66,12 @@ extension SettingFormat<Int> {
     /// A number of bytes within limits.
     public static func byteCount(in limits: ClosedRange<Int>) -> SettingFormat {
         let (least, most) = (
-            SettingText.describe(byteCount: limits.lowerBound), SettingText.describe(byteCount: limits.upperBound)
+            ByteCountText.describe(limits.lowerBound), ByteCountText.describe(limits.upperBound)
         )
         return SettingFormat(
             valueName: "size", allowed: "\(least) to \(most), in bytes or with KiB, MiB or GiB",
             parse: { SettingText.byteCount($0).flatMap { limits.contains($0) ? $0 : nil } },
-            print: SettingText.describe(byteCount:))
+            print: ByteCountText.describe)
     }
 }
 

@@ -1,3 +1,5 @@
+import StateMachines
+
 /// The text forms of numbers and sizes. Each number has only one, so that the parser never guesses.
 enum SettingText {
     /// Parses a whole number in plain decimal digits. Signs, `_` and leading zeros are invalid: other YAML parsers take
@@ -18,26 +20,8 @@ enum SettingText {
         }
     }
 
-    // MARK: - Sizes
-
-    private static let sizeUnits: [(suffix: String, factor: Int)] = [
-        ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10), ("", 1),
-    ]
-
-    /// Parses a number of bytes, with or without the unit KiB, MiB or GiB.
+    /// Parses a size. A leading zero is invalid, as in ``integer(_:in:)``.
     static func byteCount(_ text: String) -> Int? {
-        let digits = text.prefix { $0.isASCII && $0.isNumber }
-        let suffix = text[digits.endIndex...]
-        guard let unit = sizeUnits.first(where: { $0.suffix == suffix }),
-            let number = integer(String(digits), in: 0...Int.max)
-        else { return nil }
-        let (product, overflows) = number.multipliedReportingOverflow(by: unit.factor)
-        return overflows ? nil : product
-    }
-
-    /// Returns the text of a size, in the largest unit that gives a whole number.
-    static func describe(byteCount: Int) -> String {
-        let unit = sizeUnits.first { byteCount >= $0.factor && byteCount.isMultiple(of: $0.factor) }
-        return unit.map { "\(byteCount / $0.factor)\($0.suffix)" } ?? "0"
+        integer(String(text.prefix(while: \.isNumber)), in: 0...Int.max) == nil ? nil : ByteCountText.byteCount(text)
     }
 }
