@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The examples in Markdown files are the code of tests, and their links lead somewhere.
+# The examples in Markdown files are the code of tests, and their links and the Swift files that they name exist.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 
@@ -58,5 +58,14 @@ for document in "${documents[@]}"; do
         fi
     done < <(grep -oP '(\]\(|<img src=")\K[^):"]*(?=[)"])' "$document" | sort -u)
 done
-((failed)) || echo "the examples are tested, and the links exist"
+
+# A name may begin with the last folders of its path. `Type+Aspect.swift` stands for any such file.
+sources=$(files '*.swift' | sed 's/$/:/')
+while IFS=: read -r document name; do
+    if [[ $name != Type+Aspect.swift ]] && ! grep -qF "/$name:" <<<"$sources"; then
+        echo "FAILED: $document names $name, which does not exist" >&2
+        failed=1
+    fi
+done < <(grep -oP '`\K[\w+/-]+\.swift(?=`)' "${documents[@]}" | sort -u)
+((failed)) || echo "the examples are tested, and the links and files exist"
 exit "$failed"
