@@ -7,11 +7,10 @@ export TOYSTORE_REAP_EVERY=1h
 start_cluster 3 0
 backup=$folder/backup
 
-url() { echo "http://127.0.0.1:$(($1 + 1))/v1/kv"; }
 # each METHOD KEYS [VALUE]: sends a request for each key of a pattern of curl, which must succeed on all nodes.
 each() {
     local codes
-    codes=$(curl -s -o /dev/null -w '%{http_code}\n' -X "$1" ${3+--data "$3"} "$(url "${ports[1]}")/$2?w=all")
+    codes=$(curl -s -o /dev/null -w '%{http_code}\n' -X "$1" ${3+--data "$3"} "$(url 1)/v1/kv/$2?w=all")
     [[ $(sort -u <<<"$codes") == 204 ]] || fail "$1 $2: $(sort <<<"$codes" | uniq -c | xargs)" "$folder/n1.log"
 }
 # exits STATUS PATTERN ARGUMENT…: runs the command line, and checks its exit status and its output.
@@ -22,7 +21,7 @@ exits() {
 total() { grep -o "\"$1\" *: *[0-9]*" "$folder/out" | awk -F : '{ sum += $2 } END { print sum + 0 }'; }
 # contents PORT: prints what all replicas have of the keys. The context stands for the versions.
 contents() {
-    curl -s -w ' %{http_code} %header{x-toystore-context}\n' "$(url "$1")/{a,b}[1-60]?r=all" |
+    curl -s -w ' %{http_code} %header{x-toystore-context}\n' "http://127.0.0.1:$(($1 + 1))/v1/kv/{a,b}[1-60]?r=all" |
         sed '/^{.*"status":404/d; s/^ 404 .*/404/'
 }
 
@@ -53,14 +52,13 @@ exits 1 'no finished backup' restore "$backup"
 kill_now "${pids[3]}"
 exits 0 'n3: left out: it cannot be reached' backup "$backup"
 grep -q 'read quorum of all 64 partitions' "$folder/out" || fail "two of three members are not enough" "$folder/out"
-start n3 --port "${ports[3]}" --data-dir "$folder/n3"
-pids[3]=$pid
+restart 3
 says n3 '^ready ' 60
 compgen -G "$folder/n3/snapshot-*/*" && fail "a start has left a snapshot"
 settle
 eventually "$toystore" put busy0 value --w all
 
-curl -s -o /dev/null -X PUT --data value "$(url "${ports[1]}")/busy[1-1000000]" &
+curl -s -o /dev/null -X PUT --data value "$(url 1)/v1/kv/busy[1-1000000]" &
 started+=($!)
 eventually "$toystore" get busy3
 exits 0 '"quorum" *: *64' backup "$backup" --json

@@ -5,7 +5,6 @@
 #   dashboard.sh --screenshots   takes the pictures of the documentation again; PROGRAMS should be optimized
 #   dashboard.sh --measure       prints the time to the first paint, and the CPU time that five open pages cost a node
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-source "$root/tools/lib/install.sh"
 
 venv=$root/.build/venv-dashboard
 
@@ -15,7 +14,7 @@ drive() {
 }
 
 page_url() {
-    echo "http://127.0.0.1:$((ports[1] + 1))/"
+    echo "$(url 1)/"
 }
 
 # add_member INDEX ARGUMENT…: starts a node that joins n1. Unlike those of start_cluster, it has the default partitions.

@@ -29,6 +29,6 @@ kill_now "${pids[3]}"
 shows '--evict-after does not remove n3, because there would be fewer members than replicas'
 shows '^n3 .* down for [1-9]'
 for ((key = 0; key < keys; key++)); do
-    [[ $(curl -s -m 5 "http://127.0.0.1:$((ports[2] + 1))/v1/kv/$key") == "value $key" ]] || fail "key $key is lost" "$folder/n2.log"
+    [[ $(curl -s -m 5 "$(url 2)/v1/kv/$key") == "value $key" ]] || fail "key $key is lost" "$folder/n2.log"
 done
 echo "one of four members is evicted, and the next one is not: $keys of $keys keys are there"

@@ -5,14 +5,13 @@
 # at one of five nodes lost half of the writes.)
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 start_cluster 5 0
-url() { echo "http://127.0.0.1:$((ports[$1] + 1))/v1/kv"; }
 touch "$folder/acknowledged"
 
 write_on() {
     local key
     for ((key = 0; key < 5000; key++)); do
         [[ -e $folder/enough ]] && break
-        curl -sf -m 5 -X PUT --data "value $key;" "$(url $((key % 2 + 1)))/$key" && echo "$key" >>"$folder/acknowledged"
+        curl -sf -m 5 -X PUT --data "value $key;" "$(url $((key % 2 + 1)))/v1/kv/$key" && echo "$key" >>"$folder/acknowledged"
     done
 }
 has_written() { (($(wc -l <"$folder/acknowledged") >= $1)); }
@@ -36,14 +35,9 @@ flip_all() {
 # check NODE QUERY: reads every key that was acknowledged, and compares the values.
 check() {
     cp "$folder/acknowledged" "$folder/keys"
-    sed "s#.*#url = $(url "$1")/&?$2#" "$folder/keys" | curl -s -K - >"$folder/read"
+    sed "s#.*#url = $(url "$1")/v1/kv/&?$2#" "$folder/keys" | curl -s -K - >"$folder/read"
     [[ $(<"$folder/read") == "$(sed 's/.*/value &;/' "$folder/keys" | tr -d '\n')" ]] ||
         fail "n$1 serves wrong values with $2, or none: $(sed 's/value [0-9]*;//g' "$folder/read" | head -c 300)" "$folder/n3.log"
-}
-
-restart() {
-    start n3 --port "${ports[3]}" --data-dir "$folder/n3" --seed "127.0.0.1:${ports[1]}" "$@"
-    pids[3]=$pid
 }
 
 write_on &
@@ -51,16 +45,15 @@ writer=$!
 started+=("$writer")
 # A clean stop leaves a checkpoint, so that there is a file of each kind.
 eventually has_written 60
-kill "${pids[3]}"
-ends "${pids[3]}" 20
-restart
+stop_node 3
+restart 3 --seed "$TOYSTORE_NODE"
 says n3 '^ready ' 60
 eventually has_written $(($(wc -l <"$folder/acknowledged") + 60))
 
 # A node starts with a damaged store, and the others restore what it has lost.
 kill_now "${pids[3]}"
 flip_all "$folder/n3/store"
-restart
+restart 3 --seed "$TOYSTORE_NODE"
 says n3 '^ready ' 60
 eventually "$toystore" repair --now --check
 check 3 r=3
@@ -74,11 +67,11 @@ check 3 r=2
 # It does not start with a damaged identity. A running node may replace some files, so it gets them as they were.
 kill_now "${pids[3]}"
 rm -r "$folder/n3" && mv "$folder/damaged" "$folder/n3"
-restart
+restart 3 --seed "$TOYSTORE_NODE"
 ends "$pid" 20
 ((status != 0)) && grep -q 'damaged' "$folder/n3.log" || fail "n3 does not report its damaged identity" "$folder/n3.log"
 rm -r "$folder/n3"
-restart --replace n3
+restart 3 --seed "$TOYSTORE_NODE" --replace n3
 says n3 '^ready ' 60
 touch "$folder/enough"
 wait "$writer"
@@ -87,15 +80,15 @@ check 3 r=3
 echo "with a flipped byte in each of ${#files[@]} files, all $(wc -l <"$folder/keys") acknowledged writes are served intact"
 
 # Two members have a wrong byte in the head of a record. Both find out its key, so no other key is in doubt.
-curl -s -X PUT --data late "$(url 1)/late[1-40]?w=all"
+curl -s -X PUT --data late "$(url 1)/v1/kv/late[1-40]?w=all"
 kill_now "${pids[4]}" "${pids[5]}"
 for index in 4 5; do
     segment=$(grep -l late "$folder/n$index"/store/segment-* | tail -n 1)
     flip "$segment" $(($(grep -abo 'late[0-9]' "$segment" | tail -n 8 | head -n 1 | cut -d : -f 1) - 10))
-    start "n$index" --port "${ports[index]}" --data-dir "$folder/n$index" --seed "127.0.0.1:${ports[1]}"
+    restart "$index" --seed "$TOYSTORE_NODE"
 done
 for index in 4 5; do says "n$index" '^ready ' 60; done
 eventually "$toystore" repair --now --check
-codes=$(curl -s -o "$folder/answer" -w '%{http_code}\n' "$(url 1)/unwritten[1-40]?r=all" | grep -oE '[0-9]{3}$' | sort -u | xargs)
+codes=$(curl -s -o "$folder/answer" -w '%{http_code}\n' "$(url 1)/v1/kv/unwritten[1-40]?r=all" | grep -oE '[0-9]{3}$' | sort -u | xargs)
 [[ $codes == 404 ]] || fail "keys that were never written are answered with $codes" "$folder/n4.log"
 echo "with a flipped byte in a head at each of two members, absent keys are absent"

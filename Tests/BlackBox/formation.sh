@@ -15,7 +15,7 @@ begin() {
     pids[$1]=$pid
 }
 members() {
-    curl -s "http://127.0.0.1:$((ports[$1] + 1))/v1/cluster" | grep -o '"name":"[^"]*"' | sort -u | wc -l
+    curl -s "$(url "$1")/v1/cluster" | grep -o '"name":"[^"]*"' | sort -u | wc -l
 }
 
 for index in 1 2; do begin "$index"; done
@@ -34,7 +34,7 @@ for index in 1 2 3; do says "node$index" '^ready .*members=3' 30; done
 for index in 1 2 3; do
     (($(members "$index") == 3)) || fail "node$index does not have three members" "$folder/node$index.log"
 done
-code=$(curl -s -o /dev/null -w '%{http_code}' -X PUT --data hello "http://127.0.0.1:$((ports[1] + 1))/v1/kv/greeting")
+code=$(curl -s -o /dev/null -w '%{http_code}' -X PUT --data hello "$(url 1)/v1/kv/greeting")
 [[ $code == 204 ]] || fail "the new cluster answers a put with $code" "$folder/node1.log"
 echo "three new nodes have formed one cluster, although one of them was killed meanwhile"
 
@@ -42,7 +42,7 @@ kill_now "${pids[@]}"
 for index in 1 2 3; do begin "$index" --expect 3; done
 for index in 1 2 3; do says "node$index" '^ready .*members=3' 30; done
 for index in 1 2 3; do
-    value=$(curl -s "http://127.0.0.1:$((ports[index] + 1))/v1/kv/greeting")
+    value=$(curl -s "$(url "$index")/v1/kv/greeting")
     [[ $value == hello ]] || fail "node$index gives back \"$value\"" "$folder/node$index.log"
 done
 echo "the whole cluster has started again"

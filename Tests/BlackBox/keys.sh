@@ -3,7 +3,7 @@
 # and resumed, and imported twice into a cluster with other partitions, replicas and hash, which then has the same data.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 start_cluster 3 0
-url=http://127.0.0.1:$((ports[1] + 1))/v1
+url=$(url 1)/v1
 
 # prints PATTERN COMMAND…: fails unless the command's output matches.
 prints() {

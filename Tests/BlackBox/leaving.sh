@@ -28,7 +28,7 @@ settle
 all_there
 cancel() {
     curl -s -m 5 -o "$folder/cancel.json" -w '%{http_code}' -H 'Content-Type: application/json' \
-        -d "{\"leave\":\"$1\"}" "http://127.0.0.1:$((ports[1] + 1))/v1/cluster/cancel"
+        -d "{\"leave\":\"$1\"}" "$(url 1)/v1/cluster/cancel"
 }
 [[ $(cancel n5) == 409 ]] || fail "n5 has left, but can stay" "$folder/cancel.json"
 

@@ -3,18 +3,13 @@
 # has returned with a damaged record. Prometheus' own tools accept both formats, the alert rules and the dashboard's
 # queries.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-source "$root/tools/lib/install.sh"
 require_packages curl python3-prometheus-client || exit 1
 
 # Installing Debian's package would start a server, so promtool is only unpacked from it.
-promtool=$(command -v promtool) || promtool=$root/.build/promtool
-if [[ ! -x $promtool ]]; then
-    (cd "$folder" && { apt-get -qq download prometheus || { apt-get -qq update && apt-get -qq download prometheus; }; } &&
-        dpkg-deb --fsys-tarfile prometheus_*.deb | tar -x ./usr/bin/promtool && mv usr/bin/promtool "$promtool") \
-        >"$folder/apt.log" 2>&1 || fail "promtool is missing, and cannot be downloaded: install it" "$folder/apt.log"
+if ! promtool=$(command -v promtool); then
+    unpack_package prometheus "$root/.build/prometheus" || exit 1
+    promtool=$root/.build/prometheus/usr/bin/promtool
 fi
-
-url() { echo "http://127.0.0.1:$((ports[$1] + 1))"; }
 
 # has NODES SERIES CONDITION: checks the sum of the series that begin with this pattern, over these nodes.
 has() {
@@ -60,14 +55,12 @@ expect 1 'toystore_sibling_reads_total.values="distinct"' '== 1'
 expect 1 'toystore_sibling_reads_total.values="duplicated"' '== 1'
 
 # A clean stop leaves a checkpoint, so the damage below costs a single record.
-kill "${pids[3]}"
-ends "${pids[3]}" 20
-restart() {
-    start n3 --port "${ports[3]}" --data-dir "$folder/n3" --seed "127.0.0.1:${ports[1]}" --scrub-every 1s
-    pids[3]=$pid
+stop_node 3
+scrub_at_n3() {
+    restart 3 --seed "$TOYSTORE_NODE" --scrub-every 1s
     says n3 '^ready ' 60
 }
-restart
+scrub_at_n3
 kill_now "${pids[3]}"
 eventually has '1 2' toystore_unreachable_members '== 2'
 send PUT '[31-40]' --data 'a later value'
@@ -94,7 +87,7 @@ accepts "$promtool" test rules "$root/Tests/BlackBox/lib/metrics-alerts.yml"
 # Damage that has been repaired leaves a count.
 IFS=: read -r file offset _ < <(grep -rHabo 'a value;' "$folder/n3/store" | tail -n 1)
 printf A | dd of="$file" bs=1 seek="$offset" conv=notrunc status=none || fail "n3 has no value to damage"
-restart
+scrub_at_n3
 eventually has 3 toystore_corrupt_records_total '>= 1'
 eventually has '1 2' toystore_pending_hints '== 0'
 eventually "$toystore" repair --now --check

@@ -21,7 +21,6 @@ start_node() {
     start "node$index" --port "${ports[index]}" --data-dir "$folder/node$index" ${seeds[@]+"${seeds[@]}"}
     pids[index]=$pid
 }
-url() { echo "http://127.0.0.1:$((ports[$1] + 1))$2"; }
 
 # serves SENTENCE INDEX…: within 10 s of their starts, each of these nodes must accept a write, and return a value that
 # was written before the first move.

@@ -3,7 +3,6 @@
 # client of redis-py survives the death of its only seed. A pipeline that is too large ends with the reason.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-source "$root/tools/lib/install.sh"
 clients=$root/Tests/BlackBox/redis-clients
 current=$root/.build/venv-redis
 earlier=$root/.build/venv-redis-4
@@ -37,7 +36,7 @@ fails_over() {
         fail "a client does not survive the death of n$2" "$folder/out"
 }
 fails_over "$current" 3
-start n3 --port "${ports[3]}" --data-dir "$folder/n3"
+restart 3
 fails_over "$earlier" 2
 
 ends "$overrun" 120

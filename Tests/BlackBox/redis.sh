@@ -2,7 +2,6 @@
 # redis-cli, redis-benchmark and redis-py work with three nodes, also when one is killed. The table of commands that the
 # unit tests use gets the same replies from the nodes and from Redis. Values are the same through all interfaces.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-source "$root/tools/lib/install.sh"
 venv=$root/.build/venv-redis
 require_packages redis-tools python3-venv && require_python_package "$venv" redis 'redis>=5' || exit 1
 cases=$root/Tests/NodeRedisAPITests/Cases
@@ -30,7 +29,7 @@ for name in expiry scan; do check "$name" "$port"; done
 
 start_cluster 3 0
 redis_port=$((ports[1] + 2))
-url=http://127.0.0.1:$((ports[1] + 1))
+url=$(url 1)
 says n1 "^ready .* resp=127.0.0.1:$redis_port " 0
 
 prints '^errors: 0, replies: 300$' cli 1 --pipe < <(printf 'SET item:%s value\r\n' {1..300})

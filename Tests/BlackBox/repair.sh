@@ -4,15 +4,13 @@
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 export TOYSTORE_COMPARE_EVERY=365d TOYSTORE_REAP_EVERY=365d
 start_cluster 3 20
-url=http://127.0.0.1:$((ports[1] + 1))/v1
+url=$(url 1)/v1
 
-# restart COMMAND [OPTION…]: runs a command while n3 is stopped.
-restart() {
-    kill "${pids[3]}"
-    ends "${pids[3]}" 20
+# while_stopped COMMAND [OPTION…]: runs a command while n3 is stopped.
+while_stopped() {
+    stop_node 3
     "$1" || fail "cannot $1"
-    start n3 --port "${ports[3]}" --data-dir "$folder/n3" "${@:2}"
-    pids[3]=$pid
+    restart 3 "${@:2}"
     says n3 '^ready ' 60
     eventually "$toystore" status --check
 }
@@ -27,11 +25,11 @@ flip() {
 has_no_hints() { ! curl -s "$url/cluster" | grep '"hintsPending":[1-9]'; }
 
 eventually "$toystore" repair --now --check
-restart back_up
+while_stopped back_up
 for key in 0 1 new; do eventually "$toystore" put "$key" changed --w all; done
 eventually "$toystore" delete 2 --w all
 eventually has_no_hints
-restart restore
+while_stopped restore
 
 [[ $(curl -s -o "$folder/out" -w '%{http_code}' -X POST "$url/repair?action=pause") == 202 ]] || fail "no pause" "$folder/out"
 says n3 'repairs are paused' 20
@@ -48,17 +46,17 @@ has_read_repair() { curl -s "$url/repair?local=true" | grep -q '"readRepairs":[1
 eventually has_read_repair
 
 # Only n3 repairs after its restart.
-restart true --compare-every 1s
+while_stopped true --compare-every 1s
 says n3 'repaired keys that differed' 60
 "$toystore" repair --resume >/dev/null
 eventually "$toystore" repair --now --check
 
-restart flip --scrub-every 1s
+while_stopped flip --scrub-every 1s
 says n3 'damaged partitions were restored' 60
 eventually "$toystore" repair --now --check
 
 kill_now "${pids[1]}" "${pids[2]}"
-url=http://127.0.0.1:$((ports[3] + 1))/v1
+url=$(url 3)/v1
 [[ $(curl -s "$url/kv/{0,1,new,19}?r=1") == 'changedchangedchangedvalue 19' ]] || fail "n3 lacks values" "$folder/n3.log"
 [[ $(curl -s -o /dev/null -w '%{http_code}' "$url/kv/2?r=1") == 404 ]] || fail "n3 has a deleted value"
 export TOYSTORE_NODE=127.0.0.1:${ports[3]}

@@ -17,7 +17,7 @@ done
 toystore=$(dirname "$node_program")/toystore
 export TOYSTORE_NODE=127.0.0.1:${ports[1]}
 settle
-keys=http://127.0.0.1:$((ports[1] + 1))/v1/kv
+keys=$(url 1)/v1/kv
 
 # all_are STATUS WHAT CURL_ARGUMENT…: checks the status of each of the requests.
 all_are() {

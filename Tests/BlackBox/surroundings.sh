@@ -3,8 +3,7 @@
 # pipes for files, and at the wrong port.
 # shellcheck disable=SC1091,SC2154 # lib/nodes.sh sets the variables.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-source "$(dirname "${BASH_SOURCE[0]}")/lib/packages.sh"
-needs_package faketime
+require_packages faketime || exit 1
 start_cluster 1 0
 cd "$folder" || exit 1
 

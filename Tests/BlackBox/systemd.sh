@@ -2,7 +2,6 @@
 # systemd accepts the units of a release, and rates their protections well. A node says when it serves and when it
 # stops, and uses no system call that the units forbid. A node that waits does not hold up the boot.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-source "$root/tools/lib/install.sh"
 source "$root/tools/lib/packaging.sh"
 # Installing systemd starts nothing: it runs only as the first process of a system.
 require_packages systemd strace python3 curl || exit 1

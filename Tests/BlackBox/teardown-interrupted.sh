@@ -2,13 +2,12 @@
 # Runs and soaks are ended with SIGINT while a node is paused: in the sandbox, and on loopback addresses. They end in
 # order and soon, and leave no process, interface, mount, namespace or file.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-source "$(dirname "${BASH_SOURCE[0]}")/lib/packages.sh"
 source "$(dirname "${BASH_SOURCE[0]}")/lib/traces.sh"
 if ((EUID != 0)); then
     echo "skipped: only root can create the sandbox"
     exit 0
 fi
-needs_package iproute2
+require_packages iproute2 || exit 1
 teardown=$(dirname "$node_program")/toystore-teardown
 [[ -x $teardown ]] || fail "there is no $teardown: build it first (swift build --product toystore-teardown)"
 

@@ -3,10 +3,10 @@
 # a program with a network is killed with -9: none of its processes, interfaces, mounts or namespaces is left. A SIGTERM
 # reaches the program inside.
 set -uo pipefail
-source "$(dirname "${BASH_SOURCE[0]}")/lib/packages.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../../tools/lib/install.sh"
 source "$(dirname "${BASH_SOURCE[0]}")/lib/traces.sh"
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd) || exit 1
-needs_package iproute2
+require_packages iproute2 || exit 1
 
 tests=$(cd "$root" && swift build --show-bin-path)/toystorePackageTests.xctest
 if [[ ! -x $tests ]]; then

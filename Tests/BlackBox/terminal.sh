@@ -2,7 +2,6 @@
 # The command line in a real terminal: tables fit and have colours, and top gives the terminal back. The manual pages of
 # a release are well formed, and its completions work.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-source "$root/tools/lib/install.sh"
 source "$root/tools/lib/packaging.sh"
 require_packages tmux mandoc zsh fish || exit 1
 start_cluster 1 1

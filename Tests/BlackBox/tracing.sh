@@ -2,7 +2,6 @@
 # A put with a traceparent is one trace over the logs of the nodes that take part in it, and no other request leaves a
 # line. A dead replica shows in the trace, a client cannot flood the log, and a collector gets spans over OTLP.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-source "$root/tools/lib/install.sh"
 require_packages jq python3 || exit 1
 
 # new_trace: sets `trace` to a new ID, and `header` to the arguments of curl that ask for it.
@@ -42,7 +41,7 @@ toystore=${node_program%-node}
 export TOYSTORE_NODE=127.0.0.1:${ports[1]}
 settle
 
-location=$(curl -sf "http://127.0.0.1:$((ports[1] + 1))/v1/locate/secret-key") || fail "the key cannot be located"
+location=$(curl -sf "$(url 1)/v1/locate/secret-key") || fail "the key cannot be located"
 owners=$(jq -c '[.owners[].name] | sort' <<<"$location")
 entry=$(jq -r '.fallbacks[0].name' <<<"$location")
 entry_port=${ports[${entry#n}]}

@@ -4,7 +4,6 @@
 # openapi.json. Arguments select the checks whose names contain one of them.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-source "$root/tools/lib/install.sh"
 
 venv=$root/.build/venv-dashboard
 require_packages chromium-headless-shell python3-venv || exit 1

@@ -37,6 +37,6 @@ ends "$pid" 20
 ((status == 0)) || fail "store-3 ended with $status" "$folder/store-3.log"
 eventually is left
 rm -r "$folder/store-3"
-all_there() { [[ $(curl -s -m 30 "http://127.0.0.1:$((ports[1] + 1))/v1/kv/[0-49]?r=all") == "$(printf 'value %s' {0..49})" ]]; }
+all_there() { [[ $(curl -s -m 30 "$(url 1)/v1/kv/[0-49]?r=all") == "$(printf 'value %s' {0..49})" ]]; }
 eventually all_there
 echo "a node stays at a restart, and leaves when its StatefulSet is scaled down: 50 of 50 keys are there"

@@ -3,9 +3,8 @@
 # One of three nodes has a clock that is an hour behind, then correct, then a day ahead. Values with a time to live
 # expire on time at every node, whichever node took them, and the log and the status report the wrong clock.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-source "$(dirname "${BASH_SOURCE[0]}")/lib/packages.sh"
 command -v curl >/dev/null || fail "curl is missing: install it"
-needs_package faketime
+require_packages faketime || exit 1
 library=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1)
 
 ports=()

@@ -1,10 +1,9 @@
 # Runs a test in its own network and mount namespaces. Sourced first, not run.
-source "$(dirname "${BASH_SOURCE[0]}")/packages.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../../../tools/lib/install.sh"
 
 if [[ -z ${IS_IN_NAMESPACE-} ]]; then
     # Installed now, because there is no network in the namespace.
-    needs_package iproute2
-    needs_package nftables
+    require_packages iproute2 nftables || exit 1
     options=(--net --mount)
     # Users other than root need a user namespace as well.
     ((EUID == 0)) || options+=(--map-root-user)

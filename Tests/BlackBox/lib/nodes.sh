@@ -5,6 +5,7 @@
 set -uo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd) || exit 1
 source "$root/tools/lib/cluster.sh"
+source "$root/tools/lib/install.sh"
 
 node_program=${PROGRAMS:-$(cd "$root" && swift build --show-bin-path)}/toystore-node
 if [[ ! -x $node_program ]]; then
@@ -71,6 +72,18 @@ start_cluster() {
         curl -sf -m 5 -X PUT --data "value $key" "http://127.0.0.1:$((ports[1] + 1))/v1/kv/$key" ||
             fail "key $key cannot be written" "$folder/n1.log"
     done
+}
+
+# url INDEX [PATH]: prints the address of a path at the HTTP port of the node with this index in `ports`.
+url() { echo "http://127.0.0.1:$((ports[$1] + 1))${2-}"; }
+
+# stop_node INDEX: ends a node of the cluster with SIGTERM, and waits until it has ended.
+stop_node() { kill "${pids[$1]}" && ends "${pids[$1]}" 20; }
+
+# restart INDEX [ARGUMENT…]: starts a node of the cluster again, with its port and its data. Does not wait for it.
+restart() {
+    start "n$1" --port "${ports[$1]}" --data-dir "$folder/n$1" "${@:2}"
+    pids[$1]=$pid
 }
 
 # settle: waits until every member has its data.
