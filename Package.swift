@@ -65,7 +65,7 @@ let package = Package(
         library("NodeRuntime"),
         library("ClusterClient"),
         library("Toystore"), library("ClusterSimulator"), library("ModelChecker"),
-        library("Teardown"),
+        library("Teardown"), library("ToystoreHummingbird"), library("ToystoreSessions"),
         .executable(name: "toystore-node", targets: ["toystore-node"]),
         .executable(name: "toystore", targets: ["toystore"]),
         .executable(name: "toystore-bench", targets: ["toystore-bench"]),
@@ -80,6 +80,7 @@ let package = Package(
                 data.
                 """),
         .trait(name: "ConfigReader", description: "Lets the client read its settings through swift-configuration."),
+        .trait(name: "Hummingbird", description: "Fetches Hummingbird, for the product ToystoreHummingbird."),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
@@ -93,6 +94,7 @@ let package = Package(
         .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
+        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
     ],
     targets: [
         // Layer 0
@@ -341,6 +343,14 @@ let package = Package(
                 "ClusterClient", "ProcessOutput", subprocess, heap, nioCore, nioPosix, nioHTTP1,
             ]),
         tests("Teardown", ["StateMachines", "Causality", "Coordinator", "Histories", subprocess, nioHTTP1]),
+        // Adapters. Their tests are in Modules/Adapters/Package.swift, which turns the trait on.
+        module(
+            "ToystoreHummingbird", in: "Adapters/Sources",
+            [
+                "StateMachines", "Causality", "ClusterClient",
+                .product(name: "Hummingbird", package: "hummingbird", condition: .when(traits: ["Hummingbird"])),
+            ]),
+        module("ToystoreSessions", in: "Adapters/Sources", ["StateMachines", "Causality", "ClusterClient"]),
         // Executables
         executable(
             "toystore-node", in: "Executables/toystore-node",

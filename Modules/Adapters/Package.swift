@@ -1,7 +1,8 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// This is a package of its own, so that programs that use Toystore do not depend on Hummingbird.
+// The adapters belong to the package at the root. This one has their tests, and offers their products to programs that
+// depend on this folder. A module's name must be unique among all packages, so its own targets only re-export them.
 
 let settings: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),
@@ -9,29 +10,25 @@ let settings: [SwiftSetting] = [
     .treatAllWarnings(as: .error),
 ]
 
-let client: [Target.Dependency] = ["StateMachines", "Causality", "ClusterClient"].map {
-    .product(name: $0, package: "toystore")
-}
-let hummingbird = Target.Dependency.product(name: "Hummingbird", package: "hummingbird")
-
 let package = Package(
     name: "toystore-adapters",
     products: [
-        .library(name: "ToystoreHummingbird", targets: ["ToystoreHummingbird"]),
-        .library(name: "ToystoreSessions", targets: ["ToystoreSessions"]),
+        .library(name: "ToystoreHummingbird", targets: ["HummingbirdByPath"]),
+        .library(name: "ToystoreSessions", targets: ["SessionsByPath"]),
     ],
     dependencies: [
-        .package(name: "toystore", path: "../.."),
+        .package(name: "toystore", path: "../..", traits: ["Hummingbird"]),
         .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
     ],
     targets: [
-        .target(name: "ToystoreHummingbird", dependencies: client + [hummingbird], swiftSettings: settings),
-        .target(name: "ToystoreSessions", dependencies: client, swiftSettings: settings),
+        .target(name: "HummingbirdByPath", dependencies: [.product(name: "ToystoreHummingbird", package: "toystore")]),
+        .target(name: "SessionsByPath", dependencies: [.product(name: "ToystoreSessions", package: "toystore")]),
         .testTarget(
             name: "AdaptersTests",
             dependencies: [
-                "ToystoreHummingbird", "ToystoreSessions", hummingbird, .product(name: "Toystore", package: "toystore"),
+                "HummingbirdByPath", "SessionsByPath", .product(name: "Toystore", package: "toystore"),
+                .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOPosix", package: "swift-nio"),
             ], swiftSettings: settings),
     ],

@@ -103,8 +103,8 @@ said=$(with_copy "$root/.build/debug/placement" 2>"$folder/log")
 
 # -- Versions --
 
-# swift-configuration belongs to a trait that is off, so the build has not fetched it.
-manifest=$(grep -v '\.package(url: .*/swift-configuration"' Package.swift)
+# These belong to traits that are off, so the build has not fetched them.
+manifest=$(grep -vE '\.package\(url: .*/(swift-configuration|hummingbird)"' Package.swift)
 # Copies of the repositories that the build has fetched; each package that we depend on gets one newer version.
 requirements=$(sed -n 's#^ *\.package(url: "https://github.com/\([^"]*\)", [^"]*"\([0-9]*\)\..*#\1 \2#p' <<<"$manifest")
 declare -A owners=()

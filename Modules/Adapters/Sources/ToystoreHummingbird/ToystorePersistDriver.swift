@@ -1,3 +1,4 @@
+#if Hummingbird
 import Causality
 public import ClusterClient
 import FoundationEssentials
@@ -93,3 +94,8 @@ extension Expiry {
         self = .after(milliseconds: max(milliseconds, 1))
     }
 }
+#else
+/// A placeholder, which lets the compiler say what is missing.
+@available(*, unavailable, message: "depend on the package toystore with traits: [\"Hummingbird\"]")
+public struct ToystorePersistDriver<Store> {}
+#endif
