@@ -10,6 +10,8 @@ let settings: [SwiftSetting] = [
     .treatAllWarnings(as: .error),
 ]
 
+let hummingbird = Target.Dependency.product(name: "Hummingbird", package: "hummingbird")
+
 let package = Package(
     name: "toystore-adapters",
     products: [
@@ -22,13 +24,15 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
     ],
     targets: [
-        .target(name: "HummingbirdByPath", dependencies: [.product(name: "ToystoreHummingbird", package: "toystore")]),
+        // If a program also depends on toystore without the trait, SwiftPM fetches Hummingbird only for this target.
+        .target(
+            name: "HummingbirdByPath",
+            dependencies: [.product(name: "ToystoreHummingbird", package: "toystore"), hummingbird]),
         .target(name: "SessionsByPath", dependencies: [.product(name: "ToystoreSessions", package: "toystore")]),
         .testTarget(
             name: "AdaptersTests",
             dependencies: [
-                "HummingbirdByPath", "SessionsByPath", .product(name: "Toystore", package: "toystore"),
-                .product(name: "Hummingbird", package: "hummingbird"),
+                "HummingbirdByPath", "SessionsByPath", hummingbird, .product(name: "Toystore", package: "toystore"),
                 .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOPosix", package: "swift-nio"),
             ], swiftSettings: settings),
     ],
