@@ -176,7 +176,7 @@ let package = Package(
             path: "Tests/StoreFixture", swiftSettings: settings),
         module(
             "Backup", in: "Background",
-            ["StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "WireFormat"]),
+            ["PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "WireFormat"]),
         tests("Backup", ["StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "VirtualDisk"]),
         // A system call that Swift cannot import.
         .target(name: "CPosixDisk", path: "Modules/Foundation/CPosixDisk"),
@@ -307,7 +307,7 @@ let package = Package(
             [
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
-                "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "ProcessOutput", deque,
+                "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "Backup", "ProcessOutput", deque,
             ]),
         tests(
             "ClusterSimulator",

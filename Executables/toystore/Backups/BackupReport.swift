@@ -25,8 +25,6 @@ struct BackupReport: Encodable {
         let problem: String
     }
 
-    static let unsoundReason = "its store has damaged or lost records"
-
     let cluster: String
     /// When the backup began, by the cluster's clock.
     let time: String
@@ -70,14 +68,6 @@ struct BackupReport: Encodable {
         let damage = damagedFiles.map { "\($0.name): \($0.problem)\n" }.joined()
         return "backup of cluster \(cluster) at \(time)\n\n\(table.text(for: screen))\n\(problems)"
             + (damage.isEmpty ? "all files were read back, and are as they were written\n" : damage) + partitions.text
-    }
-}
-
-extension BackupManifest.MemberCopy {
-    /// Why the copy is not sound, as a sentence about the member. It may not know yet that a file is damaged.
-    var problem: String? {
-        guard let file = files.first(where: { !$0.isIntact }) else { return isSound ? nil : BackupReport.unsoundReason }
-        return "\(BackupReport.unsoundReason), in store/\(file.segment.fileName)"
     }
 }
 

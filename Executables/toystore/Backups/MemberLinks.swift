@@ -113,17 +113,6 @@ final class MemberLinks: Sendable {
     }
 }
 
-extension BackupResponse {
-    /// Why the response is not the expected one, as a sentence about the member.
-    var problem: String {
-        switch self {
-        case .failed(let reason): reason
-        case .busy: "it serves too many other backups or restores"
-        default: "its answer does not fit the request"
-        }
-    }
-}
-
 extension ConnectionOptions {
     /// Runs `body` with connections to all members. `purpose` completes the error message “cannot …”.
     func withMembers<Value>(

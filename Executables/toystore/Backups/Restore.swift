@@ -71,8 +71,8 @@ struct Restore: Verb {
                 var run = try await prepareRun(of: backup, reader, through: links, on: console)
                 console.ifInterrupted(say: advice)
                 try await forEachBatch(of: &reader, "restoring", at: rate, on: console) { try await run.restore($0) }
-                report.add(run)
-                isMergedIntoItsCluster = backup.manifest.isOf(links.cluster) && run.tally.merged > 0
+                report.add(run.session)
+                isMergedIntoItsCluster = backup.manifest.isOf(links.cluster) && run.session.tally.merged > 0
             }
             report.add(reader)
             return report
@@ -108,8 +108,10 @@ struct Restore: Verb {
         guard !isSameCluster, !isEmpty, mode != .quarantine else { return run }
         var reader = reader
         try await forEachBatch(of: &reader, "comparing", at: nil, on: console) { try await run.compare($0) }
-        guard revive == nil, run.survey.mixesHistories(hasKeys: members.contains { $0.keys > 0 }) else { return run }
-        let count = run.survey.conflictCount
+        guard revive == nil, run.session.survey.mixesHistories(hasKeys: members.contains { $0.keys > 0 }) else {
+            return run
+        }
+        let count = run.session.survey.conflictCount
         let effect = count == 0 ? "" : " \(Quantity.keys(count)) of the backup would get siblings there, or come back."
         throw CommandFailure(
             .usage,

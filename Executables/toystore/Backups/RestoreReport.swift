@@ -36,7 +36,7 @@ struct RestoreReport: Encodable {
         partitions = CoverageReport(backup.manifest.coverage(damaged: backup.damagedMembers))
     }
 
-    mutating func add(_ run: RestoreRun) {
+    mutating func add(_ run: RestoreSession) {
         (merged, known, quarantined) = (run.tally.merged, run.tally.known, run.tally.quarantined)
         incompleteMembers = run.tally.incomplete.map(run.cluster.name(of:)).sorted()
         let stored = Set(run.tally.belowQuorum)

@@ -232,6 +232,15 @@
     /// A member leaves its tombstones out of a scan, so that the older values of others are listed.
     case listingSkipsTombstones
 
+    // MARK: Backups
+
+    /// A backup succeeds with one holder of each partition, which may have missed writes.
+    case backupAcceptsMinority
+    /// A member merges the copies of a backup whatever generation they were read under.
+    case oldBackupIsMerged
+    /// A restore writes to the owners only, while reads still ask the former holders.
+    case restoreSkipsHolders
+
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between
     /// runs.

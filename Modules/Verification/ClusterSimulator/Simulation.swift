@@ -16,7 +16,7 @@ import WireFormat
 ///
 /// With anti-entropy, the owners must agree before the keys are read, and again after copies were made to differ.
 /// Last, all tombstones must be reaped. A run that damages a disk is followed by a ``DamageDrill``, which damages
-/// several.
+/// several, and one in four by a ``BackupDrill``.
 ///
 /// A run is deterministic: the same options give the same result and trace hash, in every build and process.
 public final class Simulation {
@@ -110,6 +110,9 @@ public final class Simulation {
         }
         if violation == nil, options.isReaping, injector.options[.rot] > 0 || injector.options[.unreadable] > 0 {
             violation = DamageDrill(seed: options.seed, tracer: options.tracer).run()
+        }
+        if violation == nil, options.isReaping, !options.areFaultsFixed, options.seed % 4 == 3 {
+            violation = BackupDrill(seed: options.seed, tracer: options.tracer).run()
         }
         var marks = world.marks
         marks.merge(Marks(workload.counts))

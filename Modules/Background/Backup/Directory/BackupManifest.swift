@@ -59,6 +59,14 @@ public struct BackupManifest: Equatable, Sendable {
 }
 
 extension BackupManifest.MemberCopy {
+    static let unsoundReason = "its store has damaged or lost records"
+
+    /// Why the copy is not sound, as a sentence about the member. It may not know yet that a file is damaged.
+    package var problem: String? {
+        guard let file = files.first(where: { !$0.isIntact }) else { return isSound ? nil : Self.unsoundReason }
+        return "\(Self.unsoundReason), in store/\(file.segment.fileName)"
+    }
+
     /// Creates the copy of a snapshot from the files of all its segments, in any order.
     public init(of member: NodeID, _ snapshot: StoreSnapshot, files: [BackupFile]) {
         self.init(

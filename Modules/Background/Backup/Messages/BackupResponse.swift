@@ -25,6 +25,15 @@ public enum BackupResponse: Equatable, Sendable {
 
     /// The response of a member whose ring differs from that of the sender.
     package static let notOwner = BackupResponse.failed("it does not own all keys that it was sent")
+
+    /// Why the response is not the expected one, as a sentence about the member.
+    package var problem: String {
+        switch self {
+        case .failed(let reason): reason
+        case .busy: "it serves too many other backups or restores"
+        default: "its answer does not fit the request"
+        }
+    }
 }
 
 extension BackupResponse {

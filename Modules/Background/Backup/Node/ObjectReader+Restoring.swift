@@ -1,5 +1,6 @@
 public import Causality
 import Hashing
+import PlantedBugs
 public import ReplicaHandoff
 public import Ring
 public import StateMachines
@@ -31,7 +32,8 @@ extension ObjectReader {
         in ring: HashRing
     ) -> MergeAdmission {
         let own = self.generation
-        let stamp = generation ?? own
+        var stamp = generation ?? own
+        if PlantedBug.oldBackupIsMerged.isPlanted { stamp = own }
         guard stamp.overlaps(own) || stamp > own else { return .reject(.tooOld) }
         guard stamp.overlaps(own), !isSuspended else { return .reject(Self.outOfService) }
         guard let index = ring.index(of: member),

@@ -1,4 +1,5 @@
 public import Causality
+import PlantedBugs
 import Ring
 public import StateMachines
 
@@ -44,6 +45,7 @@ public enum RestoreMode: Equatable, Sendable {
                 && !backup.coverage(damaged: damaged).missing.isEmpty
             let isCurrent = backup.generation.overlaps(cluster.generation) && !readsDamagedLog
             self = isCurrent ? .merge(readUnder: backup.generation) : .quarantine
+            if PlantedBug.oldBackupIsMerged.isPlanted { self = .merge(readUnder: backup.generation) }
         case (false, true?): self = .merge(readUnder: nil)
         case (false, nil):
             guard cluster.generation == .first else { throw .undecided }

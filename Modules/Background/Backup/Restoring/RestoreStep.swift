@@ -1,5 +1,6 @@
 import Causality
 import Hashing
+import PlantedBugs
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -43,6 +44,7 @@ struct RestoreStep {
         self.init(
             entries.map {
                 let partition = ring.partition(of: ring.tokenSpace.token(of: $0.key))
+                if PlantedBug.restoreSkipsHolders.isPlanted { return Quorum(voters: ring.ownerIDs(of: partition)) }
                 return Quorum(voters: ring.ownerIDs(of: partition), holders: ring.holderIDs(of: partition))
             })
     }

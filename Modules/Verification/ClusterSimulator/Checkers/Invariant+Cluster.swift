@@ -10,6 +10,7 @@ extension Invariant {
         .evictionsAreSafe, .digestsAreRight, .repairConverges, .gaugeIsExact, .reapedStaysGone,
         .onlyTombstonesAreReaped, .tombstonesAreReaped, .quarantineHasACause, .quarantineKeepsValues,
         .listingsAreComplete, .handoversAreComplete, .damageIsNotAbsence, .intactIsServed, .damageHealsOrIsNamed,
+        .backupsKeepWrites, .restoresReviveNothing,
     ]
 
     /// All rules that the simulator checks.
@@ -103,5 +104,10 @@ extension Invariant {
     package static let answeredWritesAreOver = Invariant(
         "answeredWritesAreOver",
         "no write is applied after its client was answered, not even if the outcome was unknown")
+    package static let backupsKeepWrites = Invariant(
+        "backupsKeepWrites",
+        "a backup has each write and delete that was acknowledged before it, and its values can be read once restored")
+    package static let restoresReviveNothing = Invariant(
+        "restoresReviveNothing", "a restore into the cluster of the backup brings no deleted key back")
     package static let starts = Invariant("starts", "a node starts on a disk that works")
 }

@@ -88,6 +88,7 @@ extension PlantedBug {
         case .failedCommitKeepsEpochs: .failedCommit
         case .failedSyncIsRetried: .failedSync
         case .missedWriteLeavesNoHint: .missedWrite
+        case .backupAcceptsMinority, .oldBackupIsMerged, .restoreSkipsHolders: .backup
         default: nil
         }
     }

@@ -19,9 +19,12 @@ package enum Script: String, CaseIterable, Sendable {
     case failedSync
     /// An owner is down during a write, and nobody reads the key.
     case missedWrite
+    /// A backup and a restore under faults (``BackupDrill``).
+    case backup
 
     /// Returns the first rule that is broken, if any.
     package func run(seed: UInt64) -> Violation? {
+        guard self != .backup else { return BackupDrill(seed: seed).run() }
         var options = WorldOptions(ring: RingConfiguration(partitions: 16, replicas: 3) ?? .standard)
         // Comparisons would repair what the script has arranged.
         options.repair.period = nil
@@ -33,6 +36,7 @@ package enum Script: String, CaseIterable, Sendable {
             case .failedCommit: try failCommit(of: writer)
             case .failedSync: try failSyncs(of: writer)
             case .missedWrite: try missWrite(of: writer)
+            case .backup: break
             }
             return nil
         } catch {
