@@ -1,6 +1,6 @@
 import PlantedBugs
 import Ring
-package import StateMachines
+import StateMachines
 
 /// Decides the course of one backup.
 ///

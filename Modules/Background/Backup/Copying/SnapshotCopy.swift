@@ -1,4 +1,4 @@
-package import StateMachines
+import StateMachines
 import Storage
 
 /// Brings the snapshot of one member into the directory of a backup: first it checks the files that are there already,

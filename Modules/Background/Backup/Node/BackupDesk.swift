@@ -1,8 +1,8 @@
 import Causality
-package import ReplicaHandoff
-package import Ring
-package import StateMachines
-package import Storage
+import ReplicaHandoff
+import Ring
+import StateMachines
+import Storage
 
 /// Decides how a member serves the requests of backups and restores. Its driver only chooses the threads.
 ///

@@ -1,6 +1,6 @@
-package import ReplicaHandoff
+import ReplicaHandoff
 import Ring
-package import StateMachines
+import StateMachines
 
 /// Decides the course of one restore: it leads each batch of the backup through a ``RestoreSurvey`` or a
 /// ``RestoreBatch``, and repeats a step while too few members answer.

@@ -6,6 +6,7 @@ import ReplicaHandoff
 import Ring
 import StateMachines
 import Storage
+import WireFormat
 
 /// The commands `backup` and `restore` at a scripted cluster: the second driver of ``BackupSession``,
 /// ``RestoreSession`` and ``BackupDesk``. Between any two of their steps, its owner lets things happen in the cluster.

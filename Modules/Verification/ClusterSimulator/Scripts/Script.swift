@@ -28,7 +28,7 @@ package enum Script: String, CaseIterable, Sendable {
         var options = WorldOptions(ring: RingConfiguration(partitions: 16, replicas: 3) ?? .standard)
         // Comparisons would repair what the script has arranged.
         options.repair.period = nil
-        let writer = SiblingWriter(cluster: ScriptedCluster(options: options, seed: seed))
+        let writer = SiblingWriter(of: "scripted", in: ScriptedCluster(options: options, seed: seed))
         do throws(Violation) {
             try writer.cluster.start(nodes: self == .failedSync ? 1 : 3)
             switch self {
@@ -67,6 +67,9 @@ package enum Script: String, CaseIterable, Sendable {
         try writer.attempt(at: host)
         writer.cluster.run(for: 100)
         host.diskFaults.endAll()
+        // Until a commit succeeds, another owner would coordinate, and bring the lost write back.
+        try SiblingWriter(of: "other", in: writer.cluster).attempt(at: host)
+        writer.cluster.run(for: 1000)
         try writer.write(coordinatedBy: host)
     }
 

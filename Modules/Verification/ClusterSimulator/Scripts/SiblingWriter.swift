@@ -9,11 +9,12 @@ import Storage
 /// A client that adds one sibling after another to a key, and checks that each gets a dot of its own.
 final class SiblingWriter {
     let cluster: ScriptedCluster
-    private let key = ByteBuffer(string: "scripted")
+    private let key: ByteBuffer
     private var acknowledged: [Dot] = []
     private var attempts = 0
 
-    init(cluster: ScriptedCluster) {
+    init(of key: String, in cluster: ScriptedCluster) {
+        self.key = ByteBuffer(string: key)
         self.cluster = cluster
     }
 
