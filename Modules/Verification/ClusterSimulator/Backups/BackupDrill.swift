@@ -40,7 +40,7 @@ final class BackupDrill {
     func run() -> Violation? {
         do {
             world.report("a drill with a backup begins, in a new cluster")
-            try cluster.start(nodes: 3 + draw(below: 3))
+            try cluster.start(nodes: [3, 3, 4, 5][draw(below: 4)])
             try fill()
             let (manifest, entries) = try backUp()
             try draw(below: 2) == 0 ? restoreInPlace(entries, of: manifest) : restoreElsewhere(entries, of: manifest)
@@ -146,7 +146,7 @@ final class BackupDrill {
         cluster.run(for: 100)
         add(8)
         delete(4)
-        guard draw(below: 2) == 0 else { return }
+        guard draw(below: 3) > 0 else { return }
         if draw(below: 2) == 0 { for host in world.hosts { world.end(host, by: .kill) } }
         try cluster.starting { try world.start(absent) }
     }
