@@ -138,7 +138,8 @@ import VirtualDisk
         #expect(try store.reader.read(token: 7, key: Stores.key(7)) == again)
     }
 
-    @Test mutating func `a start keeps a damaged mark beside a later one for the same member`() throws {
+    @Test(arguments: [false, true])
+    mutating func `a start keeps a damaged mark beside a later one for the same member`(isCleared: Bool) throws {
         let member = NodeID(high: 5, low: 6)
         try engine.snapshot(into: "sealed")
         _ = store.markDirty(PartitionID(index: 3), for: member)
@@ -148,9 +149,14 @@ import VirtualDisk
         try restart()
         _ = store.markDirty(PartitionID(index: 4), for: member)
         try store.commit()
+        if isCleared {
+            let later = try #require(store.dirtyPartitions.first { $0.partition.index == 4 })
+            #expect(store.prepare(.clearDirty(later), wall: 1) == .accepted)
+            try store.commit()
+        }
         try restart()
         _ = try store.recoverHints(members: [member])
-        #expect(store.dirtyPartitions.map(\.partition.index).sorted() == [3, 4])
+        #expect(store.dirtyPartitions.map(\.partition.index).sorted() == (isCleared ? [3] : [3, 4]))
     }
 
     @Test mutating func `damaged hints and marks are kept for members, and dropped for others`() throws {

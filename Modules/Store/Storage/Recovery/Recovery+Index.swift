@@ -51,7 +51,7 @@ extension Recovery {
                     }
                     continue
                 }
-                guard finding == .same || finding == .damaged && !isForOther(candidate.slot, than: head) else {
+                if finding == .other || finding == .damaged && isOther(candidate.slot, than: item, among: candidates) {
                     continue
                 }
                 guard candidate.slot.sequence < head.sequence else { return }
@@ -66,10 +66,12 @@ extension Recovery {
         }
     }
 
-    /// Returns whether a hint or a mark has another key than a record with the same token: their hashes tell that.
-    private func isForOther(_ slot: Slot, than head: RecordHead) -> Bool {
-        head.kind == .put && (head.space == .hints || head.space == .meta) && !slot.isDrop && !slot.isDeleted
-            && slot.hash != head.hash
+    /// Returns whether a damaged hint or mark has another key than a record with the same token. Its hash tells that,
+    /// or for a drop, which has none, another candidate with the key.
+    private func isOther(_ slot: Slot, than item: SegmentImage.Item, among candidates: [Candidate]) -> Bool {
+        guard item.head.space == .hints || item.head.space == .meta, !slot.isDrop, !slot.isDeleted else { return false }
+        if item.head.kind == .put { return slot.hash != item.head.hash }
+        return candidates.contains { (try? $0.compareKey(item.key)) == .same }
     }
 
     /// Returns whether a segment is damaged, but the index has all of its records.
