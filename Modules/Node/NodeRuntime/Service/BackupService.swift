@@ -64,6 +64,7 @@ final class BackupService: Sendable {
                 name: clusterName, configuration: view.ring.configuration, membership: control.machine.membership,
                 reporter: view.own, generation: view.generation, time: control.storage.time.milliseconds())
         }
+        if case .respond(let response) = step { return completion(response) }
         switch request.operation {
         case .snapshot(_, .read):
             afterPause {
