@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: optimized
+# runs: simulation
 # A seed determines a run: debug and release builds, and processes in which sets and dictionaries iterate in another
 # order, have the same trace hash.
 set -uo pipefail
