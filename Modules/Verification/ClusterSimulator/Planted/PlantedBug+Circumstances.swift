@@ -96,7 +96,12 @@ extension PlantedBug {
     /// Whether the search for the bug takes dozens of runs. A wrong answer costs only time.
     package var isRare: Bool {
         switch self {
-        case .newerHintIsDropped: true
+        case .restoredNodeGoesOn, .readRepairMendsOne, .staleRingIsAccepted, .newerHintIsDropped,
+            .partitionIsClaimedTooEarly, .transferSkipsAKey, .lostAreNotLookedFor, .weightUndoesDeparture,
+            .cursorIsAheadOfDisk, .commitIgnoresRisks, .forgettingVacatesSeats, .stopsBeforeOthersKnow,
+            .largeDifferenceIsSkipped, .listingSkipsToTheLaterEnd, .straysDoNotDelayReaping, .roundIgnoresMembership,
+            .absentWitnessVouches, .cloneFollowsGenerations:
+            true
         default: false
         }
     }
