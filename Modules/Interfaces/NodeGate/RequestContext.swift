@@ -1,7 +1,8 @@
 import NIOCore
 import NodeCore
 
-/// The caller of an operation, its interface, and its time of arrival. The operations of a batch share one context.
+/// The caller of an operation, its interface, and its time of arrival.
+/// The operations of an HTTP batch share one context; each step of a Redis command has its own.
 package struct RequestContext: Hashable, Sendable {
     /// The party on whose behalf an operation runs.
     package enum Principal: Hashable, Sendable {

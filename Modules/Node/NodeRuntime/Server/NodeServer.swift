@@ -158,8 +158,8 @@ public final class NodeServer: Sendable {
     }
 
     /// Stops the node: closes its port, waits up to `grace` for the requests in flight, rejects further ones, closes
-    /// the storage, and releases the data directory. The node remains a member of its cluster. If the node is already
-    /// stopping, this waits until it has stopped.
+    /// the storage, and releases the data directory. Responses get up to a second more to leave. The node remains a
+    /// member of its cluster. If the node is already stopping, this waits until it has stopped.
     public func stop(grace: Duration = .seconds(5)) async {
         let isFirst = lifecycle.withLock { lifecycle in
             guard lifecycle.phase == .running else { return false }
