@@ -202,7 +202,8 @@ final class DamageDrill {
         cluster.run(for: 15_000)
         cluster.run(for: 120_000, step: 1000) { damagedHosts.allSatisfy { $0.state != .restoring } }
         cluster.run(for: 15_000)
-        guard let host = leaver, host.node?.hasLeft == true else { return }
+        // A member refuses `leave --stop` while it has quarantined keys.
+        guard let host = leaver, let node = host.node, node.hasLeft, node.reader.quarantinedCount == 0 else { return }
         world.end(host, by: .kill)
         (host.isGone, leaver) = (true, nil)
     }
