@@ -23,7 +23,8 @@ with_copy() {
     # Users other than root need a user namespace to mount.
     local unshare=(unshare --mount)
     ((EUID == 0)) || unshare+=(--map-root-user)
-    "${unshare[@]}" bash -c '
+    # SwiftPM has its locks in TMPDIR. Other scripts must not wait for the one of this copy.
+    TMPDIR=$folder "${unshare[@]}" bash -c '
         mount --make-rprivate / && mount --bind "$0" "$1" && cd "$2" && exec "${@:3}"' \
         "$folder/build" "$root/.build" "$folder" "$@"
 }
