@@ -44,7 +44,7 @@ final class ShardRunner: @unchecked Sendable {
     var inbound: [UInt32: InboundConnection] = [:]
     private var lastInbound: UInt32 = 0
     var unflushed: [InboundConnection] = []
-    /// The completions of requests from this process: HTTP, and programs that embed the node.
+    /// The completions of requests from this process: HTTP, Redis, and programs that embed the node.
     var localCallers = SlotTable<@Sendable (Response) -> Void>(capacity: 1 << 16)
     var pendingRequests: PendingRequests
     var peerEndpoints = PeerEndpoints()

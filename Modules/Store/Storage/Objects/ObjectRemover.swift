@@ -11,7 +11,7 @@ struct ObjectRemover {
     /// Drops the copy with this hash, unless it was changed by an operation of the batch.
     ///
     /// - Parameter reaping: If the copy is reaped, the check of that, and the time in milliseconds since 1970. A copy
-    ///   with a later timestamp gets another one instead.
+    ///   that is stamped after this time is not dropped, but replaced (`Object.restamped`).
     func dropIfUnchanged(
         token: UInt64, hash: UInt64, reaping: (check: ReapCheck, wall: UInt64)? = nil, in batch: inout Batch
     ) throws(StorageFailure) {
