@@ -24,8 +24,8 @@ import Testing
         var effects = Effects<ControlEffect>()
         control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
         _ = effects.takeAll()
-        control.receive(event, at: .zero, into: &effects)
-        return (effects.takeAll(), control.pacing.pacer.isPaused)
+        control.receive(event, at: Instant.zero.advanced(by: .milliseconds(1)), into: &effects)
+        return (effects.takeAll(), control.pauseEnd != nil)
     }
 
     private func effects(of query: CopyQuery) -> [ControlEffect] {
@@ -51,7 +51,7 @@ import Testing
         let tasks: [StorageTask?] = effects(of: .load([], byteLimit: HandoffLimits.batchBytes)).map {
             if case .storage(let task, _) = $0 { task } else { nil }
         }
-        #expect(tasks == [.inspect(.load([], byteLimit: 64 << 10))])
+        #expect(tasks == [.inspect(.load([], byteLimit: 128 << 10))])
     }
 
     @Test(

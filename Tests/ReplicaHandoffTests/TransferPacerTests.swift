@@ -5,6 +5,7 @@ import Testing
 
 @Suite struct TransferPacerTests {
     /// Pacers whose work slows the same requests, as that of a key's replicas does.
+    @available(*, deprecated)
     private struct Cluster: ~Copyable {
         /// Returns the latency in microseconds of one of 100 requests, from its index and the work in MiB/s.
         typealias Latency = (_ index: Int, _ work: Double) -> Double
@@ -66,6 +67,7 @@ import Testing
     /// Returns a latency from 4 to 12 ms, in microseconds.
     private static func usual(_ index: Int) -> Double { 600_000 / Double(150 - index) }
 
+    @available(*, deprecated)
     @Test func `work pauses only while there are requests, and for at most a second and a rest`() {
         let bench = Bench(machine: TransferPacer())
         #expect(bench.tell(.worked(byteCount: .max)).isEmpty)
@@ -84,6 +86,7 @@ import Testing
         #expect(bench.machine.nextDeadline == bench.now.advanced(by: .milliseconds(1500)))
     }
 
+    @available(*, deprecated)
     @Test(arguments: [1, 3])
     func `the work of all members together delays requests by about a tenth, however long it runs`(members: Int) {
         var cluster = Cluster(members: members)
@@ -94,12 +97,14 @@ import Testing
         }
     }
 
+    @available(*, deprecated)
     @Test func `the rate settles where one request in a hundred is late`() {
         var cluster = Cluster()
         let rate = cluster.run(seconds: 38) { index, work in Double(index + 1) <= work / 40 ? 8400 : 4200 }
         #expect((40...80).contains(rate))
     }
 
+    @available(*, deprecated)
     @Test func `the rate has a floor, and recovers if requests have become slow for another reason`() {
         var cluster = Cluster()
         #expect(cluster.run(seconds: 19) { _, _ in 4000 } == 200)
@@ -107,6 +112,7 @@ import Testing
         #expect(cluster.run(seconds: 25) { _, _ in 40_000 } > 100)
     }
 
+    @available(*, deprecated)
     @Test(arguments: [(32 << 20, 32.0), (.min, 1), (.max, 64)])
     func `the floor can be set within limits, and backups get a quarter of it`(floor: Int, rate: Double) {
         for isBackup in [false, true] {
@@ -117,6 +123,7 @@ import Testing
         }
     }
 
+    @available(*, deprecated)
     @Test func `requests that outlast a rest become the baseline only after a long time at the floor`() {
         var cluster = Cluster()
         cluster.run(seconds: 19) { _, _ in 4000 }
@@ -124,6 +131,7 @@ import Testing
         #expect(cluster.run(seconds: 30) { _, _ in 450_000 } > 100)
     }
 
+    @available(*, deprecated)
     @Test func `the baseline forgets a slow period`() {
         var cluster = Cluster()
         cluster.run(seconds: 10, isWorking: false) { _, _ in 50_000 }
@@ -131,11 +139,13 @@ import Testing
         #expect(cluster.run(seconds: 5) { _, work in work > 0 ? 8000 : 4000 } < 3)
     }
 
+    @available(*, deprecated)
     @Test func `a stall during the baseline does not excuse that all requests become slower`() {
         var cluster = Cluster()
         #expect(cluster.run(seconds: 19) { index, work in work > 0 ? 8000 : index < 3 ? 90_000 : 4000 } < 3)
     }
 
+    @available(*, deprecated)
     @Test(arguments: [(true, 0.5), (false, 2)])
     func `a rate that no work has tested is not kept`(isBackup: Bool, floor: Double) {
         var cluster = Cluster()
@@ -148,6 +158,7 @@ import Testing
         #expect(cluster.run(seconds: 0.1, isWorking: false) { _, _ in 1000 } == floor)
     }
 
+    @available(*, deprecated)
     @Test func `a trickle of work neither raises the rate nor keeps it high`() {
         var cluster = Cluster()
         #expect(cluster.run(seconds: 19) { _, _ in 1000 } == 200)
@@ -155,6 +166,7 @@ import Testing
         #expect(cluster.run(seconds: 38) { _, _ in 1000 } < 4)
     }
 
+    @available(*, deprecated)
     @Test func `the baseline of an earlier load is not used`() {
         var cluster = Cluster()
         cluster.run(seconds: 10, isWorking: false) { _, _ in 50_000 }
@@ -162,6 +174,7 @@ import Testing
         #expect(cluster.run(seconds: 4) { _, work in work > 0 ? 8000 : 4000 } < 3)
     }
 
+    @available(*, deprecated)
     @Test func `a backup gives way earlier than a transfer, and further`() {
         for (isBackup, slowdown, rates) in [(true, 1.07, 0.5...0.6), (false, 1.07, 10...200), (false, 1.5, 2...2.4)] {
             var cluster = Cluster()
@@ -171,6 +184,7 @@ import Testing
         }
     }
 
+    @available(*, deprecated)
     @Test func `a slow backup does not hold up a transfer`() {
         let bench = Bench(machine: TransferPacer())
         _ = bench.tell(.measured(RequestLatencies(), clusterTime: 0))
@@ -185,6 +199,7 @@ import Testing
         #expect(pauses == [.milliseconds(125), .microseconds(31_250), .microseconds(31_250)])
     }
 
+    @available(*, deprecated)
     @Test(arguments: [true, false])
     func `noise does not keep harmless work at the floor`(isBackup: Bool) {
         var cluster = Cluster()

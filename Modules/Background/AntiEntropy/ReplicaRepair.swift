@@ -39,7 +39,7 @@ public struct ReplicaRepair: TransferMachine, Sendable {
     private var tickets = TicketSource()
     private var throttle: Throttle
     private var comparisons: [Comparison] = []
-    /// Whether requests of clients come first (`TransferPacer`).
+    /// Whether requests of clients come first.
     private var isYielding = false
     private(set) var view: TransferView?
     /// The other members, sorted by ID.

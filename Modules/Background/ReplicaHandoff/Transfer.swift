@@ -31,7 +31,7 @@ public enum TransferEvent: Sendable {
     case failed(TransferTicket)
     /// The store has carried out a task.
     case stored(TransferTicket, StorageAnswer)
-    /// Whether to read no further batches of partitions, because requests of clients come first (``TransferPacer``).
+    /// Whether to read no further batches of partitions, because requests of clients come first.
     /// Hints for single keys are still delivered.
     case paused(Bool)
     /// An operator has given a command, at this node or at another.

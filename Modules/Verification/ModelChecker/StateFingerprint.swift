@@ -46,7 +46,7 @@ struct StateFingerprint {
         // Names that are known only within the node; what they stand for is added by ``addWaiting(_:_:)``.
         "served",
         // Only for handoff.
-        "latencies",
+        "load",
     ]
 
     /// Properties of `ObjectStore` that do not count.

@@ -19,7 +19,7 @@ public struct ControlConfiguration: Sendable {
     /// The pace at which this node sends data to its owners.
     public var outbound = TransferConfiguration()
     /// The bytes per second below which this node does not slow its background work for the sake of requests.
-    public var transferFloor = TransferPacer.standardFloor
+    public var transferFloor = DutyCycle.standardFloor
     /// The pace of anti-entropy and of the scrub.
     public var repair = RepairConfiguration()
     /// The pace at which tombstones are reaped.

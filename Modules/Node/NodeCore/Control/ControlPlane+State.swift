@@ -31,7 +31,7 @@ extension ControlPlane {
     public var outboundPartitions: PartitionSet { background.machines.outbound.pending }
 
     /// The time until which background work waits, so that requests stay fast; `nil` if it need not.
-    public var pauseEnd: Instant? { pacing.pacer.nextDeadline }
+    public var pauseEnd: Instant? { pacing.cycle.pauseEnd }
 
     /// The recipients for which this node has hints.
     public var hintRecipients: [NodeID] { background.machines.hints.pending }

@@ -147,10 +147,10 @@ public final class ControlPlane: StateMachine {
 
         case .transfer(let event):
             background.notify(event, at: now, into: &effects)
-        case .measured(let latencies):
-            router.notifyPacer(.measured(latencies, clusterTime: clock.time(at: now)), at: now, into: &effects)
-        case .backupRead(let byteCount):
-            router.chargeBackup(of: byteCount, at: now, into: &effects)
+        case .measured:
+            pacing.cycle.noteRequests(at: now)
+        case .backupRead:
+            router.endStep(at: now, into: &effects)
         case .handoffRequested(let request, let node, let caller):
             router.serve(request, from: node, caller, at: now, into: &effects)
         case .handoffAnswered(let ticket, let response):

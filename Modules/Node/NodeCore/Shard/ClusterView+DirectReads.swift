@@ -7,8 +7,8 @@ extension ClusterView {
     /// Returns the token of a get's key if the local copy alone is the response, so that the get does not need a shard.
     /// Returns `nil` if a ``RequestShard`` has to decide, which includes every get that would fail.
     ///
-    /// That holds only in a cluster of one that holds every partition. With more members, a shard also measures the
-    /// latency of each request, by which transfers are paced.
+    /// That holds only in a cluster of one that holds every partition. With more members, a shard also counts the
+    /// requests, for which transfers pause.
     ///
     /// - Parameter read: The R of a request that does not have its own.
     public func tokenForDirectRead(of request: GetRequest, defaultingTo read: QuorumSize) -> UInt64? {

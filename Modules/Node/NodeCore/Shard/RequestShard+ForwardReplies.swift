@@ -55,7 +55,7 @@ extension RequestShard {
             coordinatorRejected(call, .storage(what, outcome: .notApplied), at: now, into: &effects)
         case .coordinated(let response, _):
             forwards.remove(call.slot)
-            latencies.record(since: work.put.began, at: now, into: &effects)
+            load.countRequest(at: now, into: &effects)
             effects.emit(.reply(response, to: work.put.caller))
         case .differentView:
             effects.emit(.observe(.disagreed))

@@ -61,7 +61,7 @@ extension RequestShard {
         case (.caller(let caller), .failed(let failure)):
             failClient(failure, caller, into: &effects)
         case (.caller(let caller), _):
-            latencies.record(since: work.began, at: now, into: &effects)
+            load.countRequest(at: now, into: &effects)
             effects.emit(.reply(response, to: caller))
         }
     }

@@ -50,7 +50,7 @@ extension RequestShard {
             // The first write keeps its entry until its other replicas have answered or got their hints.
             coordinate(second: second, at: now, into: &effects)
         } else {
-            latencies.record(since: work.put.began, at: now, into: &effects)
+            load.countRequest(at: now, into: &effects)
             reply(response(for: outcome, of: work), to: work.put, at: now, into: &effects)
         }
     }

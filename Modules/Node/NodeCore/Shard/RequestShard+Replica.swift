@@ -10,7 +10,6 @@ import Storage
 /// completed it.
 struct ServedWork {
     let caller: Caller
-    let began: Instant
     /// What the object of a write without a context has lacked (``PlainWrite``).
     var unseen: Object?
 }
@@ -105,7 +104,7 @@ extension RequestShard {
     ) {
         guard let work = served.remove(slot) else { return }
         // A node to which no client is connected must not delay the writes of others either.
-        latencies.record(since: work.began, at: now, into: &effects)
+        load.countRequest(at: now, into: &effects)
         let stored = work.unseen.map(ReplicaResponse.copy) ?? .stored(durable: configuration.isDurable)
         effects.emit(.answerPeer(failure == nil ? stored : .failed, to: work.caller))
     }
@@ -135,7 +134,7 @@ extension RequestShard {
 
     private mutating func accept(_ caller: Caller, at now: Instant, into effects: inout Effects<ShardEffect>) -> SlotID?
     {
-        guard let slot = served.insert(ServedWork(caller: caller, began: now)) else {
+        guard let slot = served.insert(ServedWork(caller: caller)) else {
             effects.emit(.answerPeer(.busy, to: caller))
             return nil
         }

@@ -28,7 +28,7 @@ public struct RequestShard: StateMachine {
     var down = DownNodes()
     var clocks = CoordinatorClocks()
     var hedge: HedgeDelay
-    var latencies = LatencyReporter()
+    var load = BusyReporter()
     var gets: WorkTable<GetWork>
     var puts: WorkTable<PutWork>
     var forwards: WorkTable<ForwardWork>

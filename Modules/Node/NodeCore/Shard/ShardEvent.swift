@@ -55,7 +55,7 @@ public enum ShardEffect: Sendable {
     case exchangeNeeded(with: NodeID)
     /// Transfer something that was stored here to other nodes.
     case transferNeeded(TransferCause)
-    /// Pace transfers by these latencies (``ControlEvent/measured(_:)``); at most ten times a second.
+    /// Pace transfers, because there are requests (``ControlEvent/measured(_:)``). The latencies are empty.
     case paceTransfers(RequestLatencies)
     /// Attribute the hints or read repairs that follow to the request of this caller, which may be over by now; with
     /// `nil`, to none. Only emitted with ``ShardConfiguration/isTraced``.

@@ -13,34 +13,24 @@ struct WaitingRequest {
     let caller: ControlCaller
 }
 
-/// Applies the decisions of the `TransferPacer`: keeps batches small, and other nodes' requests until a pause ends.
+/// Applies the decisions of the ``DutyCycle``: keeps batches small, and other nodes' requests until a pause ends.
 ///
 /// The sender paces a transfer, because a new node has few requests of its own.
 final class BackgroundPacing {
-    private(set) var pacer: TransferPacer
-    private var effects = Effects<TransferPacer.Effect>()
+    /// The number of entries in a listing while there are requests. Their drops share one commit with clients' writes.
+    private static let listingLimit = 256
+
+    var cycle: DutyCycle
     private var waiting: [WaitingRequest] = []
 
     init(floor: Int) {
-        pacer = TransferPacer(floor: floor)
-    }
-
-    /// Passes an event to the pacer, and returns its effects.
-    func receive(_ event: TransferPacer.Event, at now: Instant) -> [TransferPacer.Effect] {
-        pacer.receive(event, at: now, into: &effects)
-        return effects.takeAll()
-    }
-
-    /// Handles the pacer's deadline, and returns its effects.
-    func expire(at now: Instant) -> [TransferPacer.Effect] {
-        pacer.expire(at: now, into: &effects)
-        return effects.takeAll()
+        cycle = DutyCycle(floor: floor)
     }
 
     /// Returns whether there is a pause, and the request reads enough to wait for its end.
     func delays(_ request: HandoffRequest) -> Bool {
         switch request {
-        case .pull, .bulk, .inspect(.cells, _), .inspect(.list, _), .inspect(.load, _): pacer.isPaused
+        case .pull, .bulk, .inspect(.cells, _), .inspect(.list, _), .inspect(.load, _): cycle.pauseEnd != nil
         case .offer, .offerDigest, .deliver, .inspect, .direct, .reap: false
         }
     }
@@ -58,22 +48,22 @@ final class BackgroundPacing {
         return waiting
     }
 
-    /// Returns a task whose batch is not larger than the pacer allows.
+    /// Returns a task whose batch is small if there are requests.
     func paced(_ task: StorageTask, at now: Instant) -> StorageTask {
-        let allowed = pacer.batchByteLimit(at: now)
+        guard cycle.hasRequests(at: now) else { return task }
+        let allowed = DutyCycle.batchByteLimit
         switch task {
         case .pull(var request, let refused, let heldCount):
             request.byteLimit = min(request.byteLimit, allowed)
             return .pull(request, refused: refused, heldCount: heldCount)
         case .bulk(var request):
             guard case .read(let range, let byteLimit) = request.step else { return task }
-            request.step = .read(range, byteLimit: min(byteLimit, allowed, HandoffLimits.batchBytes))
+            request.step = .read(range, byteLimit: min(byteLimit, allowed))
             return .bulk(request)
         case .loadEntries(let entries, let byteLimit):
             return .loadEntries(entries, byteLimit: min(byteLimit, allowed))
         case .scan(let partitions, let from, let limit):
-            // The drops of a listing share one commit with the writes of clients.
-            return .scan(partitions, from: from, limit: min(limit, allowed / WorkCost.offeredEntry))
+            return .scan(partitions, from: from, limit: min(limit, Self.listingLimit))
         case .inspect(.load(let entries, let byteLimit)):
             return .inspect(.load(entries, byteLimit: min(byteLimit, allowed)))
         case .compare, .compareDigest, .merge, .mergeBulk, .scanHints, .loadHinted, .dropHints, .dropEntries,

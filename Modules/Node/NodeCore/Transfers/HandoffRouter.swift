@@ -5,7 +5,7 @@ import StateMachines
 /// Sorts what arrives in the frames of handoff, and from the store, by the part of the control plane that it is for.
 ///
 /// The released protocol carries repair, reaping, listings and operators' commands in these frames too (`PeerQuestion`
-/// in `ReplicaHandoff`). All of that work passes here, so this is also where it is charged to the pacer.
+/// in `ReplicaHandoff`). All of that work passes here, so this is also where its steps are timed.
 struct HandoffRouter {
     let cluster: ClusterState
     let background: BackgroundWork
@@ -66,9 +66,7 @@ struct HandoffRouter {
             return effects.emit(.answerHandoff(.delivered, caller))
         }
         guard let task else { return effects.emit(.answerHandoff(.differentView(view.epoch), caller)) }
-        let paced = pacing.paced(task, at: now)
-        background.handoff.submit(paced, .request(caller), at: now, into: &effects)
-        charge(WorkCost.of(paced), at: now, into: &effects)
+        background.handoff.submit(pacing.paced(task, at: now), .request(caller), at: now, into: &effects)
     }
 
     // MARK: - Results
@@ -81,7 +79,8 @@ struct HandoffRouter {
         switch ticket {
         case .transfer(let kind, let ticket):
             guard let response else { return background.notify(.failed(ticket), kind, at: now, into: &effects) }
-            charge(WorkCost.of(response), at: now, into: &effects)
+            // A repair or a revalidation merges these objects next.
+            if case .loaded = CopyQuery.answer(in: response) { endStep(at: now, into: &effects) }
             let event = TransferEvent.answered(ticket, response, byteCount: response.transferredByteCount)
             background.notify(event, kind, at: now, into: &effects)
         case .listing(let requester):
@@ -96,14 +95,12 @@ struct HandoffRouter {
         stored answer: StorageAnswer, for ticket: ControlTicket, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
-        let cost = WorkCost.of(answer, for: ticket, background.handoff)
+        if isStep(answer, for: ticket) { endStep(at: now, into: &effects) }
         switch ticket {
         case .transfer(let kind, let ticket):
             if kind == .outbound { background.handoff.preloadStrays(in: answer, into: &effects) }
-            charge(cost, at: now, into: &effects)
             background.notify(.stored(ticket, answer), kind, at: now, into: &effects)
         case .request(let caller):
-            charge(cost, at: now, into: &effects)
             effects.emit(.answerHandoff(HandoffResponse(background.reaping.forPeer(answer)), caller))
         case .listing(let requester):
             listing.endScan(with: KeyScan.reply(ofStore: answer).answer, for: requester, at: now, into: &effects)
@@ -112,37 +109,31 @@ struct HandoffRouter {
 
     // MARK: - Pauses
 
-    func notifyPacer(_ event: TransferPacer.Event, at now: Instant, into effects: inout Effects<ControlEffect>) {
-        carryOut(pacing.receive(event, at: now), at: now, into: &effects)
-    }
-
     /// Ends the pause if it is time.
     func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
-        carryOut(pacing.expire(at: now), at: now, into: &effects)
+        guard pacing.cycle.endPause(at: now) else { return }
+        background.notify(.paused(false), at: now, into: &effects)
+        // All of them are served, so that none starves.
+        for waiting in pacing.takeWaiting() {
+            serveNow(waiting.request, from: waiting.node, waiting.caller, at: now, into: &effects)
+        }
     }
 
-    /// Tells the pacer of a backup's read, which has waited for the end of a pause. If other work has extended that
-    /// pause meanwhile, the read does not count, because two backups could otherwise take turns extending it forever.
-    func chargeBackup(of byteCount: Int, at now: Instant, into effects: inout Effects<ControlEffect>) {
-        guard pacing.pacer.nextDeadline ?? now <= now else { return }
-        expire(at: now, into: &effects)
-        notifyPacer(.backedUp(byteCount: byteCount), at: now, into: &effects)
+    /// Begins a pause if a step of background work calls for one.
+    func endStep(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        if pacing.cycle.endStep(at: now) { background.notify(.paused(true), at: now, into: &effects) }
     }
 
-    private func charge(_ cost: Int, at now: Instant, into effects: inout Effects<ControlEffect>) {
-        if cost > 0 { notifyPacer(.worked(byteCount: cost), at: now, into: &effects) }
-    }
-
-    private func carryOut(
-        _ changes: [TransferPacer.Effect], at now: Instant, into effects: inout Effects<ControlEffect>
-    ) {
-        for change in changes {
-            background.notify(.paused(change == .pause), at: now, into: &effects)
-            guard change == .resume else { continue }
-            // All of them are served, so that none starves. The next pause is longer for it.
-            for waiting in pacing.takeWaiting() {
-                serveNow(waiting.request, from: waiting.node, waiting.caller, at: now, into: &effects)
-            }
+    /// Returns whether the store has read for work that stops during a pause. Other work would cause one pause after
+    /// another.
+    private func isStep(_ answer: StorageAnswer, for ticket: ControlTicket) -> Bool {
+        switch (answer, ticket) {
+        case (.pulled, _), (.bulk(.batch), _), (.scrubbed, _): true
+        case (.inspected(.cells), _), (.inspected(.listed), _), (.inspected(.loaded), _): true
+        case (.loaded, .transfer(.outbound, _)), (.scanned, .transfer(.outbound, _)), (.scanned, .transfer(.hints, _)):
+            true
+        case (.loaded, .transfer(.hints, let ticket)): background.machines.hints.isPushing(ticket)
+        default: false
         }
     }
 }

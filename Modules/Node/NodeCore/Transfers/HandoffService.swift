@@ -84,7 +84,7 @@ final class HandoffService {
     }
 
     /// Returns whether this node does not hold the partition of listed entries. Then it usually drops them next.
-    func areStrays(_ entries: [OfferRequest.Entry]) -> Bool {
+    private func areStrays(_ entries: [OfferRequest.Entry]) -> Bool {
         guard let token = entries.first?.token else { return false }
         let view = cluster.publisher.latestForTransfers
         return !view.held.contains(view.tokenSpace.partition(of: token))

@@ -103,8 +103,8 @@ public struct ServerConfiguration: Sendable {
     /// partitions that this node pulls, to those that it hands off, to hints, and to repairs.
     public var transferRate: Int?
     /// The lowest rate to which a busy node slows what it sends in transfers and repairs, in bytes per second; limited
-    /// to 1 to 64 MiB. Backups get a quarter of it. In addition, a busy node rests for a quarter of the time.
-    public var transferFloor = TransferPacer.standardFloor
+    /// to 1 to 64 MiB. Above it, such work takes a quarter of the time.
+    public var transferFloor = DutyCycle.standardFloor
     /// The time within which the node compares its copies with every other owner. Less than a second counts as one.
     public var compareEvery = RepairConfiguration.standardPeriod
     /// The time within which the node reads all of its objects to find damage. Less than a second counts as one.

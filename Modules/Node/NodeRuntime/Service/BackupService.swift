@@ -67,11 +67,9 @@ final class BackupService: Sendable {
         if case .respond(let response) = step { return completion(response) }
         switch request.operation {
         case .snapshot(_, .read):
-            afterPause {
-                self.control.handle(.backupRead(byteCount: BackupRequest.chunkByteCount))
-                self.control.finishBatch()
-                self.carryOut(step, completion)
-            }
+            control.handle(.backupRead(byteCount: BackupRequest.chunkByteCount))
+            control.finishBatch()
+            afterPause { self.carryOut(step, completion) }
         case .merge, .quarantine:
             guard !isWriting.exchange(true, ordering: .acquiring) else { return completion(.busy) }
             carryOut(step) { response in

@@ -7,6 +7,7 @@ import StateMachines
 ///
 /// The median has the least noise, and the higher percentiles show stalls. Each has a rate of its own, and the lowest
 /// applies. With a single rate that followed the worst of them in each window, noise alone would keep it at the floor.
+@available(*, deprecated)
 struct RateController: Sendable {
     /// The highest rate in bytes per second. At this rate, full batches cause pauses of about a millisecond.
     private static let maximum = Double(200 << 20)

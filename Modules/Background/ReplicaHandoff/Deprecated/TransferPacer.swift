@@ -22,6 +22,7 @@ public import StateMachines
 /// | backups, which restore no missing copy | 5 % | 512 KiB/s |
 ///
 /// During a transfer, a backup gets at least the transfer's rate.
+@available(*, deprecated, message: "A node paces its background work with a duty cycle, and does not use this type.")
 public struct TransferPacer: StateMachine, Sendable {
     /// What the pacer is told.
     public enum Event: Sendable {
