@@ -56,22 +56,22 @@ struct Leave: Verb {
         guard !whenRemoved else { return try await leaveIfRemoved(on: console) }
         let members = stop ? try await changing.cluster.status(on: console).members : []
         // Members that have left already can still be stopped.
-        let former = members.filter { former in
-            former.state == "left" && member.contains { $0 == former.name || $0 == former.id }
-                && !members.contains { $0.isPresent && $0.name == former.name }
+        let former = members.filter { candidate in
+            candidate.state == "left" && member.contains { $0 == candidate.name || $0 == candidate.id }
+                && !members.contains { $0.isPresent && $0.name == candidate.name }
         }
         let others = member.filter { text in !former.contains { text == $0.name || text == $0.id } }
         var leaving = former
         if !others.isEmpty {
-            let (changes, members) = try await changing.run(
+            let (changes, afterwards) = try await changing.run(
                 others.map { cancel ? .stay($0) : .leave($0) }, commits: true, on: console)
-            leaving += members.filter { changes.contains(.leave($0.id)) }
+            leaving += afterwards.filter { changes.contains(.leave($0.id)) }
         }
         guard stop else { return }
-        for member in leaving {
+        for leaver in leaving {
             var own = changing.cluster
-            own.node = [member.address]
-            try await stop(member, through: own, on: console)
+            own.node = [leaver.address]
+            try await stop(leaver, through: own, on: console)
         }
     }
 

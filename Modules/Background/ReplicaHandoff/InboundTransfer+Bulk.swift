@@ -49,10 +49,16 @@ extension InboundTransfer {
         defer {
             sources[index].bulk = bulk.isOver ? nil : bulk
             // It may have ended early, or left out large records. The sizes are only estimates.
-            if bulk.isOver, bulk.fractionMerged >= 0.75 { copied.formUnion(bulk.partitions) }
+            let leastFractionToCount = 0.75
+            if bulk.isOver, bulk.fractionMerged >= leastFractionToCount { copied.formUnion(bulk.partitions) }
         }
         guard let lane = bulk.lane(waitingFor: ticket) else {
-            if case .stored(_, let answer) = event { handle(answer, ticket, of: &bulk, from: index, at: now) }
+            guard case .stored(_, let answer) = event else { return true }
+            if let merge = bulk.merges.firstIndex(where: { $0.ticket == ticket }) {
+                finish(merge: merge, of: &bulk, with: answer, from: index, at: now)
+            } else {
+                Self.begin(&bulk, afterListing: answer)
+            }
             return true
         }
         switch event {
@@ -76,16 +82,17 @@ extension InboundTransfer {
         return true
     }
 
-    private mutating func handle(
-        _ answer: StorageAnswer, _ ticket: TransferTicket, of bulk: inout BulkCopy, from index: Int, at now: Instant
+    /// Handles the listing of what this node has already. If that is more than a page, there is no bulk copy.
+    private static func begin(_ bulk: inout BulkCopy, afterListing answer: StorageAnswer) {
+        bulk.listing = nil
+        guard case .scanned(let entries, nil) = answer else { return }
+        bulk.lanes = [BulkCopy.Lane(step: .begin(storedCount: entries.count))]
+    }
+
+    /// Handles the store's answer to the merge of a batch.
+    private mutating func finish(
+        merge position: Int, of bulk: inout BulkCopy, with answer: StorageAnswer, from index: Int, at now: Instant
     ) {
-        guard let position = bulk.merges.firstIndex(where: { $0.ticket == ticket }) else {
-            bulk.listing = nil
-            if case .scanned(let entries, nil) = answer {
-                bulk.lanes = [BulkCopy.Lane(step: .begin(storedCount: entries.count))]
-            }
-            return
-        }
         let byteCount = bulk.merges.remove(at: position).byteCount
         // The batch is not requested again, because the pulls will bring its entries.
         guard answer == .done else { return bulk.fail(at: now, configuration.backoff, using: &generator) }

@@ -71,3 +71,8 @@ public enum ReplicaResponse: Equatable, Sendable {
     /// The storage failed; a store may or may not have taken effect.
     case failed
 }
+
+extension ReplicaResponse {
+    /// Returns the reply to a write without a context whose object was stored, but lacked the context of `unseen`.
+    package static func storedReporting(_ unseen: Object) -> ReplicaResponse { .copy(unseen) }
+}

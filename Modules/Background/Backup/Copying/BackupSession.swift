@@ -133,7 +133,7 @@ package struct BackupSession: Sendable {
         guard case .cluster(let current) = response, let held = current.membership[member]?.holdings else {
             return leaveOut(member, because: response.problem)
         }
-        guard cluster.membership[member]?.holdings.allSatisfy(held.contains) != true else { return }
+        if let counted = cluster.membership[member]?.holdings, counted.allSatisfy(held.contains) { return }
         leaveOut(member, because: "it has handed over partitions since the backup began")
     }
 

@@ -19,13 +19,7 @@ extension Membership {
         case .notJoining: return "only a node that is joining or waits can take the place of \(member)"
         case .replacesAnother: return "the new node already takes the place of another member"
         case .oldRelease(let id):
-            let readers =
-                switch change {
-                case .leave: records.filter { $0.id == id }
-                case .replace(let failed, _, isAlive: false): records.filter { $0.id != failed }
-                default: records
-                }
-            return Capabilities.directives.refusal(by: readers)
+            return Capabilities.directives.refusal(by: records.filter { $0.id == id })
                 ?? "the release of \(name(of: id)) is changing: try again"
         case .leaving: return "\(member) is leaving, so its weight and zone do not matter"
         case .beingRemoved:

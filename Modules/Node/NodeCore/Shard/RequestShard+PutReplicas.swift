@@ -30,7 +30,7 @@ extension RequestShard {
             let step = puts.change(call.slot) { $0.coordination.acknowledge(call.position, isDurable: isDurable) }
             apply(step, of: call.slot, at: now, into: &effects)
         case .copy(let report?):
-            // Durability does not matter: if this counts towards the quorum, a second write follows.
+            // This is `storedReporting`. Durability does not matter: if it counts, a second write follows.
             let step = puts.change(call.slot) { work in
                 work.plain.note(report)
                 return work.coordination.acknowledge(call.position, isDurable: true)

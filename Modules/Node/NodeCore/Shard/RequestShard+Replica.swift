@@ -88,7 +88,7 @@ extension RequestShard {
     mutating func preparedForPeer(
         _ slot: SlotID, _ operation: PreparedOperation, into effects: inout Effects<ShardEffect>
     ) {
-        if case .written(let report, _) = operation { served.change(slot) { $0.unseen = report } }
+        if let report = operation.unseen { served.change(slot) { $0.unseen = report } }
         guard case .refused(let refusal) = operation, let work = served.remove(slot) else { return }
         let response: ReplicaResponse =
             switch refusal {
@@ -105,7 +105,7 @@ extension RequestShard {
         guard let work = served.remove(slot) else { return }
         // A node to which no client is connected must not delay the writes of others either.
         load.countRequest(at: now, into: &effects)
-        let stored = work.unseen.map(ReplicaResponse.copy) ?? .stored(durable: configuration.isDurable)
+        let stored = work.unseen.map(ReplicaResponse.storedReporting) ?? .stored(durable: configuration.isDurable)
         effects.emit(.answerPeer(failure == nil ? stored : .failed, to: work.caller))
     }
 

@@ -40,17 +40,3 @@ extension ObjectReader {
         }
     }
 }
-
-extension EncodedEntries {
-    /// Returns the operations that merge the entries of these partitions.
-    func merges(of partitions: PartitionSet, in space: TokenSpace) -> [StoreOperation] {
-        var operations: [StoreOperation] = []
-        operations.reserveCapacity(count)
-        forEach { entry in
-            let token = space.token(of: entry.key).value
-            guard partitions.contains(space.partition(of: token)) else { return }
-            operations.append(.merge(token: token, key: entry.key, object: entry.object, generation: entry.generation))
-        }
-        return operations
-    }
-}

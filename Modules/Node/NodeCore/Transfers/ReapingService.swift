@@ -57,7 +57,8 @@ final class ReapingService {
     /// Returns the task that answers a round's leader, which may be this node. Returns `nil` if their memberships
     /// differ, or a former member is still handing over.
     ///
-    /// The start of a node changes its record, so only one of several nodes with copies of a disk can take part.
+    /// A poll also advances the generation. The start of a node changes its record, so only one of several nodes with
+    /// copies of a disk can take part.
     func admit(
         _ request: ReapRequest, under epoch: RingEpoch, at now: Instant, into effects: inout Effects<ControlEffect>
     ) -> StorageTask? {

@@ -7,32 +7,6 @@ import StateMachines
 import Storage
 
 extension StorageTask {
-    /// The operations that carry out the task, or `nil` if it only reads.
-    public func operations(in space: TokenSpace) -> [StoreOperation]? {
-        switch self {
-        case .merge(let entries):
-            entries.map {
-                .merge(token: space.token(of: $0.key).value, key: $0.key, object: $0.object, generation: $0.generation)
-            }
-        case .mergeBulk(let entries, let partitions):
-            entries.merges(of: partitions, in: space)
-        case .dropHints(let recipient, let entries):
-            entries.map { .dropHint(recipient: recipient, token: $0.token, key: $0.key, sequence: $0.sequence) }
-        case .dropEntries(_, let entries):
-            entries.map {
-                let isDestroyed = $0 == OfferRequest.Entry(destroyedAt: $0.token)
-                return .dropIfUnchanged(token: $0.token, hash: isDestroyed ? ObjectStore.hashOfDestroyed : $0.hash)
-            }
-        case .clearDirty(let mark):
-            [.clearDirty(mark)]
-        case .reaping(let task):
-            task.operations(in: space)?.map { .reaping($0) }
-        case .pull, .bulk, .compare, .compareDigest, .scan, .loadEntries, .scanHints, .loadHinted, .preload, .inspect,
-            .scrub:
-            nil
-        }
-    }
-
     /// Carries out a task that only reads. May wait for the disk.
     public func read(from reader: ObjectReader, ring configuration: RingConfiguration) -> StorageAnswer {
         guard !reader.isSuspended || worksWhileSuspended else { return .failed }

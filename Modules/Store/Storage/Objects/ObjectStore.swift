@@ -139,7 +139,12 @@ public final class ObjectStore {
         do throws(StorageFailure) {
             switch consume operation {
             case .write(let write):
-                return try writer.write(write, wall: wall, through: &gate, into: &batch)
+                guard let object = write.replicatedObject else {
+                    return try writer.write(write, wall: wall, through: &gate, into: &batch)
+                }
+                if let refusal = reader.refusal(ofCopyFrom: write.generation) { return .refused(refusal) }
+                return try writer.merge(
+                    object, token: write.token, key: write.key, wall: wall, reportsUnseen: true, into: &batch)
             case .merge(let token, let key, let object, let generation):
                 if let refusal = reader.refusal(ofCopyFrom: generation) { return .refused(refusal) }
                 return try writer.merge(object, token: token, key: key, wall: wall, into: &batch)

@@ -21,10 +21,6 @@ struct ObjectWriter {
     mutating func write(
         _ write: ClientWrite, wall: UInt64, through gate: inout WriteGate, into batch: inout Batch
     ) throws(StorageFailure) -> PreparedOperation {
-        if case .replicated = write.stage, let object = write.recovered {
-            if let refusal = reader.refusal(ofCopyFrom: write.generation) { return .refused(refusal) }
-            return try merge(object, token: write.token, key: write.key, wall: wall, reportsUnseen: true, into: &batch)
-        }
         try gate.admit()
         if let refusal = reader.refusal(ofCopyFrom: write.recovered == nil ? reader.generation : write.generation) {
             return .refused(refusal)
@@ -71,7 +67,7 @@ struct ObjectWriter {
         let copy = try batch.localCopy(token: token, key: key)
         var result = PreparedOperation.accepted
         if reportsUnseen, let unseen = copy.object?.unseen(by: incoming), let dot = incoming.siblings.last?.dot {
-            result = .written(object: unseen, dot: dot)
+            result = .merged(dot, lacking: unseen)
         }
         if let object = copy.object, object.covers(incoming), !object.lacksBytes(of: incoming, at: wall) {
             return result

@@ -59,6 +59,8 @@ public struct ClientWrite: Sendable {
     }
 
     package var stage = Stage.first
+    /// At another replica than the coordinator, the object to merge.
+    var replicatedObject: Object? { if case .replicated = stage { recovered } else { nil } }
     /// The key's token.
     public var token: UInt64
     /// The key.
@@ -108,6 +110,15 @@ public enum PreparedOperation: Equatable, Sendable {
     case partitionDirtied(DirtyPartition)
     /// The operation was rejected, and has no effect.
     case refused(StoreRefusal)
+
+    /// Returns the result of a merge that reports: the write with this dot has lacked the context of `unseen`. It
+    /// borrows a case, because a further one would break the switches of programs.
+    static func merged(_ dot: Dot, lacking unseen: Object) -> Self { .written(object: unseen, dot: dot) }
+
+    /// What the object of a write has lacked, if this is the result of a merge that reports.
+    package var unseen: Object? {
+        if case .written(let object, _) = self, object.siblings.isEmpty { object } else { nil }
+    }
 }
 
 /// The reason why the store rejects an operation. Nothing of it was written.
