@@ -114,6 +114,10 @@ expect(
     ["toystore ring", "toystore put --if-absent", "toystore put requires --content-type"],
 )
 
+# A setting counts only if the node knows it, wherever it stands among the others.
+settings = set(programs.settings(build / "toystore-node", ["config", "gone", "port", "zones"]))
+expect(settings, ["key config", "key port", "TOYSTORE_CONFIG", "TOYSTORE_PORT"])
+
 # A route counts only if the node serves it, whatever its description says.
 described = {"components": {"parameters": {}}, "paths": {"/v1/ring": {"delete": {}}, "/v1/gone": {"get": {}}}}
 expect(

@@ -4,7 +4,7 @@ import json
 import os
 import re
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -18,7 +18,9 @@ def promises(folder: Path) -> Iterator[Promise]:
     for program in PROGRAMS:
         command = json.loads(subprocess.check_output([folder / program, "--experimental-dump-help"]))["command"]
         yield from (Promise(program, text) for text in usage(command, program))
-    yield from (Promise("toystore-node", text) for text in settings(folder / "toystore-node"))
+        if program == "toystore-node":
+            keys = [each["preferredName"]["name"] for each in command["arguments"] if each["kind"] == "option"]
+            yield from (Promise(program, text) for text in settings(folder / program, keys))
 
 
 def usage(command: dict[str, Any], name: str) -> Iterator[str]:
@@ -44,27 +46,36 @@ def usage(command: dict[str, Any], name: str) -> Iterator[str]:
             yield from usage(subcommand, f"{name} {word}")
 
 
-def settings(node: Path) -> Iterator[str]:
-    """Lists the keys and variables that a node knows. It rejects a wrong value of those differently from any other."""
+def settings(node: Path, keys: list[str]) -> Iterator[str]:
+    """Lists those of the keys that a node knows in its configuration file, and as variables."""
+    clean = {name: text for name, text in os.environ.items() if not name.startswith("TOYSTORE_")}
 
-    def complaint(key: str, as_variable: bool) -> str:
-        name = variable(key) if as_variable else key
-        environment = {name: text for name, text in os.environ.items() if not name.startswith("TOYSTORE_")}
-        arguments, file = ["--config", "/dev/stdin"], f"{key}: '?'"
-        if as_variable:
-            arguments, environment[name] = [], "?"
-        command = [str(node), "--print-config", *arguments]
-        result = subprocess.run(command, env=environment, input=file, capture_output=True, text=True, check=False)
-        # Without the name, and without a suggestion of a similar one.
-        return re.split("[;.]", result.stderr.partition(name)[2].strip())[0]
+    def complaint(*arguments: str, file: str = "", variables: Iterable[str] = ()) -> str:
+        command, environment = [str(node), "--print-config", *arguments], clean | dict.fromkeys(variables, "?")
+        return subprocess.run(command, env=environment, input=file, capture_output=True, text=True, check=False).stderr
 
-    def variable(key: str) -> str:
-        return "TOYSTORE_" + key.upper().replace("-", "_")
+    def in_file(names: list[str]) -> str:
+        return complaint("--config", "/dev/stdin", file="".join(f"{name}: '?'\n" for name in names))
 
-    unknown = {as_variable: complaint("xyzzy", as_variable) for as_variable in (False, True)}
-    described = json.loads(subprocess.check_output([node, "--experimental-dump-help"]))["command"]["arguments"]
-    for key in (each["preferredName"]["name"] for each in described if each["kind"] == "option"):
-        if complaint(key, as_variable=False) != unknown[False]:
-            yield f"configuration key {key}"
-        if complaint(key, as_variable=True) != unknown[True]:
-            yield f"variable {variable(key)}"
+    keys = [*keys, "zzz"]
+    variables = ["TOYSTORE_" + key.upper().replace("-", "_") for key in keys]
+    yield from (f"configuration key {key}" for key in known(keys, in_file))
+    yield from (f"variable {name}" for name in known(variables, lambda names: complaint(variables=names)))
+
+
+def known(names: list[str], complaint: Callable[[list[str]], str]) -> Iterator[str]:
+    """Lists the names that a node knows. The last one must be unknown, and the last in the alphabet.
+
+    A node checks all names in order before any value, and stops at the first that it rejects. So a few starts do.
+    """
+    names = names.copy()
+    while True:
+        text = complaint(names)
+        if not (rejection := re.search(r" ([\w-]+): (there is no such setting)?", text)):
+            raise ValueError(f"the node does not reject {names[-1]}: {text}")
+        if rejection[1] == names[-1]:
+            yield from names[:-1]
+            return
+        names.remove(rejection[1])
+        if not rejection[2]:
+            yield rejection[1]
