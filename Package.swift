@@ -340,9 +340,12 @@ let package = Package(
             "Teardown", in: "Verification",
             [
                 "CTunDevice", "StateMachines", "Hashing", "Causality", "Coordinator", "Histories", "WireFormat", "RPC",
-                "ClusterClient", "ProcessOutput", subprocess, heap, nioCore, nioPosix, nioHTTP1,
+                "ClusterAdministration", "ClusterClient", "ProcessOutput", subprocess, heap, nioCore, nioPosix,
+                nioHTTP1,
             ]),
-        tests("Teardown", ["StateMachines", "Causality", "Coordinator", "Histories", subprocess, nioHTTP1]),
+        tests(
+            "Teardown",
+            ["StateMachines", "Causality", "Coordinator", "Histories", "ClusterAdministration", subprocess, nioHTTP1]),
         // Adapters. Their tests are in Modules/Adapters/Package.swift, which turns the trait on.
         module(
             "ToystoreHummingbird", in: "Adapters/Sources",
@@ -406,8 +409,8 @@ let package = Package(
         executable(
             "toystore-cluster-demo", in: "Benchmarks/ClusterDemo",
             [
-                "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC",
-                "ClusterClient", "ProcessOutput", nioCore, nioPosix,
+                "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat", "ClusterAdministration", "RPC",
+                "Teardown", "ProcessOutput", nioCore, nioPosix,
             ]),
         .executableTarget(
             name: "toystore-failover", dependencies: ["StateMachines", "Coordinator", "ClusterClient", argumentParser],

@@ -1,35 +1,32 @@
-import ClusterClient
-import Foundation
-import NodeCore
+import ClusterAdministration
+import Teardown
 
 /// The nodes of the demo, and what they still have to do.
 @MainActor
 final class Cluster {
     /// All nodes that were ever started.
-    private var nodes: [NodeProcess] = []
+    private var nodes: [Node] = []
     private var ports: [Int]
     private let executable: String
     private let folder: String
-    private let watchdog: Watchdog
 
     /// The number of nodes that the demo starts in all.
     private static let nodeLimit = 6
 
     init(_ options: Options, folder: String) throws {
-        ports = try Ports.free(Self.nodeLimit, from: options.port)
+        ports = LoopbackNetwork.freePorts(Self.nodeLimit, from: options.port)
+        guard ports.count == Self.nodeLimit else {
+            throw DemoFailure("no \(Self.nodeLimit) free ports from \(options.port) on; choose others with --port")
+        }
         executable = options.node
         self.folder = folder
-        watchdog = try Watchdog()
     }
 
     /// The nodes that are running, or should be.
-    var running: [NodeProcess] { nodes.filter(\.isWanted) }
-
-    /// The node that has ended by itself, if there is one.
-    var fallen: NodeProcess? { nodes.first(where: \.hasFallen) }
+    var running: [Node] { nodes.filter(\.isWanted) }
 
     /// Returns a running node, which can be asked about the cluster.
-    func anyNode() throws -> NodeProcess {
+    func anyNode() throws -> Node {
         guard let node = running.first else { throw DemoFailure("no node is running") }
         return node
     }
@@ -38,24 +35,17 @@ final class Cluster {
 
     /// Starts a new node. It creates the cluster if it is the first one, and otherwise joins it.
     @discardableResult
-    func startNewNode(replacing replaced: String? = nil) throws -> NodeProcess {
+    func startNewNode(replacing replaced: String? = nil) -> Node {
         let name = "node\(nodes.count + 1)"
-        let node = NodeProcess(name: name, port: ports.removeFirst(), executable: executable, folder: folder)
+        let node = Node(name: name, port: ports.removeFirst(), executable: executable, folder: folder)
         nodes.append(node)
-        try start(node, replacing: replaced)
+        start(node, replacing: replaced)
         return node
     }
 
     /// Starts a node, which may have been running before.
-    func start(_ node: NodeProcess, replacing replaced: String? = nil) throws {
-        try node.start(seed: running.first, replacing: replaced)
-        try watchdog.watch(nodes.compactMap(\.processID))
-    }
-
-    /// Kills a node without warning.
-    func kill(_ node: NodeProcess) async throws {
-        await node.kill()
-        try watchdog.watch(nodes.compactMap(\.processID))
+    func start(_ node: Node, replacing replaced: String? = nil) {
+        node.start(seed: running.first, replacing: replaced)
     }
 
     /// Stops all running nodes, and returns what went wrong.
@@ -66,7 +56,6 @@ final class Cluster {
                 problems.append(problem)
             }
         }
-        try? watchdog.watch([])
         return problems
     }
 
@@ -78,7 +67,7 @@ final class Cluster {
         let names = running.map(\.name)
         var epochs: Set<UInt64> = []
         for node in running {
-            let status = try await node.clusterStatus()
+            let status = try await node.admin.status()
             if let work = status.unfinishedTransfers(between: names) { return work }
             epochs.insert(status.epoch)
         }
@@ -90,7 +79,7 @@ final class Cluster {
     /// there is nothing.
     func unfinishedDeliveries() async throws -> UnfinishedWork? {
         for node in running {
-            let status = try await node.clusterStatus()
+            let status = try await node.admin.status()
             if let silent = status.members.first(where: { $0.isPresent && !$0.answered }) {
                 return UnfinishedWork("\(silent.name) does not report its data")
             }

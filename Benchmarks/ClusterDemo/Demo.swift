@@ -1,5 +1,6 @@
+import ClusterAdministration
 import Foundation
-import NodeCore
+import Teardown
 
 /// The whole life of a cluster. While it is loaded, nodes fail, join, are replaced and leave, until none of the first
 /// three is left. Then every record is read back.
@@ -32,7 +33,7 @@ final class Demo {
         let start = ContinuousClock.now
         console.say("\(records.count.grouped) records: the lines of \(records.name); every third value is binary")
         try await step("three nodes start") {
-            for _ in 1...3 { try cluster.startNewNode() }
+            for _ in 1...3 { cluster.startNewNode() }
         }
         try await begin(.load)
         try await step("the load begins", share: 30) {
@@ -59,7 +60,7 @@ final class Demo {
     }
 
     private func readBack() async throws {
-        let before = try await cluster.anyNode().clusterStatus()
+        let before = try await cluster.anyNode().admin.status()
         let count = cluster.running.count
         try await begin(.readBack)
         try await step(
@@ -69,7 +70,7 @@ final class Demo {
         }
         report.partitions = before.partitions
         report.copies = before.copies
-        report.repaired = try await cluster.anyNode().clusterStatus().copies - before.copies
+        report.repaired = try await cluster.anyNode().admin.status().copies - before.copies
     }
 
     private func begin(_ purpose: Pass.Purpose) async throws {
@@ -89,14 +90,14 @@ final class Demo {
     func step(_ name: String, share: Int = 10, _ perform: () async throws -> Void) async throws {
         console.say(name)
         let start = ContinuousClock.now
-        let ring = try await cluster.running.first?.ringStatus()
+        let ring = try await cluster.running.first?.admin.ring()
         let tally = try await pass?.tally
         allowance += share
         try await pass?.allow(records.count * allowance / 100)
         try await perform()
         try await wait { try await self.cluster.unfinishedTransfers() }
         let time = start.duration(to: .now)
-        let newRing = try await cluster.anyNode().ringStatus()
+        let newRing = try await cluster.anyNode().admin.ring()
         let newTally = try await pass?.tally
         let requests = tally.flatMap { newTally?.since($0) }
         if let requests, requests.failed > 0 {
@@ -122,13 +123,11 @@ final class Demo {
             let work: UnfinishedWork?
             do {
                 work = try await unfinished()
-            } catch let silence as NodeSilence {
+            } catch let silence as ToystoreOperator.Silence {
                 // A node that is starting does not answer yet.
                 work = UnfinishedWork("\(silence.node) does not answer yet")
             }
-            if let fallen = cluster.fallen {
-                throw DemoFailure("\(fallen.name) has ended by itself. The end of its log:\n\(fallen.lastLines)")
-            }
+            if let failure = cluster.running.compactMap(\.failure).first { throw DemoFailure(failure) }
             guard let work else { return }
             console.show(work)
             if work != last {

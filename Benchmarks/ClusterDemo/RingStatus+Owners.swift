@@ -1,4 +1,4 @@
-import NodeCore
+import ClusterAdministration
 
 extension RingStatus {
     /// Returns the partitions that a member owns.

@@ -1,4 +1,4 @@
-import NodeCore
+import ClusterAdministration
 
 /// What keeps the demo waiting.
 struct UnfinishedWork: Equatable {

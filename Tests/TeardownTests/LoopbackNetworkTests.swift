@@ -25,6 +25,15 @@ import Testing
         #expect(throws: NetworkFailure.self) { try network.move(2, to: nil) }
     }
 
+    @Test func `hosts that share an address do not get a port that is taken`() throws {
+        let socket = try HostSocket(.udp, on: nil)
+        try socket.listen(at: 0)
+        let ports = LoopbackNetwork.freePorts(2, from: socket.port - 2)
+        #expect(ports.count == 2 && ports.allSatisfy { $0 > socket.port })
+        #expect(LoopbackNetwork.freePorts(2, from: 65_500).isEmpty)
+        withExtendedLifetime(socket) {}
+    }
+
     @Test func `the addresses come to an end with an error`() throws {
         _ = try network.add(0)
         #expect(throws: NetworkFailure.self) {

@@ -2,7 +2,7 @@ import Glibc
 import Synchronization
 
 /// A network of loopback addresses, for systems without namespaces. No rule has an effect.
-final class LoopbackNetwork: TestNetwork {
+package final class LoopbackNetwork: TestNetwork {
     private struct State {
         /// The address and the first port of each host.
         var hosts: [Int: (address: IPv4Address, port: Int)] = [:]
@@ -72,6 +72,13 @@ final class LoopbackNetwork: TestNetwork {
         }
         state.last += 1
         return IPv4Address(127, 0, 77, state.last)
+    }
+
+    /// Returns free first ports for `count` hosts that share 127.0.0.1, from `first` upwards; fewer if there are not
+    /// as many.
+    package static func freePorts(_ count: Int, from first: Int) -> [Int] {
+        let candidates = stride(from: first, to: 65_500, by: portCount)
+        return Array(candidates.lazy.filter { arePortsFree(from: $0, at: IPv4Address(127, 0, 0, 1)) }.prefix(count))
     }
 
     /// Returns whether all ports of a host are free, for TCP and for UDP.

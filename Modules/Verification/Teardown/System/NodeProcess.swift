@@ -6,7 +6,7 @@ import SystemPackage
 /// One process of a node, from its start to its end.
 ///
 /// It has a process group of its own, so that whatever it has started ends with it.
-final class NodeProcess: Sendable {
+package final class NodeProcess: Sendable {
     /// What a process does by itself.
     enum Event: Sendable {
         /// It says that it is ready for requests.
@@ -15,7 +15,7 @@ final class NodeProcess: Sendable {
     }
 
     /// How a process has ended.
-    enum Ending: Equatable, Sendable, CustomStringConvertible {
+    package enum Ending: Equatable, Sendable, CustomStringConvertible {
         case exit(code: Int32)
         case signal(Int32)
         /// The program could not be run.
@@ -28,7 +28,7 @@ final class NodeProcess: Sendable {
         }
 
         /// What it did, as the end of a sentence: "ended with the exit code 1".
-        var description: String {
+        package var description: String {
             switch self {
             case .exit(let code): "ended with the exit code \(code)"
             case .signal(let signal): "was ended by signal \(signal) (\(String(cString: strsignal(signal))))"
@@ -44,7 +44,7 @@ final class NodeProcess: Sendable {
         /// The last line so far, until the node is ready.
         var line: [UInt8] = []
         var isReady = false
-        var hasEnded = false
+        var ending: Ending?
         var isEndExpected = false
         /// Signals that came before the process was created.
         var pendingSignals: [Int32] = []
@@ -63,7 +63,7 @@ final class NodeProcess: Sendable {
     private static let lineLimit = 64 << 10
 
     /// Starts a process. Its output is appended to the file at `log`.
-    init(_ command: NodeCommand, log: String, isReady: @escaping @Sendable (String) -> Bool) {
+    package init(_ command: NodeCommand, log: String, isReady: @escaping @Sendable (String) -> Bool) {
         (events, sink) = AsyncStream.makeStream()
         isReadyLine = isReady
         state = Mutex(State(log: OutputLog(log)))
@@ -74,10 +74,13 @@ final class NodeProcess: Sendable {
     var id: pid_t? { state.withLock { $0.id } }
 
     /// Whether the node has said that it is ready.
-    var isReady: Bool { state.withLock { $0.isReady } }
+    package var isReady: Bool { state.withLock { $0.isReady } }
+
+    /// How the process has ended; `nil` until then.
+    package var ending: Ending? { state.withLock { $0.ending } }
 
     /// Whether the process has ended.
-    var hasEnded: Bool { state.withLock { $0.hasEnded } }
+    package var hasEnded: Bool { ending != nil }
 
     /// Whether somebody has ended the process, or is about to.
     var isEndExpected: Bool { state.withLock { $0.isEndExpected } }
@@ -85,13 +88,18 @@ final class NodeProcess: Sendable {
     /// Whether a fault pauses the process.
     var isPaused: Bool { state.withLock { $0.pauses > 0 } }
 
-    /// The last lines of its output.
-    var lastLines: String { state.withLock { $0.log.lastLines() } }
+    /// The last lines of its output, as the end of a message about the process.
+    package var quotation: String {
+        let lines = state.withLock { $0.log.lastLines() }
+        return lines.isEmpty ? "; it has written nothing" : "; its last lines:\n\(lines)"
+    }
 
     // MARK: - Signals
 
-    /// Sends SIGKILL or SIGTERM. A process that is paused goes on, because it would not notice SIGTERM.
-    func end(by signal: Int32) {
+    /// Sends SIGKILL or SIGTERM, and waits for the end. Returns `false` if that takes longer than `patience`; then the
+    /// process is killed. A process that is paused goes on, because it would not notice SIGTERM.
+    @discardableResult
+    package func end(by signal: Int32, within patience: Duration) async -> Bool {
         state.withLock { state in
             state.isEndExpected = true
             state.pauses = 0
@@ -100,6 +108,9 @@ final class NodeProcess: Sendable {
                 Self.send(SIGCONT, &state)
             }
         }
+        let isInTime = await Waiting.wait(atMost: patience) { self.hasEnded }
+        if !isInTime, signal != SIGKILL { await end(by: SIGKILL, within: patience) }
+        return isInTime
     }
 
     /// Stops the process until as many calls of ``resume()`` have followed.
@@ -124,7 +135,7 @@ final class NodeProcess: Sendable {
 
     private static func send(_ signal: Int32, _ state: inout State) {
         guard let id = state.id else {
-            if !state.hasEnded { state.pendingSignals.append(signal) }
+            if state.ending == nil { state.pendingSignals.append(signal) }
             return
         }
         kill(-id, signal)
@@ -225,7 +236,7 @@ final class NodeProcess: Sendable {
         } catch {
             ending = .notStarted("\(error)")
         }
-        state.withLock { $0.hasEnded = true }
+        state.withLock { $0.ending = ending }
         sink.yield(.ended(ending))
         sink.finish()
     }

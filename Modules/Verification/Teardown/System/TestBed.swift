@@ -82,12 +82,12 @@ actor TestBed {
             if process.hasEnded, !process.isReady {
                 await states[host].observation?.value
                 if states[host].isRetired { return }
-                throw HostFailure("\(hosts[host].name) has ended before it was ready\(Self.quote(process))")
+                throw HostFailure("\(hosts[host].name) has ended before it was ready\(process.quotation)")
             }
             await Waiting.sleep(for: step)
             if !process.isPaused { time += step }
         }
-        let what = "\(hosts[host].name) is not ready \(limit) after its start\(Self.quote(process))"
+        let what = "\(hosts[host].name) is not ready \(limit) after its start\(process.quotation)"
         await stop(host, by: .kill)
         if !states[host].isExcused { report(.broken(.starts, what: what)) }
         throw HostFailure(what)
@@ -289,7 +289,7 @@ actor TestBed {
             let when = process.isEndExpected ? " when it was to end" : wasReady ? " by itself" : " before it was ready"
             report(
                 .broken(
-                    wasReady ? .runsOn : .starts, what: "\(hosts[host].name) \(ending)\(when)\(Self.quote(process))"))
+                    wasReady ? .runsOn : .starts, what: "\(hosts[host].name) \(ending)\(when)\(process.quotation)"))
         } else if !process.isEndExpected, states[host].isWanted {
             Task {
                 await Waiting.sleep(for: .seconds(1))
@@ -301,12 +301,10 @@ actor TestBed {
     private func stop(_ host: Int, by signal: EndSignal) async {
         guard let process = states[host].process, let observation = states[host].observation else { return }
         if reported.contains(host) { report(.ending(host: host)) }
-        process.end(by: signal == .kill ? SIGKILL : SIGTERM)
-        if signal == .terminate, !(await Waiting.wait(atMost: patience, until: { process.hasEnded })) {
+        let isInTime = await process.end(by: signal == .kill ? SIGKILL : SIGTERM, within: patience)
+        if signal == .terminate, !isInTime {
             report(
-                .broken(
-                    .stops, what: "\(hosts[host].name) still runs \(patience) after SIGTERM\(Self.quote(process))"))
-            process.end(by: SIGKILL)
+                .broken(.stops, what: "\(hosts[host].name) still runs \(patience) after SIGTERM\(process.quotation)"))
         }
         await observation.value
     }
@@ -318,10 +316,5 @@ actor TestBed {
                 .usage(
                     host: host, residentBytes: status.residentBytes, processorNanoseconds: status.processorNanoseconds))
         }
-    }
-
-    private static func quote(_ process: NodeProcess) -> String {
-        let lines = process.lastLines
-        return lines.isEmpty ? "; it has written nothing" : "; its last lines:\n\(lines)"
     }
 }

@@ -1,6 +1,5 @@
 import ClusterClient
 import Coordinator
-import Foundation
 import NIOCore
 import NIOPosix
 import RPC
@@ -43,7 +42,7 @@ final class ToystoreNodeClient: SystemClient {
         var payload = ByteBuffer()
         request.encode(into: &payload)
         do throws(RPCFailure) {
-            return response(try await call(.request, payload, within: timeout, timeout + Self.grace))
+            return response(try await call(payload, within: timeout, timeout + Self.grace))
         } catch {
             return error.isNotSent ? .failed(.timeout(required: 0, available: 0, outcome: .notApplied)) : nil
         }
@@ -54,22 +53,9 @@ final class ToystoreNodeClient: SystemClient {
         await link.close()
     }
 
-    /// Sends the node a request about the cluster. Returns the decoded response, or `nil` if no valid one arrives
-    /// within 10 s.
-    func answer<Answer: Decodable>(to request: ClusterRequest, as type: Answer.Type = Answer.self) async -> Answer? {
-        var payload = ByteBuffer()
-        request.encode(into: &payload)
-        do throws(RPCFailure) {
-            let frame = try await call(.query, payload, within: .seconds(5), .seconds(5))
-            return try? JSONDecoder().decode(type, from: Data(frame.payload.readableBytesView))
-        } catch {
-            return nil
-        }
-    }
-
     /// Sends a request once. Only if the node had closed the connection before, it is opened again first.
     private func call(
-        _ kind: FrameKind, _ payload: ByteBuffer, within openingLimit: Duration, _ limit: Duration
+        _ payload: ByteBuffer, within openingLimit: Duration, _ limit: Duration
     ) async throws(RPCFailure) -> Frame {
         while true {
             let opened: NodeLink.OpenConnection
@@ -79,7 +65,7 @@ final class ToystoreNodeClient: SystemClient {
             case .failure(.cancelled), .failure(.closed): throw .notConnected(.closedHere)
             }
             do throws(RPCFailure) {
-                return try await opened.connection.call(kind, payload: payload, timeout: limit)
+                return try await opened.connection.call(.request, payload: payload, timeout: limit)
             } catch .notConnected(let reason) {
                 link.discard(opened.connection)
                 guard opened.isReused else { throw .notConnected(reason) }

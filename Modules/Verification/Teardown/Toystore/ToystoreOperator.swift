@@ -1,52 +1,74 @@
+import ClusterAdministration
+import ClusterClient
+import Foundation
+import NIOCore
 import StateMachines
-import WireFormat
 
-/// An operator who has members of a Toystore cluster leave.
-struct ToystoreOperator {
-    /// The answer to an operator's request, as far as it matters here.
-    private struct Answer: Decodable {
-        struct Plan: Decodable {
-            var plan: String
+/// An operator who asks one Toystore node about its cluster, and changes the membership through it.
+package struct ToystoreOperator: Sendable {
+    /// The node has not answered.
+    package struct Silence: Error, CustomStringConvertible {
+        package let node: String
+        let reason: String
+
+        package var description: String { "\(node) does not answer: \(reason)" }
+    }
+
+    private let name: String
+    private let endpoint: Endpoint
+    private let timeout: Duration
+
+    /// Creates an operator of the node with this name, who waits up to `timeout` for each answer.
+    package init(of name: String, at endpoint: Endpoint, timeout: Duration) {
+        self.name = name
+        self.endpoint = endpoint
+        self.timeout = timeout
+    }
+
+    init(of host: TestHost) {
+        self.init(of: host.name, at: Endpoint(host: host.address, port: host.port), timeout: .seconds(5))
+    }
+
+    /// Returns the members, as the node sees them.
+    package func status() async throws -> ClusterStatus {
+        try await ask { try await $0.status() }
+    }
+
+    /// Returns the owners of every partition, as the node sees them.
+    package func ring() async throws -> RingStatus {
+        try await ask { try await $0.ring() }
+    }
+
+    /// Plans a change of the membership, and commits the plan. Fails if it has risks.
+    package func apply(_ change: RequestedChange) async throws {
+        var answer = try await ask { try await $0.plan([change]) }
+        if let plan = answer.plan {
+            answer = try await ask { try await $0.commit(plan) }
         }
-
-        var outcome: String
-        var detail: String
-        var plan: Plan?
-    }
-
-    /// The nodes that can be asked.
-    let hosts: [TestHost]
-
-    /// Stops the process of a member that has left. Tells a member to leave that does not know it yet. Returns what
-    /// keeps the member from being stopped, or `nil` if it stops.
-    func dismiss(_ host: TestHost) async -> String? {
-        let answer: Answer? = await ask(host, .stop)
-        guard answer?.outcome != "applied" else { return nil }
-        let obstacle = answer?.detail ?? "\(host.name) does not answer"
-        // The member that has applied the change may have lost it with its disk, so the others are asked each time.
-        for other in hosts.shuffled() where other.index != host.index {
-            guard let status: ToystoreStatus = await ask(other, .cluster) else { continue }
-            guard let member = status.members.first(where: { $0.name == host.name && $0.isPresent }),
-                member.state != "leaving"
-            else { return obstacle }
-            return await requestDeparture(of: member, at: other) ?? obstacle
+        guard answer.outcome == .applied else {
+            let risks = (answer.plan?.refused ?? []).map { "; \($0.detail)" }.joined()
+            throw HostFailure("\(name) does not apply the change \(change): \(answer.detail)\(risks)")
         }
-        return obstacle
     }
 
-    /// Plans the departure of a member, and commits the plan. Returns why that has failed.
-    private func requestDeparture(of member: ToystoreStatus.Member, at host: TestHost) async -> String? {
-        let request = ByteBuffer(string: #"{"changes":[{"leave":"\#(member.id)"}]}"#)
-        let answer: Answer? = await ask(host, .plan(request))
-        guard let plan = answer?.plan else { return answer?.detail }
-        let result: Answer? = await ask(host, .commit(ByteBuffer(string: #"{"plan":"\#(plan.plan)"}"#)))
-        return result?.outcome == "applied" ? nil : result?.detail
+    /// Stops the node's process, if the node has left the cluster and the others have all of its data.
+    package func stopFormerMember() async throws -> MembershipAnswer {
+        let json = try await ask { try await $0.stopFormerMember() }
+        return try JSONDecoder().decode(MembershipAnswer.self, from: Data(json.readableBytesView))
     }
 
-    private func ask<Reply: Decodable>(_ host: TestHost, _ request: ClusterRequest) async -> Reply? {
-        let client = ToystoreNodeClient(of: host)
-        let answer: Reply? = await client.answer(to: request)
-        await client.close()
-        return answer
+    private func ask<Reply>(_ request: (ToystoreClient) async throws -> Reply) async throws -> Reply {
+        var configuration = ClientConfiguration()
+        configuration.timeout = timeout
+        let client = try ToystoreClient(nodes: [endpoint], configuration: configuration)
+        do {
+            let reply = try await request(client)
+            await client.close()
+            return reply
+        } catch {
+            await client.close()
+            try Task.checkCancellation()
+            throw Silence(node: name, reason: "\(error)")
+        }
     }
 }

@@ -1,5 +1,5 @@
+import ClusterAdministration
 import Glibc
-import WireFormat
 
 /// Toystore behind the protocol of Teardown.
 package struct ToystoreSystem: SystemUnderTest {
@@ -42,15 +42,29 @@ package struct ToystoreSystem: SystemUnderTest {
     package func client(of host: TestHost) -> any SystemClient { ToystoreNodeClient(of: host) }
 
     package func requestDeparture(of host: TestHost, among hosts: [TestHost]) async -> String? {
-        await ToystoreOperator(hosts: hosts).dismiss(host)
+        let answer = try? await ToystoreOperator(of: host).stopFormerMember()
+        guard answer?.outcome != .applied else { return nil }
+        // The member that has applied the change may have lost it with its disk, so the others are asked each time.
+        for other in hosts.shuffled() where other.index != host.index {
+            guard let status = try? await ToystoreOperator(of: other).status() else { continue }
+            guard let member = status.members.first(where: { $0.name == host.name && $0.isPresent }),
+                member.state != "leaving"
+            else { break }
+            do {
+                try await ToystoreOperator(of: other).apply(.leave(member.id))
+                break
+            } catch {
+                return "\(error)"
+            }
+        }
+        return answer?.detail ?? "\(host.name) does not answer"
     }
 
     package func unfinishedWork(of hosts: [TestHost]) async -> String? {
         for host in hosts {
-            let client = ToystoreNodeClient(of: host)
-            let status: ToystoreStatus? = await client.answer(to: .cluster)
-            await client.close()
-            guard let status else { return "\(host.name) does not say how the cluster is" }
+            guard let status = try? await ToystoreOperator(of: host).status() else {
+                return "\(host.name) does not say how the cluster is"
+            }
             if let unrest = status.unrest(members: hosts.count) { return "\(unrest), says \(host.name)" }
         }
         return nil

@@ -1,25 +1,7 @@
-/// The parts of a node's status (`GET /v1/cluster`) that say whether the cluster still works on its copies.
-struct ToystoreStatus: Decodable {
-    struct Member: Decodable {
-        var id: String
-        var name: String
-        var state: String
-        var reachable: Bool
-        var answered: Bool
-        var hintsPending: Int
-        var partitionsOwned: Int
-        var partitionsHeld: Int
+import ClusterAdministration
 
-        /// Whether it has neither left nor was removed.
-        var isPresent: Bool { state != "left" && state != "removed" }
-    }
-
-    struct Transfer: Decodable {}
-
-    var members: [Member]
-    var transfers: [Transfer]
-
-    /// Returns what is unfinished, or `nil`.
+extension ClusterStatus {
+    /// Returns what a cluster of `count` members still has to do until its copies agree, or `nil`.
     func unrest(members count: Int) -> String? {
         let members = members.filter(\.isPresent)
         guard members.count == count else { return "\(members.count) members are known instead of \(count)" }
