@@ -169,7 +169,7 @@ let package = Package(
             "NodeCore",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "Storage",
-                "AntiEntropy", "Reaping", "VirtualDisk", "VirtualTime", "WireFormat", "StoreFixture",
+                "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "StoreFixture", "ClusterSimulator",
             ], excluding: ["Traces"]),
         .target(
             name: "StoreFixture", dependencies: ["StateMachines", "Causality", "Ring", "Storage", "NodeCore"],

@@ -6,6 +6,8 @@ import Ring
 import StateMachines
 import Testing
 
+@testable import ClusterSimulator
+
 /// Values expire on time although one of three clocks is wrong.
 @Suite struct ClockTests {
     private static let hour: Int64 = 3_600_000

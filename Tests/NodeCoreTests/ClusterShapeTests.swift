@@ -5,6 +5,8 @@ import StateMachines
 import Testing
 import WireFormat
 
+@testable import ClusterSimulator
+
 /// Clusters with few members or zones, and what their status says.
 @Suite struct ClusterShapeTests {
     @Test func `a cluster grows from one member to five, and shrinks to one again`() throws {

@@ -8,6 +8,8 @@ import Storage
 import Testing
 import WireFormat
 
+@testable import ClusterSimulator
+
 @Suite struct ClusterTests {
     private static let strict = RequestOptions(sloppy: false)
 
@@ -270,14 +272,8 @@ import WireFormat
     }
 
     @Test func `a node whose weight is too low for any partition is up, and serves requests`() throws {
-        var options = VirtualCluster.Options()
-        options.partitions = 16
-        let cluster = VirtualCluster(options)
-        try cluster.add()
-        for _ in 0..<2 {
-            try cluster.add(joiningThrough: 0)
-        }
-        cluster.rest()
+        // The seed decides the identities. With a few of them, even this weight gets a partition.
+        let cluster = try VirtualCluster.resting(3, seed: 2, partitions: 16)
         let light = try cluster.add(joiningThrough: 0, weight: 1)
         cluster.rest()
         let node = try #require(cluster.hosts[light].node)
@@ -291,10 +287,7 @@ import WireFormat
     }
 
     @Test func `two nodes can join at once, although datagrams are lost and another node loses power`() throws {
-        var options = VirtualCluster.Options()
-        options.seed = 9
-        options.datagramLoss = 100
-        let cluster = VirtualCluster(options)
+        let cluster = try VirtualCluster(seed: 9, datagramLoss: 0.1)
         try cluster.add()
         var load = Workload(clients: 4, seed: 9)
         load.run(on: cluster, for: .milliseconds(500))

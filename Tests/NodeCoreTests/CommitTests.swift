@@ -6,6 +6,8 @@ import Testing
 import VirtualDisk
 import WireFormat
 
+@testable import ClusterSimulator
+
 /// Operators' changes to the membership, in whole clusters.
 @Suite struct CommitTests {
     @Test func `a change reaches all members`() throws {

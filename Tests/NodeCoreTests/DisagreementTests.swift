@@ -7,6 +7,8 @@ import StateMachines
 import Storage
 import Testing
 
+@testable import ClusterSimulator
+
 /// Tests of requests between nodes with different views of the cluster.
 @Suite struct DisagreementTests {
     private static let own = NodeID(high: 1, low: 1)

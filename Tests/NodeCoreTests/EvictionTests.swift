@@ -5,13 +5,13 @@ import StateMachines
 import Testing
 import WireFormat
 
+@testable import ClusterSimulator
+
 /// Members that are removed without an operator. `toystore-sim` evicts them under load and faults.
 @Suite struct EvictionTests {
     /// A cluster with a letter for the zone of each member.
     private func cluster(_ zones: String) throws -> VirtualCluster {
-        var options = VirtualCluster.Options()
-        options.evictAfter = .seconds(30)
-        let cluster = try VirtualCluster.resting(zones.count, options)
+        let cluster = try VirtualCluster.resting(zones.count) { $0.evictAfter = .seconds(30) }
         try cluster.apply(zip(cluster.hosts, zones).map { .setZone($0.id, "\($1)") }, through: 0)
         cluster.rest()
         return cluster

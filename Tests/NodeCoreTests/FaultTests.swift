@@ -3,18 +3,19 @@ import NodeCore
 import StateMachines
 import Testing
 
+@testable import ClusterSimulator
+
 /// Tests of whole clusters under load, with random faults.
 @Suite struct FaultTests {
     /// Runs a cluster with faults that are drawn from the seed, lets it recover, and checks it.
     private static func run(seed: UInt64) throws -> VirtualCluster {
         var generator = SeededGenerator(seed: seed)
-        var options = VirtualCluster.Options()
-        options.seed = seed
-        options.datagramLoss = generator.chance(1, in: 2) ? generator.below(200) : 0
-        options.delay.spread = generator.chance(1, in: 4) ? 20_000_000 : 400_000
-        options.commitDelay.spread = generator.chance(1, in: 4) ? 30_000_000 : 900_000
-        options.shards = 1 + Int(generator.below(3))
-        let cluster = VirtualCluster(options)
+        let loss = generator.chance(1, in: 2) ? Double(generator.below(200)) / 1000 : 0
+        let cluster = try VirtualCluster(seed: seed, datagramLoss: loss) { options in
+            options.packetDelay.spread = generator.chance(1, in: 4) ? 20_000_000 : 400_000
+            options.commitDelay.spread = generator.chance(1, in: 4) ? 30_000_000 : 900_000
+            options.shards = 1 + Int(generator.below(3))
+        }
         try cluster.add()
         var load = Workload(clients: 6, keysPerClient: 4, seed: seed)
         for _ in 0..<(1 + generator.below(4)) {

@@ -7,6 +7,7 @@ import Storage
 import Testing
 import WireFormat
 
+@testable import ClusterSimulator
 @testable import NodeCore
 
 /// Four nodes with a tombstone. The last one was removed while it was cut off, and has a write that nobody else has.
@@ -15,7 +16,7 @@ import WireFormat
 
     init() throws {
         cluster = try VirtualCluster.resting(4)
-        for host in 0..<4 { cluster.schedule(.event(.repair(.pauseReaping)), on: host, after: 0) }
+        for host in 0..<4 { cluster.deliver(.repair(.pauseReaping), to: host) }
         cluster.run(.seconds(1))
         cluster.partition([3], from: [0, 1, 2])
         cluster.run(.seconds(15))
@@ -29,7 +30,7 @@ import WireFormat
     private func node(_ index: Int) throws -> SingleThreadedNode { try #require(cluster.hosts[index].node) }
 
     private func reap() {
-        cluster.schedule(.event(.repair(.reap)), on: 0, after: 0)
+        cluster.deliver(.repair(.reap), to: 0)
         cluster.run(.seconds(15))
     }
 

@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import Reaping
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -7,6 +8,7 @@ import Storage
 import Testing
 import WireFormat
 
+@testable import ClusterSimulator
 @testable import NodeCore
 
 extension VirtualCluster {
@@ -17,7 +19,7 @@ extension VirtualCluster {
         for host in hosts where host.index == index || asking.view.isReachable(host.id) {
             guard let node = host.node else { continue }
             var own = node.statistics(for: StatisticsRequest())
-            own.problems = node.control.problems(of: node.reader, acceptsWrites: true, failure: host.commitFailure)
+            own.problems = node.control.problems(of: node.reader, acceptsWrites: true, failure: host.failure)
             var bytes = ByteBuffer()
             own.encode(into: &bytes, isExtended: true)
             statistics[host.id] = try NodeStatistics(decoding: &bytes)
@@ -66,7 +68,7 @@ extension VirtualCluster {
 
     @Test func `paused reaping is a problem once tombstones wait`() throws {
         let cluster = try VirtualCluster.resting(3)
-        cluster.schedule(.event(.repair(.pauseReaping)), on: 0, after: 0)
+        cluster.deliver(.repair(.pauseReaping), to: 0)
         cluster.run(.seconds(1))
         #expect(try kinds(at: 0, in: cluster) == [])
         _ = try cluster.ask(.put(PutRequest(key: ByteBuffer(string: "gone"), content: .tombstone)), of: 0)
@@ -75,16 +77,19 @@ extension VirtualCluster {
     }
 
     @Test func `rounds that a reachable member keeps blocking are a problem, until they succeed`() throws {
-        let cluster = try VirtualCluster.resting(3, VirtualCluster.Options(reapPeriod: .seconds(5)))
+        let cluster = try VirtualCluster.resting(3) { $0.reaping.period = .seconds(5) }
         _ = try cluster.ask(.put(PutRequest(key: ByteBuffer(string: "gone"), content: .tombstone)), of: 0)
         cluster.run(.milliseconds(100))
-        cluster.hosts[2].isDiskStuck = true
+        // The first owner leads the rounds.
+        let blocker = cluster.hosts[try cluster.owners(of: "gone")[2]]
+        blocker.isDiskStuck = true
         cluster.run(.seconds(45))
         #expect(try kinds(at: 0, in: cluster) == [])
         cluster.run(.seconds(60))
         let problems = try cluster.problems(at: 0)
-        #expect(!problems.isEmpty && problems.allSatisfy { $0.message.contains("reap nothing because of host-2") })
-        cluster.hosts[2].isDiskStuck = false
+        let reason = "reap nothing because of host-\(blocker.index)"
+        #expect(!problems.isEmpty && problems.allSatisfy { $0.message.contains(reason) })
+        blocker.isDiskStuck = false
         cluster.run(.seconds(60))
         #expect(try kinds(at: 0, in: cluster) == [])
     }
@@ -121,7 +126,6 @@ extension VirtualCluster {
         }
         cluster.run(.seconds(10))
         #expect(try kinds(at: 0, in: cluster) == [] && kinds(at: 2, in: cluster) == [])
-        cluster.connectsOnlyMembers = true
         cluster.heal()
         cluster.run(.seconds(30))
         for (index, others) in [(0, "host-2, host-3"), (3, "host-0, host-1")] {
@@ -137,7 +141,6 @@ extension VirtualCluster {
 
     @Test func `a removed node that learns of its removal is never taken for a split`() throws {
         let cluster = try VirtualCluster.resting(4)
-        cluster.connectsOnlyMembers = true
         cluster.partition([3], from: [0, 1, 2])
         cluster.run(.seconds(15))
         try cluster.apply([.remove(cluster.hosts[3].id)], through: 0)

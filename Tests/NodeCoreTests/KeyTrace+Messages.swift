@@ -6,6 +6,8 @@ import Ring
 import StateMachines
 import WireFormat
 
+@testable import ClusterSimulator
+
 /// The texts of messages.
 extension KeyTrace {
     /// Identifies a request between two nodes.
@@ -32,7 +34,7 @@ extension KeyTrace {
             calls[Call(frame, from: index, to: other), default: 0] += 1
             add("\(name) → \(self.name(of: node))", text)
         case .answer(let frame, let connection):
-            let other = cluster.opener(of: connection)
+            let other = cluster.world.connections.requester(over: Int(connection))
             let call = Call(frame, from: other, to: index)
             guard let count = calls[call] else { return }
             calls[call] = count > 1 ? count - 1 : nil

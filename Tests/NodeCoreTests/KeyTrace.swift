@@ -7,6 +7,8 @@ import Ring
 import StateMachines
 import Storage
 
+@testable import ClusterSimulator
+
 /// What a virtual cluster does about one key, as text.
 ///
 /// There is one line for each message about the key, and for each change of a node's copy, of its hints, or of the
@@ -40,13 +42,11 @@ final class KeyTrace {
 
     /// Creates a cluster, and begins the trace once it is idle.
     init(nodes: Int, seed: UInt64 = 1) throws {
-        var options = VirtualCluster.Options()
-        options.seed = seed
-        options.partitions = 4
-        options.shards = 1
-        options.delay = (least: 200_000, spread: 1)
-        options.commitDelay = (least: 500_000, spread: 1)
-        cluster = try VirtualCluster.resting(nodes, options)
+        cluster = try VirtualCluster.resting(nodes, seed: seed, partitions: 4) { options in
+            options.shards = 1
+            options.packetDelay = (least: 200_000, spread: 1)
+            options.commitDelay = (least: 500_000, spread: 1)
+        }
         let ring = cluster.hosts[0].node?.view.ring
         for owner in ring?.ownerIDs(of: partition) ?? [] {
             _ = name(of: owner)
@@ -86,7 +86,7 @@ final class KeyTrace {
         var name = String(UnicodeScalar(UInt8(97 + names.count)))
         if !cluster.hosts.contains(where: { $0.id == id }) {
             let host = cluster.hosts.first { host in
-                (try? IdentityFile.open(in: VirtualHost.directory, on: host.fileSystem))?.identity.actor == id
+                (try? IdentityFile.open(in: SimulatedHost.directory, on: host.fileSystem))?.identity.actor == id
             }
             name = host.map { self.name(of: $0.id) + "2" } ?? "?"
         }

@@ -6,6 +6,7 @@ import Testing
 import VirtualDisk
 import WireFormat
 
+@testable import ClusterSimulator
 @testable import NodeCore
 
 /// Members that leave. `toystore-sim` lets them leave under load and faults.

@@ -9,6 +9,7 @@ import StoreFixture
 import Testing
 import VirtualDisk
 
+@testable import ClusterSimulator
 @testable import NodeCore
 
 @Suite struct ListingTests {
@@ -87,9 +88,8 @@ import VirtualDisk
     @Test func `a write that only a fallback has is listed`() throws {
         let cluster = try VirtualCluster.resting(5)
         let key = ByteBuffer(string: "stray")
-        let ring = try #require(cluster.hosts[0].node).view.ring
-        let owners = ring.ownerIDs(of: ring.partition(of: Token(key: key)))
-        let fallback = try #require(cluster.hosts.first { !owners.contains($0.id) })
+        let owners = try cluster.owners(of: "stray")
+        let fallback = try #require(cluster.hosts.first { !owners.contains($0.index) })
         // The control plane is not told of this copy, so it is not handed off.
         var object = Object()
         object.write(
@@ -149,7 +149,7 @@ import VirtualDisk
 extension VirtualCluster {
     fileprivate func page(_ request: ListRequest, of index: Int) throws -> ListResponse {
         let client = UInt64(listings.count)
-        schedule(.event(.list(request, client: client)), on: index, after: 0)
+        deliver(.list(request, client: client), to: index)
         _ = run(within: .seconds(6)) { listings[client] != nil }
         return try #require(listings[client])
     }

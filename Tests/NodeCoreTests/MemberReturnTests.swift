@@ -4,9 +4,11 @@ import StateMachines
 import Storage
 import Testing
 
+@testable import ClusterSimulator
+
 /// A node gets the writes that it has missed soon after its return, however long it was away.
 @Suite struct MemberReturnTests {
-    /// The time after the node's start: connections reopen within 0.1 s, and the rest is for the deliveries.
+    /// The time after the node's start: for connections to reopen, and for the deliveries.
     private static let limit = Duration.seconds(2)
 
     @Test(arguments: [(2, 51), (5, 1), (5, 51), (5, 300), (20, 51), (300, 51)])
@@ -27,7 +29,7 @@ import Testing
     func `an isolated node has all missed writes two seconds after the partition heals`(away: Int) throws {
         let cluster = try VirtualCluster.resting(3)
         cluster.partition([2], from: [0, 1])
-        cluster.run(.seconds(3))
+        cluster.run(.nanoseconds(Connections.keepaliveTime) + .seconds(1))
         for index in 0..<51 {
             #expect(try cluster.put("key-\(index)", "new", of: index % 2).dot != nil)
         }

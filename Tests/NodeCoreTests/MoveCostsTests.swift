@@ -3,6 +3,7 @@ import Storage
 import Testing
 import WireFormat
 
+@testable import ClusterSimulator
 @testable import NodeCore
 @testable import Ring
 

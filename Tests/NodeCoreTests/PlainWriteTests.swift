@@ -7,6 +7,7 @@ import Storage
 import Testing
 import WireFormat
 
+@testable import ClusterSimulator
 @testable import NodeCore
 
 /// Writes without a context at a coordinator that has missed a write.
@@ -21,15 +22,12 @@ import WireFormat
     /// Creates a cluster in which the first owner has missed the value "old", and has not been sent it yet.
     init() throws {
         let cluster = try VirtualCluster.resting(3)
-        let ring = try #require(cluster.hosts[0].node).view.ring
-        let owners = ring.ownerIDs(of: ring.partition(of: Token(key: Self.key))).compactMap { id in
-            cluster.hosts.firstIndex { $0.id == id }
-        }
+        let owners = try cluster.owners(of: "cart")
         var old = Object()
         // An hour ahead, so that it would also win among siblings.
         old.write(
             .value(ByteBuffer(string: "old"), contentType: ""),
-            timestamp: HybridTimestamp(milliseconds: VirtualCluster.firstWall + 3_600_000), seeing: .everythingHere,
+            timestamp: HybridTimestamp(milliseconds: UInt64(World.firstWall) + 3_600_000), seeing: .everythingHere,
             as: ActorID(node: cluster.hosts[owners[1]].id, epoch: 1 << 40))
         for host in owners.dropFirst() {
             let store = try #require(cluster.hosts[host].node).store
@@ -137,7 +135,7 @@ import WireFormat
 
     @Test func `if the lease ends before the second write, there is none, and the outcome is unknown`() throws {
         for host in owners { cluster.hosts[host].isDiskStuck = true }
-        var client: UInt64 = 0
+        var client = 0
         let sent = objectsSent {
             client = cluster.submit(VirtualCluster.write("cart", "new"), to: owners[1])
             cluster.run(.seconds(1))

@@ -1,9 +1,10 @@
 import Coordinator
-import Hashing
 import NodeCore
 import Ring
 import StateMachines
 import Testing
+
+@testable import ClusterSimulator
 
 /// Tests of all quorum parameters, with zero to two dead owners: a request either succeeds, or fails with the right
 /// numbers and names.
@@ -18,9 +19,7 @@ import Testing
         let cluster = try VirtualCluster.resting(hosts)
         let key = "key"
         #expect(try cluster.put(key, "1", of: 0, RequestOptions(write: .all)).dot != nil)
-        let ring = try #require(cluster.hosts[0].node?.view.ring)
-        let owners = ring.ownerIDs(of: ring.partition(of: Token(key: ByteBuffer(string: key))))
-        let victims = cluster.hosts.indices.filter { owners.prefix(dead).contains(cluster.hosts[$0].id) }
+        let victims = try cluster.owners(of: key).prefix(dead)
         for host in victims {
             cluster.crash(host)
         }

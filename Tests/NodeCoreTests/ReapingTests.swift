@@ -9,6 +9,7 @@ import Testing
 import VirtualDisk
 import WireFormat
 
+@testable import ClusterSimulator
 @testable import NodeCore
 
 /// Three nodes that have the keys `gone` and `kept`.
@@ -27,7 +28,7 @@ import WireFormat
     private func deleteAndReap() throws {
         _ = try cluster.ask(.put(PutRequest(key: key, content: .tombstone)), of: 0)
         cluster.run(.seconds(1))
-        cluster.schedule(.event(.repair(.reap)), on: 0, after: 0)
+        cluster.deliver(.repair(.reap), to: 0)
         cluster.run(.seconds(15))
     }
 
@@ -39,8 +40,7 @@ import WireFormat
             var payload = ByteBuffer()
             ReplicaRequest.store(key: key, object: old, purpose: .repair, generation: ReapGeneration(generation))
                 .encode(into: &payload)
-            cluster.ask(
-                Frame(header: FrameHeader(kind: .replica, requestID: 0), payload: payload), from: 1, to: 0, lane: 0)
+            cluster.inject(.replica, payload, into: 0)
             cluster.run(.seconds(1))
             #expect(recordCounts[0] == count)
         }

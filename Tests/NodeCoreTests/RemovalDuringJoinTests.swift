@@ -7,6 +7,8 @@ import StateMachines
 import Testing
 import WireFormat
 
+@testable import ClusterSimulator
+
 /// A new owner has pulled a partition, and is cut off with the former owner before the other two know that it holds it.
 /// One of those is then removed, so that the two which are cut off are a majority of the remaining holders.
 @Suite struct RemovalDuringJoinTests {

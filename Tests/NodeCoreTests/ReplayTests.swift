@@ -2,14 +2,13 @@ import NodeCore
 import StateMachines
 import Testing
 
+@testable import ClusterSimulator
+
 /// Tests that a run is a function of its seed.
 @Suite struct ReplayTests {
     /// Runs a cluster with load, new nodes, message loss, a crash and a network partition, and returns its trace.
     private static func trace(seed: UInt64) throws -> String {
-        var options = VirtualCluster.Options()
-        options.seed = seed
-        options.datagramLoss = 50
-        let cluster = VirtualCluster(options)
+        let cluster = try VirtualCluster(seed: seed, datagramLoss: 0.05)
         try cluster.add()
         var load = Workload(clients: 5, seed: seed)
         for _ in 0..<4 {
@@ -23,7 +22,7 @@ import Testing
         load.run(on: cluster, for: .seconds(2))
         cluster.heal()
         load.run(on: cluster, for: .seconds(1))
-        return "trace \(cluster.trace) of \(cluster.eventCount) events"
+        return "trace \(cluster.world.trace.hash.value) of \(cluster.world.trace.eventCount) events"
     }
 
     /// The order of sets and dictionaries differs between processes, and must not influence any effect.

@@ -5,6 +5,8 @@ import Storage
 import Testing
 import VirtualDisk
 
+@testable import ClusterSimulator
+
 /// A node's disk is rolled back: a backup was restored.
 ///
 /// The rollback is detected if the node has started again since the backup. Otherwise it looks like a crash, and writes
@@ -56,7 +58,7 @@ import VirtualDisk
         if hasRestarted {
             // Starts that fail before a peer receives the record do not hide the rollback.
             for run in 0..<3 as Range<UInt64> {
-                _ = try NodeHome.open(in: VirtualHost.directory, on: image, bootID: run)
+                _ = try NodeHome.open(in: SimulatedHost.directory, on: image, bootID: run)
             }
         }
         try cluster.start(2)
@@ -68,7 +70,7 @@ import VirtualDisk
     }
 
     @Test func `a node with an image from before others joined asks its seeds before it coordinates writes`() throws {
-        let cluster = VirtualCluster()
+        let cluster = try VirtualCluster()
         try cluster.add()
         cluster.run(.seconds(1))
         _ = try Self.put("old", to: cluster, of: 0)
@@ -91,7 +93,7 @@ import VirtualDisk
 
     @Test(arguments: [0, 800, 1200, 2200])
     func `a node keeps the partitions that only it holds after a rollback`(microseconds: Int) throws {
-        let cluster = VirtualCluster()
+        let cluster = try VirtualCluster()
         try cluster.add()
         cluster.run(.seconds(1))
         let value = String(repeating: "old", count: 50)

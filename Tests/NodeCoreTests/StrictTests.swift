@@ -5,6 +5,8 @@ import StateMachines
 import Storage
 import Testing
 
+@testable import ClusterSimulator
+
 /// Tests of strict quorums, with R + W > N and without fallbacks.
 @Suite struct StrictTests {
     private static let options = RequestOptions(sloppy: false, timeout: 1_000_000_000)
@@ -19,7 +21,7 @@ import Testing
         for _ in 0..<rounds {
             let key = "strict-\(generator.below(24))"
             let writer = cluster.running[Int(generator.below(UInt64(cluster.running.count)))]
-            let value = "\(cluster.eventCount)"
+            let value = "\(cluster.world.trace.eventCount)"
             if let dot = try cluster.put(key, value, of: writer, seeing: .everythingHere, options).dot {
                 acknowledged[key, default: []].append(dot)
             }
@@ -29,7 +31,7 @@ import Testing
             for dot in acknowledged[key] ?? [] {
                 #expect(
                     read.context?.contains(dot) ?? false,
-                    "\(key): host \(reader) does not know \(dot); \(cluster.summary); seed \(cluster.options.seed)")
+                    "\(key): host \(reader) does not know \(dot); \(cluster.summary); seed \(cluster.seed)")
                 seen += 1
             }
         }
@@ -84,7 +86,7 @@ import Testing
             let first = try #require(try cluster.put(key, "first", of: 0).dot)
             let coordinator = try #require(
                 try cluster.hosts.firstIndex { host in
-                    try IdentityFile.open(in: VirtualHost.directory, on: host.fileSystem)?.identity.actor
+                    try IdentityFile.open(in: SimulatedHost.directory, on: host.fileSystem)?.identity.actor
                         == first.actor.node
                 })
             let others = cluster.hosts.indices.filter { $0 != coordinator }

@@ -6,6 +6,7 @@ import Storage
 import Testing
 import VirtualDisk
 
+@testable import ClusterSimulator
 @testable import NodeCore
 
 /// The canonical stories of the store, as text files in `Traces`. They document how the parts work together, and a
@@ -166,7 +167,7 @@ import VirtualDisk
         _ = try trace.cluster.ask(.put(PutRequest(key: ByteBuffer(string: KeyTrace.key), content: .tombstone)), of: 0)
         trace.run(.seconds(5))
         trace.skip()
-        trace.cluster.schedule(.event(.repair(.reap)), on: 0, after: 0)
+        trace.cluster.deliver(.repair(.reap), to: 0)
         trace.run(.seconds(15))
         try trace.expect(
             matches: "reaping",

@@ -7,12 +7,14 @@ import Storage
 import Testing
 import VirtualDisk
 
+@testable import ClusterSimulator
+
 @Suite struct UnreadLogTests {
     @Test func `a member whose start could not read its log says so, and leaves only after one that could`() throws {
         let cluster = try VirtualCluster.resting(4)
         for number in 0..<20 { _ = try cluster.put("key-\(number)", "value", of: 0) }
         cluster.rest()
-        let (disk, segment) = (cluster.hosts[3].fileSystem, VirtualHost.directory + "/store/segment-0000000001.log")
+        let (disk, segment) = (cluster.hosts[3].fileSystem, SimulatedHost.directory + "/store/segment-0000000001.log")
         cluster.crash(3)
         disk.setUnreadable(512..<1024, in: segment)
         try cluster.start(3)

@@ -7,17 +7,15 @@ import Storage
 import Testing
 import WireFormat
 
+@testable import ClusterSimulator
+
 /// Checks of a cluster that has become idle.
 extension VirtualCluster {
     /// Creates a cluster of `count` nodes, which all join through the first, and waits until it is idle.
-    static func resting(_ count: Int, seed: UInt64 = 1) throws -> VirtualCluster {
-        var options = Options()
-        options.seed = seed
-        return try resting(count, options)
-    }
-
-    static func resting(_ count: Int, _ options: Options) throws -> VirtualCluster {
-        let cluster = VirtualCluster(options)
+    static func resting(
+        _ count: Int, seed: UInt64 = 1, partitions: Int = 32, configure: (inout WorldOptions) -> Void = { _ in }
+    ) throws -> VirtualCluster {
+        let cluster = try VirtualCluster(seed: seed, partitions: partitions, configure: configure)
         try cluster.add()
         for _ in 1..<max(count, 1) {
             try cluster.add(joiningThrough: 0)
@@ -26,16 +24,12 @@ extension VirtualCluster {
         return cluster
     }
 
-    /// Sends a membership to a node, as from another node.
-    func announce(_ exchange: MembershipExchange, to index: Int) {
-        var payload = ByteBuffer()
-        exchange.encode(into: &payload, isExtended: false)
-        let frame = Frame(header: FrameHeader(kind: .exchange, requestID: 1), payload: payload)
-        ask(frame, from: (index + 1) % hosts.count, to: index, lane: options.shards)
+    /// Returns the hosts that own a key for the first node, in order of preference.
+    func owners(of key: String) throws -> [Int] {
+        let ring = try #require(hosts[0].node).view.ring
+        let ids = ring.ownerIDs(of: ring.partition(of: Token(key: ByteBuffer(string: key))))
+        return ids.compactMap { world.directory.hostOfNode[$0] }
     }
-
-    /// The hosts with a running node.
-    var running: [Int] { hosts.indices.filter { hosts[$0].node != nil } }
 
     /// Whether all running nodes are up, can reach each other, and have the same membership.
     var isWhole: Bool {
@@ -64,10 +58,12 @@ extension VirtualCluster {
 
     /// Runs until the cluster is idle, and checks that this happens in time.
     func rest(within limit: Duration = .seconds(120), sourceLocation: SourceLocation = #_sourceLocation) {
+        // A node only notices the loss of a connection that it has opened. In time, it opens all of them.
+        world.connections.openAll()
         // Messages in transit, such as repairs, are not part of any node's work.
         run(.seconds(1))
         let isReached = run(within: limit) { isAtRest }
-        #expect(isReached, "not idle after \(limit): \(summary); seed \(options.seed)", sourceLocation: sourceLocation)
+        #expect(isReached, "not idle after \(limit): \(summary); seed \(seed)", sourceLocation: sourceLocation)
     }
 
     /// Checks that all owners of a partition have the same copies, and that other nodes have none.
@@ -95,13 +91,13 @@ extension VirtualCluster {
                 }
                 guard owners.contains(hosts[index].id) else {
                     #expect(
-                        found.isEmpty, "\(found.count) strays of \(partition) at host \(index); seed \(options.seed)",
+                        found.isEmpty, "\(found.count) strays of \(partition) at host \(index); seed \(seed)",
                         sourceLocation: sourceLocation)
                     continue
                 }
                 if let expected {
                     #expect(
-                        found == expected, "\(partition) differs at host \(index); seed \(options.seed)",
+                        found == expected, "\(partition) differs at host \(index); seed \(seed)",
                         sourceLocation: sourceLocation)
                 } else {
                     expected = found

@@ -1,18 +1,26 @@
 import Causality
 import Coordinator
 import NodeCore
+import Ring
 import StateMachines
 import Testing
 import WireFormat
 
-/// Requests of clients to a virtual cluster.
+@testable import ClusterSimulator
+
+/// Requests of clients and operators to a virtual cluster.
 extension VirtualCluster {
+    /// Sends a request to a node without waiting. ``answer(to:)`` returns the response.
+    func submit(_ request: Request, to index: Int) -> Int { script.submit(request, to: index) }
+
+    func answer(to client: Int) -> Response? { script.responses[client] }
+
     /// Sends a request to a node, and waits for the response. Checks that it arrives by the request's deadline.
     func ask(_ request: Request, of index: Int) throws -> Response {
         let client = submit(request, to: index)
         let timeout = Duration.nanoseconds(request.options.timeout ?? 5_000_000_000)
         let isAnswered = run(within: timeout) { answer(to: client) != nil }
-        #expect(isAnswered, "host \(index) has not answered by the deadline; seed \(options.seed)")
+        #expect(isAnswered, "host \(index) has not answered by the deadline; seed \(seed)")
         return try #require(answer(to: client))
     }
 
@@ -38,26 +46,18 @@ extension VirtualCluster {
                 options: options))
     }
 
-    /// Encodes and decodes a request, as on the way from a client to a node.
-    static func recoded(_ request: Request) -> Request {
-        var bytes = ByteBuffer()
-        request.encode(into: &bytes)
-        do {
-            return try Request(decoding: &bytes)
-        } catch {
-            preconditionFailure("an encoded request cannot be decoded: \(error)")
-        }
+    /// Has an operator plan changes at a node, and apply the plan there. Returns the number of the request, whose
+    /// result will be in ``commits``.
+    @discardableResult
+    func apply(
+        _ changes: [MembershipChange], through index: Int, accepting risks: Set<MembershipPlan.Risk> = []
+    ) throws -> UInt64 {
+        let node = try #require(hosts[index].node)
+        return commit(PlanCommit(try node.plan(changes).token, accepting: risks), through: index)
     }
 
-    static func recoded(_ response: Response) -> Response {
-        var bytes = ByteBuffer()
-        response.encode(into: &bytes, isExtended: true)
-        do {
-            return try Response(decoding: &bytes)
-        } catch {
-            preconditionFailure("an encoded response cannot be decoded: \(error)")
-        }
-    }
+    /// Has an operator apply a plan at a node. Returns the same as ``apply(_:through:accepting:)``.
+    func commit(_ order: PlanCommit, through index: Int) -> UInt64 { world.commit(order, at: hosts[index]) }
 }
 
 extension Response {

@@ -6,6 +6,8 @@ import Storage
 import Testing
 import WireFormat
 
+@testable import ClusterSimulator
+
 /// Nodes that join, but wait until an operator admits them (`--join manual`).
 @Suite struct WaitingTests {
     private static func owned(by id: NodeID, at index: Int, in cluster: VirtualCluster) -> Int? {

@@ -3,6 +3,8 @@ import Coordinator
 import StateMachines
 import Testing
 
+@testable import ClusterSimulator
+
 /// Clients that write values through random nodes, each to its own keys, and record the responses.
 ///
 /// Every other client uses the context of its own last write, so only its own later writes can replace that one. The
@@ -19,7 +21,7 @@ struct Workload {
     private(set) var writes: [String: [Write]] = [:]
     private var contexts: [String: CausalContext] = [:]
     private(set) var failures: [RequestFailure] = []
-    private var waiting: [(client: UInt64, key: String)?]
+    private var waiting: [(client: Int, key: String, host: Int, life: UInt32)?]
     private var generator: SeededGenerator
     private let keysPerClient: Int
     private let timeout: Int64
@@ -54,7 +56,7 @@ struct Workload {
         cluster.run(.nanoseconds(timeout))
         for index in waiting.indices {
             collect(index, cluster)
-            if let (_, key) = waiting[index] {
+            if let key = waiting[index]?.key {
                 markUnknown(key)
                 waiting[index] = nil
             }
@@ -76,7 +78,7 @@ struct Workload {
             for write in written {
                 if let dot = write.dot {
                     #expect(
-                        context.contains(dot), "\(key): \(write.value) is missing; seed \(cluster.options.seed)",
+                        context.contains(dot), "\(key): \(write.value) is missing; seed \(cluster.seed)",
                         sourceLocation: sourceLocation)
                 }
             }
@@ -84,7 +86,7 @@ struct Workload {
             let others = rivals.filter(\.isUnknown).map(\.value)
             #expect(
                 values.contains(written[last].value) || others.contains { values.contains($0) },
-                "\(key) is \(values), written \(written); seed \(cluster.options.seed)",
+                "\(key) is \(values), written \(written); seed \(cluster.seed)",
                 sourceLocation: sourceLocation)
             #expect(Set(values).isSubset(of: written.map(\.value)), sourceLocation: sourceLocation)
         }
@@ -109,14 +111,14 @@ struct Workload {
             seeing = .seen(context)
         }
         let request = VirtualCluster.write(key, value, seeing: seeing, options)
-        waiting[index] = (cluster.submit(request, to: host), key)
+        waiting[index] = (cluster.submit(request, to: host), key, host, cluster.hosts[host].life)
     }
 
     private mutating func collect(_ index: Int, _ cluster: VirtualCluster) {
-        guard let (client, key) = waiting[index] else { return }
+        guard let (client, key, host, life) = waiting[index] else { return }
         guard let response = cluster.answer(to: client) else {
             // The connection tells a client that its node has stopped.
-            if cluster.isGone(client) {
+            if cluster.hosts[host].life != life {
                 markUnknown(key)
                 waiting[index] = nil
             }

@@ -6,10 +6,11 @@ import StateMachines
 import Storage
 import VirtualTime
 
-/// A world with one client that waits for each response. Nothing happens in it but what its user does.
+/// A world without faults or clients of its own. Nothing happens in it but what its user does.
 final class ScriptedCluster {
     let world: World
-    private var responses: [Int: Response] = [:]
+    /// The responses that have arrived, by the numbers of their requests.
+    private(set) var responses: [Int: Response] = [:]
     private var requestCount = 0
 
     init(options: WorldOptions, seed: UInt64) {
@@ -32,23 +33,36 @@ final class ScriptedCluster {
         while world.now < end {
             if isReached() { return true }
             let pause = min(world.now + step * FaultInjector.millisecond, end)
-            while let next = world.schedule.popFirst(until: pause) {
-                world.now = max(world.now, next.time)
-                if case .reply(let operation, let response) = world.consume(next.event) {
-                    responses[operation] = response
-                }
-            }
-            world.now = pause
+            while advance(until: pause) {}
         }
         return isReached()
     }
 
-    /// Sends a request to the node of a host, and returns the response, or `nil` if there is none in time.
-    func ask(_ request: Request, of host: Int) -> Response? {
+    /// Handles the next event. If none is due by `end`, lets the time pass until then, and returns `false`.
+    func advance(until end: Int64) -> Bool {
+        guard let next = world.schedule.popFirst(until: end) else {
+            world.now = end
+            return false
+        }
+        world.now = max(world.now, next.time)
+        if case .reply(let operation, let response) = world.consume(next.event) {
+            responses[operation] = response
+        }
+        return true
+    }
+
+    /// Sends a request to the node of a host without waiting, and returns its number.
+    func submit(_ request: Request, to host: Int) -> Int {
         requestCount += 1
         world.submit(request, operation: requestCount, to: host)
-        run(for: 10_000, step: 2) { responses[requestCount] != nil }
-        return responses.removeValue(forKey: requestCount)
+        return requestCount
+    }
+
+    /// Sends a request to the node of a host, and returns the response, or `nil` if there is none in time.
+    func ask(_ request: Request, of host: Int) -> Response? {
+        let number = submit(request, to: host)
+        run(for: 10_000, step: 2) { responses[number] != nil }
+        return responses.removeValue(forKey: number)
     }
 
     /// Does something that starts a node, which must work.

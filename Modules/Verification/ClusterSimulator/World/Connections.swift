@@ -107,12 +107,16 @@ final class Connections {
             at: max(world.now, network.cloggedUntil[pair]) + network.packetDelay())
     }
 
-    /// Delivers a request from outside the cluster, whose response goes nowhere.
-    func inject(_ frame: Frame, into host: SimulatedHost) {
+    /// Delivers a request from outside the cluster, whose response goes nowhere. It may name another sender.
+    func inject(_ frame: Frame, into host: SimulatedHost, as sender: NodeID? = nil) {
         opened.append(Connection(link: -1, generation: 0, lane: nil, life: host.life))
         world.deliver(
-            .node(.asked(frame, by: host.id, connection: UInt32(opened.count - 1))), to: host, life: host.life)
+            .node(.asked(frame, by: sender ?? host.id, connection: UInt32(opened.count - 1))), to: host,
+            life: host.life)
     }
+
+    /// Returns the host that has opened a connection.
+    func requester(over number: Int) -> Int { ends(of: Int(opened[number].link)).requester }
 
     func answer(_ frame: Frame, over number: Int, from host: SimulatedHost) {
         let connection = opened[number]
@@ -133,6 +137,15 @@ final class Connections {
     }
 
     // MARK: - The states of a link
+
+    /// Opens the connections that no request has needed yet, between all nodes that can reach each other.
+    func openAll() {
+        for from in world.running {
+            for to in world.running where to != from && !network.isBlocked(World.pair(from, to)) {
+                for link in links(of: World.pair(from, to)) where links[link].state == .idle { open(link) }
+            }
+        }
+    }
 
     private func open(_ link: Int) {
         let (requester, responder, lane) = ends(of: link)

@@ -1,5 +1,6 @@
 import Gossip
 import NodeCore
+import Ring
 import StateMachines
 import Storage
 import VirtualDisk
@@ -19,6 +20,8 @@ final class SimulatedHost {
     var isEarlierRelease = false
     /// Whether its node joined to wait for an operator, and no operator has admitted it yet.
     var isWaiting = false
+    /// The weight with which its node joins.
+    var weight = Member.standardWeight
     /// Whether it will never start again.
     var isGone = false
     var fileSystem = VirtualFileSystem()
@@ -51,6 +54,8 @@ final class SimulatedHost {
     var queues: [NodeTask.Queue: Int64] = [:]
     /// How many times as long as on a healthy disk a commit takes.
     var commitFactor: Int64 = 1
+    /// Whether new commits wait, as if a sync did not return. The first event afterwards begins one.
+    var isDiskStuck = false
     /// Whether records on this disk may be damaged. A stray that cannot be read is never dropped.
     var isDamaged = false
     /// Whether a start has missed records, if only because the disk failed to read them.

@@ -22,13 +22,15 @@ extension World {
 
     /// Adds a host with a new identity and starts its node: one that joins, or the first of the cluster. It can take
     /// the place of another member, or wait for an operator.
-    func add(joining invitation: Invitation?, replacing other: NodeID? = nil, waits: Bool = false)
-        throws(StorageFailure)
-    {
+    func add(
+        joining invitation: Invitation?, replacing other: NodeID? = nil, waits: Bool = false,
+        weight: UInt32 = Member.standardWeight
+    ) throws(StorageFailure) {
         let index = hosts.count
         guard index < Self.hostLimit, let address = GossipAddress(host: "sim", port: UInt16(index + 1)) else { return }
         let host = SimulatedHost(
             index: index, id: NodeID(from: &generator), address: address, seed: generator.next())
+        host.weight = weight
         hosts.append(host)
         directory.hostOfPort[address.port] = index
         // A node refuses to wait if a member could not read its record.
@@ -65,7 +67,7 @@ extension World {
         directory.hostOfNode[host.id] = host.index
         let record = Member(
             id: host.id, name: "host-\(host.index)", host: host.address.host, port: host.address.port,
-            zone: options.zones > 0 ? "zone-\(host.index % options.zones)" : "",
+            zone: options.zones > 0 ? "zone-\(host.index % options.zones)" : "", weight: host.weight,
             state: invitation == nil ? .up : host.isWaiting ? .waiting : .joining,
             holdings: invitation == nil ? .all(of: ring.partitions) : .none(of: ring.partitions))
         var membership = invitation?.membership ?? Membership()

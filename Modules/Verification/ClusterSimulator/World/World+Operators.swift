@@ -21,17 +21,20 @@ extension World {
             guard let node = hosts[index].node, node.id != change.member,
                 node.exchange.membership[node.id]?.effectiveState.isPlaced == true, let plan = try? node.plan([change])
             else { continue }
-            return commit(PlanCommit(plan.token, accepting: Set(risks).intersection(plan.risks.keys)), at: hosts[index])
+            commit(PlanCommit(plan.token, accepting: Set(risks).intersection(plan.risks.keys)), at: hosts[index])
+            return
         }
     }
 
-    /// Sends an operator's order to the node of a host, if one is running.
-    func commit(_ order: PlanCommit, at host: SimulatedHost) {
+    /// Sends an operator's order to the node of a host, if one is running. Returns the number of the request.
+    @discardableResult
+    func commit(_ order: PlanCommit, at host: SimulatedHost) -> UInt64 {
         if let plan = try? host.node?.plan(order.token.changes), order.acceptedRisks.isSuperset(of: plan.risks.keys) {
             evidence.changes.note(plan, in: ring)
         }
         let request = evidence.changes.add(order)
         deliver(.node(.commit(order, request: request)), to: host, life: host.life)
+        return request
     }
 
     /// The merged memberships of all running nodes: a single node may have an old record of another.

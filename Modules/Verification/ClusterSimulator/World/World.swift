@@ -43,6 +43,8 @@ final class World {
     var overloadedUntil: Int64 = 0
     /// The last result of ``mergedRing``.
     var lastMergedRing: HashRing?
+    /// Sees the effects of each event of a node, before they are carried out.
+    var observer: ((SimulatedHost, [NodeEffect]) -> Void)?
 
     private var effects = Effects<NodeEffect>()
 
@@ -173,6 +175,11 @@ final class World {
 
     private func carryOutEffects(of host: SimulatedHost, _ node: SingleThreadedNode) {
         evidence.record(stepOf: node, at: now)
+        if let observer {
+            let all = effects.takeAll()
+            observer(host, all)
+            for effect in all { effects.emit(effect) }
+        }
         effects.drain { effect in
             // After a crash at an effect, only the effects before it have happened.
             if let left = host.effectsUntilCrash {
@@ -187,7 +194,7 @@ final class World {
             return
         }
         armTimer(of: host, node)
-        if !host.isCommitting, node.hasUncommitted {
+        if !host.isCommitting, !host.isDiskStuck, node.hasUncommitted {
             host.isCommitting = true
             let time = (options.commitDelay.least + Int64(generator.below(options.commitDelay.spread)))
             after(time * host.commitFactor, .host(.commit, host: Int32(host.index), life: host.life))
@@ -276,7 +283,7 @@ final class World {
 
     /// Draws the delay between a client and a node. Faults of the network do not affect it.
     private func clientDelay() -> Int64 {
-        options.packetDelay.least + Int64(generator.below(options.packetDelay.spread))
+        options.hasClientDelay ? options.packetDelay.least + Int64(generator.below(options.packetDelay.spread)) : 0
     }
 
     /// Encodes and decodes a request, as on its way from a client to a node.
