@@ -241,6 +241,39 @@
     /// A restore writes to the owners only, while reads still ask the former holders.
     case restoreSkipsHolders
 
+    // MARK: Atomic operations
+
+    /// A vote removes the siblings that it replaces before it is chosen.
+    case voteReplacesAtOnce
+    /// A transfer or a repair brings the vote of a key, but not its promise.
+    case promiseStaysBehind
+    /// A majority of the owners decides, although the holders are others.
+    case atomicQuorumIgnoresHolders
+    /// The ballots of a key begin again after it was reaped, below those of an owner that has missed the drop.
+    case ballotIgnoresGeneration
+    /// A batch that writes nothing is answered without a vote.
+    case refusalIsNotVoted
+    /// A batch runs again without looking for its earlier attempts.
+    case retryRunsAgain
+    /// A node issues the dots of its lost vote again.
+    case lostVoteKeepsEpoch
+    /// An atomic write gets the present time, and hides a concurrent plain write.
+    case atomicWriteIsStampedAnew
+    /// A proposer that skips the first round overlooks the plain writes of other coordinators.
+    case leaderIgnoresPlainWrites
+    /// A strict read returns a vote that may never be chosen.
+    case unsettledReadIsAnswered
+    /// Each node decides by its own clock whether a lock has expired.
+    case expiryIsNotVoted
+    /// A round of reaping does not confirm its tombstones a second time.
+    case reapingConfirmsOnce
+    /// A record is reaped although its vote hides a value.
+    case hidingVoteIsReaped
+    /// A replica votes after its start without catching up.
+    case restartedReplicaIsTrusted
+    /// A promise counts although its replica was restored since.
+    case viewOmitsBoots
+
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between
     /// runs.

@@ -117,6 +117,14 @@ public struct CausalContext: Hashable, Sendable {
             vector: VersionVector(sorted: entries), cloud: cloud.filter { $0.actor != last.actor || $0 <= last })
     }
 
+    /// Returns the context without a dot and the later ones of its actor. O(n).
+    func ending(before first: Dot) -> CausalContext {
+        guard first.counter == 1 else { return ending(with: Dot(actor: first.actor, counter: first.counter - 1)) }
+        return CausalContext(
+            vector: VersionVector(sorted: vector.entries.filter { $0.actor != first.actor }),
+            cloud: cloud.filter { $0.actor != first.actor })
+    }
+
     /// Merges another sorted cloud into this one, and moves every dot that fits into the vector.
     private mutating func compact(_ other: [Dot]) {
         var beyond: [Dot] = []

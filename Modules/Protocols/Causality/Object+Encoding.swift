@@ -17,7 +17,7 @@ public import StateMachines
 //         value        varint length, bytes; kinds 1 and 2
 //
 // With one actor, one sibling and numbers below 128, the clock takes 22 bytes, and the rest takes 12 bytes plus the
-// media type and the value.
+// media type and the value. Register+Encoding has format 2.
 
 extension Object {
     /// The first byte of an object.
@@ -36,6 +36,7 @@ extension Object {
 
     /// Writes the canonical form as part of a larger structure; at most ``encodedByteLimit`` bytes.
     package func encode(into writer: inout FieldWriter) {
+        if let register { return register.encode(into: &writer) }
         writer.writeInteger(Self.format)
         encodeClock(into: &writer)
         for index in siblings.indices {
@@ -71,6 +72,16 @@ extension Object {
     package init(
         decoding reader: inout FieldReader, limits: CausalityLimits = CausalityLimits()
     ) throws(DecodingFailure) {
+        switch try reader.decodeInteger(as: UInt8.self, "object format") {
+        case Self.format: self = try Object(decodingPlain: &reader, limits: limits)
+        case Register.format: self = try Register.object(decoding: &reader, limits: limits)
+        default: throw .invalid("object format")
+        }
+    }
+
+    /// Reads what follows the format of an object without a register.
+    @inline(__always)
+    init(decodingPlain reader: inout FieldReader, limits: CausalityLimits) throws(DecodingFailure) {
         var siblings: [Sibling] = []
         let context = try Self.decodeContext(from: &reader, limits: limits) { dot in
             // A placeholder until the body is read.
@@ -86,7 +97,11 @@ extension Object {
     package static func context(
         decoding reader: inout FieldReader, limits: CausalityLimits = CausalityLimits()
     ) throws(DecodingFailure) -> CausalContext {
-        try decodeContext(from: &reader, limits: limits) { _ in }
+        switch try reader.decodeInteger(as: UInt8.self, "object format") {
+        case format: return try decodeContext(from: &reader, limits: limits) { _ in }
+        case Register.format: return try Register.object(decoding: &reader, limits: limits).context
+        default: throw .invalid("object format")
+        }
     }
 
     /// Writes the context and the dots of the siblings, which identify one state of a key.
@@ -114,14 +129,11 @@ extension Object {
         context.encodedByteLimit + (context.entryCount + siblings.count) * ByteBuffer.varintByteLimit
     }
 
-    /// Reads the format and the clock, and calls `takeSibling` with the dot of each sibling, in order.
+    /// Reads the clock, and calls `takeSibling` with the dot of each sibling, in order.
     @inline(__always)
     private static func decodeContext(
         from reader: inout FieldReader, limits: CausalityLimits, _ takeSibling: (Dot) -> Void
     ) throws(DecodingFailure) -> CausalContext {
-        guard try reader.decodeInteger(as: UInt8.self, "object format") == format else {
-            throw .invalid("object format")
-        }
         var decoder = ContextDecoder(limits: limits)
         var siblingCount = 0
         for _ in 0..<(try decoder.decodeActorCount(from: &reader)) {
@@ -170,6 +182,7 @@ extension Object {
 
     /// An upper bound on the size of the canonical form in bytes.
     package var encodedByteLimit: Int {
+        if let register { return register.encodedByteLimit }
         // Format, timestamp, kind and expiry have fixed widths.
         var count = 1 + clockByteLimit
         for index in siblings.indices {

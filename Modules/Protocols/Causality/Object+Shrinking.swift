@@ -24,20 +24,18 @@ extension Object {
     /// time in milliseconds since 1970, or if there are no bytes to remove.
     public func shrunk(at wall: UInt64) -> Object? {
         guard isDeleted(at: wall), siblings.contains(where: { $0.content.byteCount > 0 }) else { return nil }
-        return Object(
-            context: context, siblings: siblings.map { $0.content == .tombstone || $0.isShrunken ? $0 : $0.shrunk })
+        // A value that a vote hides may not have expired.
+        return mappingSiblings { $0.hasEnded(at: wall) && !$0.isShrunken ? $0.shrunk : $0 }
     }
 
     /// The object with empty values. It still shows which writes are known, and which values have not expired, but it
     /// must never be stored.
     package var withoutBytes: Object {
-        Object(
-            context: context,
-            siblings: siblings.map { sibling in
-                guard sibling.content != .tombstone else { return sibling }
-                let empty = Sibling.Content.value(ByteBuffer(), contentType: "")
-                return Sibling(dot: sibling.dot, timestamp: sibling.timestamp, expiry: sibling.expiry, content: empty)
-            })
+        mappingSiblings { sibling in
+            guard sibling.content != .tombstone else { return sibling }
+            let empty = Sibling.Content.value(ByteBuffer(), contentType: "")
+            return Sibling(dot: sibling.dot, timestamp: sibling.timestamp, expiry: sibling.expiry, content: empty)
+        }
     }
 
     /// Returns whether `other` has the bytes of a value that has shrunk here, but has not expired at this wall-clock

@@ -26,6 +26,9 @@ extension Object {
         _ content: consuming Sibling.Content, expiry: UInt64 = 0, timestamp: HybridTimestamp,
         seeing seen: WriteContext, as actor: ActorID
     ) -> Dot {
+        guard register == nil else {
+            return writeBesideVote(content, expiry: expiry, timestamp: timestamp, seeing: seen, as: actor)
+        }
         switch seen {
         case .everythingHere:
             siblings.removeAll(keepingCapacity: true)
@@ -42,6 +45,24 @@ extension Object {
             context = CausalContext(VersionVector(context.vector.entries.suffix(3) + [dot]))
         }
         insert(Sibling(dot: dot, timestamp: timestamp, expiry: expiry, content: content))
+        return dot
+    }
+
+    /// Applies a plain write to a copy with a register. Its dot follows those of the vote too.
+    private mutating func writeBesideVote(
+        _ content: Sibling.Content, expiry: UInt64, timestamp: HybridTimestamp, seeing seen: WriteContext,
+        as actor: ActorID
+    ) -> Dot {
+        let replaced = if case .seen(let seen) = seen { seen } else { context }
+        let counter = max(context.highestCounter(of: actor), replaced.highestCounter(of: actor)) + 1
+        precondition(counter <= Dot.counterLimit, "\(actor) has no counters left: KeyEpoch was not asked")
+        let dot = Dot(actor: actor, counter: counter)
+        changePlain { plain in
+            plain.siblings.removeAll { replaced.contains($0.dot) }
+            plain.context.merge(replaced)
+            plain.context.insert(dot)
+            plain.insert(Sibling(dot: dot, timestamp: timestamp, expiry: expiry, content: content))
+        }
         return dot
     }
 
@@ -62,7 +83,7 @@ extension Object {
     /// These are the second dots of writes whose first dots that write had replaced. Without this, a burst of writes
     /// at a stale coordinator would leave a sibling for each.
     package mutating func removeRepeatedWrites(of node: NodeID, before timestamp: HybridTimestamp) {
-        siblings.removeAll { $0.dot.actor.node == node && $0.timestamp < timestamp }
+        changePlain { $0.siblings.removeAll { $0.dot.actor.node == node && $0.timestamp < timestamp } }
     }
 
     /// Returns whether `incoming` contains a dot of `actor` that is unknown to this copy, which is `actor`'s own. Then

@@ -14,6 +14,8 @@ public struct Object: Equatable, Sendable {
     public internal(set) var context: CausalContext
     /// The writes that no known write has replaced, sorted by dot. Each dot is in the context.
     public internal(set) var siblings: [Sibling]
+    /// The state of atomic operations, if the key has had any. The context and the siblings then follow from it.
+    var register: Register?
 
     /// Creates an empty copy: no write of the key is known.
     public init() {
@@ -27,14 +29,20 @@ public struct Object: Equatable, Sendable {
         self.siblings = siblings
     }
 
+    /// Creates a copy that knows only one write.
+    package init(_ sibling: Sibling) {
+        self.init(context: CausalContext(CollectionOfOne(sibling.dot)), siblings: [sibling])
+    }
+
     /// Whether no write of the key is known, not even a delete.
-    public var isEmpty: Bool { context.isEmpty }
+    public var isEmpty: Bool { context.isEmpty && register == nil }
 
     /// Returns whether merging `other` would change nothing, because it is equal or older. O(n + m).
     ///
     /// Two copies are equal if and only if each covers the other. A copy whose expired values have shrunk is equal to
     /// one that still has their bytes.
     public func covers(_ other: Object) -> Bool {
+        guard register == nil, other.register == nil else { return coversRegister(of: other) }
         guard context.descends(from: other.context) else { return false }
         // A sibling of `other` that is missing here is known here, so it was replaced. What remains to be checked is
         // that no sibling of this copy was replaced there.
@@ -51,7 +59,8 @@ public struct Object: Equatable, Sendable {
     /// Returns whether both copies have the same context and the same siblings. It does not compare values, because a
     /// dot identifies one write. O(n).
     public func isSameState(as other: Object) -> Bool {
-        siblings.count == other.siblings.count && context == other.context
+        guard register == nil, other.register == nil else { return hasSameRegister(as: other) }
+        return siblings.count == other.siblings.count && context == other.context
             && siblings.indices.allSatisfy { siblings[$0].dot == other.siblings[$0].dot }
     }
 
@@ -62,6 +71,7 @@ public struct Object: Equatable, Sendable {
     /// allocates nothing if one of the copies covers the other.
     @discardableResult
     public mutating func merge(_ other: Object) -> Bool {
+        guard register == nil, other.register == nil else { return mergeRegister(of: other) }
         if covers(other) {
             return restoreBytes(from: other)
         }

@@ -91,7 +91,7 @@ public struct SiblingLimits: Hashable, Sendable {
         guard refusal(of: content, on: object, seeing: seen) != nil else { return nil }
         // The last write stays: for some readers it hides the others, and this one may have an earlier timestamp.
         let last = object.siblings.max { ($0.timestamp, $0.dot) < ($1.timestamp, $1.dot) }?.dot
-        object.siblings.removeAll { !$0.isLive(at: certainTime) && $0.dot != last }
+        object.changePlain { $0.siblings.removeAll { !$0.isLive(at: certainTime) && $0.dot != last } }
         let live = Object(context: object.context, siblings: object.liveSiblings(at: wall))
         if let refusal = refusal(of: content, on: live, seeing: seen) { return refusal }
         guard object.siblings.count / 2 < siblings else { return .tooManySiblings(limit: siblings) }

@@ -1,3 +1,4 @@
+package import Causality
 import PlantedBugs
 
 /// The replicas that count towards R and PR: while the read waits, those that have answered; once the result is fixed,
@@ -10,6 +11,11 @@ extension GetCoordination {
     public var missing: PositionSet {
         let owners = max(requirement.owners, requirement.primaries, result == nil ? 0 : requirement.replicas)
         return (owners > 0 ? map.replicas : map.holders) - (asked.isEmpty ? map.reachable : contributors)
+    }
+
+    /// Returns the replicas that have answered with exactly this state.
+    package func replicas(having object: Object) -> PositionSet {
+        copies.reduce(into: PositionSet()) { if $1.object?.isSameState(as: object) == true { $0.insert($1.position) } }
     }
 
     /// What the reply waits for: answers, and once the result is fixed, replicas that have it.

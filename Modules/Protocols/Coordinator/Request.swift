@@ -29,6 +29,10 @@ public enum Request: Equatable, Sendable {
     ///
     /// - Parameter wall: The time when the node received the request, in milliseconds since 1970.
     public func withFixedExpiry(receivedAt wall: @autoclosure () -> UInt64) -> Request {
+        if case .get(var get) = self, get.followsRegisters {
+            get.arrival = wall()
+            return .get(get)
+        }
         guard case .put(var put) = self, case .after = put.expiry else { return self }
         put.expiry = .at(milliseconds: put.expiry.time(from: wall()))
         return .put(put)
@@ -41,6 +45,13 @@ public struct GetRequest: Hashable, Sendable {
     public var key: ByteBuffer
     /// R, PR, sloppy or strict, and the timeout.
     public var options: RequestOptions
+    /// Whether a sloppy read becomes a strict one if the key has a register. It is not sent to another node.
+    package var isStrictForRegisters = false
+    /// If the read ``followsRegisters``, when the node has received it, in milliseconds since 1970.
+    package var arrival: UInt64 = 0
+
+    /// Whether the read must not return a vote that may never be chosen.
+    package var followsRegisters: Bool { !options.sloppy || isStrictForRegisters }
 
     /// Creates a read of `key`.
     public init(key: ByteBuffer, options: RequestOptions = RequestOptions()) {
@@ -65,6 +76,21 @@ public struct PutRequest: Equatable, Sendable {
     public var returnsObject: Bool
     /// W, PW, DW, sloppy or strict, and the timeout.
     public var options: RequestOptions
+
+    /// The operation, if the write is an atomic one. Then only the key and the timeout count beside it.
+    package private(set) var atomic: AtomicOperation?
+
+    /// A condition that no copy meets, so that code which overlooks ``atomic`` writes nothing.
+    private static let never = Precondition.unchanged(
+        since: CausalContext([Dot(actor: ActorID(node: .zero, epoch: 1), counter: Dot.counterLimit)]))
+
+    /// Creates an atomic operation. It takes the way of a write to its coordinator, so that one node orders both kinds.
+    package init(key: ByteBuffer, atomic operation: AtomicOperation, timeout: Int64? = nil) {
+        self.init(
+            key: key, content: operation.change == .delete ? .tombstone : .value(ByteBuffer(), contentType: ""),
+            precondition: Self.never, options: RequestOptions(sloppy: false, timeout: timeout))
+        atomic = operation
+    }
 
     /// Creates a write of `content` at `key`.
     public init(

@@ -36,6 +36,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let bulkCopy = Self(rawValue: 1 << 9)
     /// Answers an offer that has only a digest.
     package static let offerDigests = Self(rawValue: 1 << 10)
+    /// Reads objects with a register, and takes part in atomic operations.
+    package static let atomicOperations = Self(rawValue: 1 << 11)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -44,7 +46,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .balancedWeights, .antiEntropy, .reaping, .listing, .explanation, .bulkCopy, .offerDigests,
     ]
     /// What this build can do. A new capability is added here, and not to what a release implies.
-    package static let own: Self = [.sinceRelease2, .sinceRelease3]
+    package static let own: Self = [.sinceRelease2, .sinceRelease3, .atomicOperations]
 }
 
 extension Capabilities {

@@ -1,4 +1,3 @@
-import Causality
 import Coordinator
 import StateMachines
 
@@ -37,26 +36,5 @@ extension FieldReader {
         let key = try decodePrefixed(limit: RequestLimits.keyBytes, "key")
         guard key.readableBytes > 0 else { throw .invalid("key") }
         return key
-    }
-
-    /// Decodes a dot from ``FieldWriter/writeDot(_:)``.
-    mutating func decodeDot() throws(DecodingFailure) -> Dot {
-        let node = try decodeNodeID("node of a dot")
-        let epoch = try decodeVarint("epoch of a dot")
-        let counter = try decodeVarint("counter of a dot")
-        guard (1...Dot.counterLimit).contains(counter) else { throw .invalid("counter of a dot") }
-        return Dot(actor: ActorID(node: node, epoch: epoch), counter: counter)
-    }
-}
-
-extension FieldWriter {
-    /// The maximum size of a dot in bytes.
-    static let dotByteLimit = NodeID.byteCount + 2 * ByteBuffer.varintByteLimit
-
-    /// Writes node, epoch and counter.
-    mutating func writeDot(_ dot: Dot) {
-        writeNodeID(dot.actor.node)
-        writeVarint(dot.actor.epoch)
-        writeVarint(dot.counter)
     }
 }
