@@ -129,6 +129,8 @@ let package = Package(
                 "StateMachines", "Hashing", "Ring", "Causality", "Reconciliation", "ReplicaHandoff", "Storage",
                 "VirtualDisk", "NodeCore", "StoreFixture",
             ]),
+        module("Consensus", in: "Protocols", ["PlantedBugs", "StateMachines", "Causality", "Coordinator"]),
+        tests("Consensus", ["StateMachines", "Causality", "Coordinator"]),
         module("Reaping", in: "Background", ["PlantedBugs", "StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
         tests("Reaping", ["StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
         module("ClusterAdministration", in: "Libraries", ["StateMachines", "Causality"]),
@@ -149,13 +151,13 @@ let package = Package(
             "WireFormat", in: "Protocols",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Reconciliation",
-                "ReplicaHandoff", "AntiEntropy", "Reaping", "ClusterAdministration", "CSystemZlib",
+                "ReplicaHandoff", "AntiEntropy", "Reaping", "ClusterAdministration", "CSystemZlib", "Consensus",
             ]),
         tests(
             "WireFormat",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Reconciliation",
-                "ReplicaHandoff", "AntiEntropy", "Reaping", "CSystemZlib",
+                "ReplicaHandoff", "AntiEntropy", "Reaping", "CSystemZlib", "Consensus",
             ]),
         // Layer 4
         module(
@@ -163,7 +165,7 @@ let package = Package(
             [
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Storage", "WireFormat",
-                "ClusterAdministration",
+                "ClusterAdministration", "Consensus",
             ]),
         tests(
             "NodeCore",
@@ -269,7 +271,7 @@ let package = Package(
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "Storage",
                 "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore", "Backup",
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
-                "NodeMetrics", metrics, "NodeGate",
+                "NodeMetrics", metrics, "NodeGate", "Consensus",
             ]),
         tests(
             "NodeRuntime",

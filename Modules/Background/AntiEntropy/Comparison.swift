@@ -24,6 +24,8 @@ struct Comparison: Sendable {
 
     private let configuration: RepairConfiguration
     private let space: TokenSpace
+    /// Whether this node only fetches, and has to get all that the peer had at the beginning (``CatchUp``).
+    private let isCatchingUp: Bool
     private var search: DifferenceSearch
     private var exchange: ObjectExchange?
     /// The tickets of the results that have not arrived, and the results that have.
@@ -32,15 +34,16 @@ struct Comparison: Sendable {
 
     init(
         of partitions: PartitionSet, with peer: NodeID, in space: TokenSpace, configuration: RepairConfiguration,
-        seed: UInt64, at now: Instant
+        seed: UInt64, at now: Instant, isCatchingUp: Bool = false
     ) {
+        self.isCatchingUp = isCatchingUp
         self.peer = peer
         self.partitions = partitions
         self.configuration = configuration
         self.space = space
         began = now
         phase = .ready(at: now)
-        search = DifferenceSearch(partitions, in: space, configuration: configuration, seed: seed)
+        search = DifferenceSearch(partitions, in: space, configuration: configuration, seed: seed, settles: !isCatchingUp)
     }
 
     /// Whether the next step moves objects, and so is subject to the limit of the rate.
@@ -98,6 +101,7 @@ struct Comparison: Sendable {
         phase = .ready(at: now)
         if exchange != nil {
             exchange?.handle(ourAnswer ?? theirAnswer)
+            if isCatchingUp, exchange?.hasSkippedFetches == true { return abandon() }
         } else if case .report(let ours) = ourAnswer, case .report(let theirs) = theirAnswer {
             apply(search.handle(local: ours, remote: theirs), at: now)
         } else {
@@ -119,6 +123,10 @@ struct Comparison: Sendable {
         switch step {
         case .ask(let afterSettling):
             phase = .ready(at: now.advanced(by: afterSettling ? configuration.settlingTime : .zero))
+        case .found(let difference) where isCatchingUp:
+            guard !difference.onlyRemote.isEmpty else { return apply(search.proceed(), at: now) }
+            let wanted = Difference(onlyLocal: [], onlyRemote: difference.onlyRemote)
+            exchange = ObjectExchange(wanted, in: space, seed: search.seed)
         case .found(let difference): exchange = ObjectExchange(difference, in: space, seed: search.seed)
         case .done: phase = .ended(isComplete: true)
         case .failed: abandon()

@@ -44,6 +44,8 @@ struct DifferenceSearch: Sendable {
     private let configuration: RepairConfiguration
     private let space: TokenSpace
     let seed: UInt64
+    /// Whether a difference only counts if it lasts, so that writes in flight are left out.
+    private let settles: Bool
     private var phase: Phase
     /// The partitions that may differ, without the current group.
     private var suspects: PartitionSet
@@ -60,7 +62,8 @@ struct DifferenceSearch: Sendable {
     /// The token at which the listing of the group continues, if there is one.
     private var nextPage: UInt64?
 
-    init(_ partitions: PartitionSet, in space: TokenSpace, configuration: RepairConfiguration, seed: UInt64) {
+    init(_ partitions: PartitionSet, in space: TokenSpace, configuration: RepairConfiguration, seed: UInt64, settles: Bool = true) {
+        self.settles = settles
         self.configuration = configuration
         self.space = space
         self.seed = seed
@@ -127,7 +130,7 @@ struct DifferenceSearch: Sendable {
         for (position, partition) in suspects.enumerated() where !differs[position / groupSize] {
             suspects.remove(partition)
         }
-        guard !suspects.isEmpty, !isLast else { return proceed() }
+        guard !suspects.isEmpty, !isLast, settles || groupSize > 1 else { return proceed() }
         // Under load, most partitions that differ do so only for a moment. A second look saves reading their entries.
         let next = Phase.narrowing(groupSize: groupSize > Self.fanout ? Self.fanout : 1, isLast: groupSize == 1)
         return ask(next, afterSettling: groupSize == 1)
@@ -178,7 +181,8 @@ struct DifferenceSearch: Sendable {
 
     /// Looks at a difference again when the writes that were in flight have arrived.
     private mutating func check(_ difference: Difference, _ phase: (Difference) -> Phase) -> Step {
-        difference.isEmpty ? proceed() : ask(phase(difference), afterSettling: true)
+        if difference.isEmpty { return proceed() }
+        return settles ? ask(phase(difference), afterSettling: true) : .found(difference)
     }
 
     private mutating func ask(_ next: Phase, afterSettling: Bool = false) -> Step {

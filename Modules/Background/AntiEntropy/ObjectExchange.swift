@@ -37,6 +37,8 @@ struct ObjectExchange: Sendable {
     /// The tokens of which the peer still lacks this node's version.
     private var lackedRemotely: Set<UInt64>
     private(set) var step = Step.done
+    /// Whether a failure has ended the fetching.
+    private(set) var hasSkippedFetches = false
     /// The number of tokens that differed at first.
     let tokenCount: Int
 
@@ -75,7 +77,7 @@ struct ObjectExchange: Sendable {
         case (.deliver(let objects), .merged):
             lackedRemotely.subtract(objects.map(token(of:)))
         case (.fetch, _), (.merge, _):
-            toFetch = []
+            (toFetch, hasSkippedFetches) = ([], true)
         case (.load, _), (.deliver, _), (.done, _):
             toLoad = []
         }

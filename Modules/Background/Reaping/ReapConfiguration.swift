@@ -1,6 +1,6 @@
 import ReplicaHandoff
 
-/// The pace of reaping. Safety does not depend on any of these times.
+/// The pace of reaping. No deleted value comes back, whatever these times are.
 public struct ReapConfiguration: Sendable {
     /// The default ``period``.
     public static let standardPeriod = Duration.seconds(20)
@@ -9,6 +9,10 @@ public struct ReapConfiguration: Sendable {
     public var period: Duration?
     /// The least time between two generations. A copy that is under way for longer may be rejected, and sent again.
     public var generationTime: Duration
+    /// The least time between finding a tombstone and dropping it. An atomic write of a key that seems new is stamped
+    /// 5 s before the present, and the tombstone at an owner that has missed the drop must not hide it. The other 2 s
+    /// are for the clocks of two nodes.
+    package var leastAge = Duration.seconds(7)
     /// The time after which a step fails if a member or the store does not answer.
     public var requestTimeout = Duration.seconds(10)
     /// The delay until a failed step of a revalidation is tried again.

@@ -7,8 +7,8 @@ import StateMachines
 /// Proves under one membership that some tombstones are no longer needed, and removes them.
 ///
 /// ```
-///   survey ─► confirm ─► measure ─► advance × 4 ─► drop ─► over
-///   members    owners    members      members      owners
+///   survey ─► confirm ─► measure ─► advance × 4 ─► confirm again ─► drop ─► over
+///   members    owners    members      members          owners       owners
 /// ```
 /// The round ends early if a member does not answer, or may have forgotten something. It leaves out the keys that an
 /// owner has in another state, and the partitions that any other member has used. The module's page has the proof.
@@ -24,6 +24,8 @@ struct ReapRound: Sendable {
         case measure
         /// All members advance to `next`, and so on until they have reached `goal`.
         case advance(next: ReapGeneration, goal: ReapGeneration)
+        /// Each owner confirms once more. A vote that was only in a message can no longer arrive, but may have.
+        case confirmAgain(isFirstBatch: Bool)
         case drop
         case over
     }
@@ -61,7 +63,12 @@ struct ReapRound: Sendable {
 
     /// How long to wait before the next ``requests``.
     var delay: Duration {
-        if case .advance = phase { configuration.generationTime } else { .zero }
+        switch phase {
+        case .advance: configuration.generationTime
+        case .confirmAgain(isFirstBatch: true):
+            max(configuration.leastAge - configuration.generationTime * Self.distance, .zero)
+        default: .zero
+        }
     }
 
     /// The requests of the next step.
@@ -69,7 +76,7 @@ struct ReapRound: Sendable {
         switch phase {
         case .survey, .measure: polls(highest)
         case .advance(let next, _): polls(next)
-        case .confirm: shares.map { ($0.owner, .confirm($0.entries)) }
+        case .confirm, .confirmAgain: shares.map { ($0.owner, .confirm($0.entries)) }
         case .drop: shares.map { ($0.owner, .drop($0.entries)) }
         case .over: []
         }
@@ -83,15 +90,19 @@ struct ReapRound: Sendable {
             pending = ArraySlice(pending.filter(isInRound))
             phase = .confirm
         case .confirm:
-            confirm(replies)
+            guard confirm(replies), pending.isEmpty else { return }
+            phase = confirmed.isEmpty ? .over : .measure
+        case .confirmAgain:
+            guard confirm(replies) else { return }
+            guard pending.isEmpty else { return phase = .confirmAgain(isFirstBatch: false) }
+            proceedWithConfirmed(to: .drop)
         case .measure:
             guard let lowest = review(replies) else { return }
             phase = .advance(next: lowest.advanced(by: 1), goal: highest.advanced(by: Self.distance))
         case .advance(let next, let goal):
             guard let lowest = review(replies, atLeast: next) else { return }
             guard lowest >= goal else { return phase = .advance(next: lowest.advanced(by: 1), goal: goal) }
-            (pending, confirmed) = (ArraySlice(confirmed.filter(isInRound)), [])
-            phase = pending.isEmpty ? .over : .drop
+            proceedWithConfirmed(to: PlantedBug.reapingConfirmsOnce.isPlanted ? .drop : .confirmAgain(isFirstBatch: true))
         case .drop:
             guard require(replies, { $0.answer == .dropped }) else { return }
             reapedCount += batch.count
@@ -129,13 +140,20 @@ struct ReapRound: Sendable {
         partitions.contains(view.tokenSpace.partition(of: entry.token))
     }
 
-    private mutating func confirm(_ replies: [Reply]) {
+    private mutating func proceedWithConfirmed(to next: Phase) {
+        (pending, confirmed) = (ArraySlice(confirmed.filter(isInRound)), [])
+        phase = pending.isEmpty ? .over : next
+    }
+
+    /// Handles the confirmations of a batch. Returns `false` if the round is over.
+    private mutating func confirm(_ replies: [Reply]) -> Bool {
         var rejected: Set<Entry> = []
         for (share, reply) in zip(shares, replies) {
             guard case .unconfirmed(let indices) = reply.answer, indices.allSatisfy(share.entries.indices.contains)
             else {
                 blockers.insert(reply.node)
-                return phase = .over
+                phase = .over
+                return false
             }
             if PlantedBug.ownersNeedNotHaveTheTombstone.isPlanted { continue }
             rejected.formUnion(indices.map { share.entries[$0] })
@@ -143,7 +161,7 @@ struct ReapRound: Sendable {
         }
         confirmed += batch.filter { !rejected.contains($0) }
         pending = pending.dropFirst(batch.count)
-        if pending.isEmpty { phase = confirmed.isEmpty ? .over : .measure }
+        return true
     }
 
     /// Handles the answers to a poll. Returns the lowest generation, or `nil` if the round is over.

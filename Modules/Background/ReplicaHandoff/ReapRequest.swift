@@ -45,6 +45,10 @@ public struct StoreSurvey: Equatable, Sendable {
     public var sequence: UInt64
     /// The partitions that have objects, or have had one after the sequence number in the query.
     public var used: PartitionSet
+    /// Whether the store has ever had an object with a register.
+    package var hasRegisters = false
+    /// The epoch of the view that all shards of the node use; `nil` from an earlier release.
+    package var adoptedEpoch: RingEpoch?
 
     /// Creates a survey from its parts.
     public init(

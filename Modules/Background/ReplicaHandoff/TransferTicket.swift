@@ -14,9 +14,12 @@ public struct TransferTicket: Hashable, Sendable {
 
 /// Issues the tickets of one machine.
 package struct TicketSource: Sendable {
-    private var last: UInt64 = 0
+    private var last: UInt64
 
-    package init() {}
+    /// Creates a source whose tickets are above a number.
+    package init(after last: UInt64 = 0) {
+        self.last = last
+    }
 
     package mutating func next() -> TransferTicket {
         last += 1

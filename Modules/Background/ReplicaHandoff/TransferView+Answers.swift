@@ -33,6 +33,12 @@ extension TransferView {
             ?? true
     }
 
+    /// Returns whether this node may answer a query of a node that catches up, which also asks former owners.
+    package func canAnswer(_ query: CopyQuery, asHolderUnder epoch: RingEpoch) -> Bool {
+        epoch == self.epoch
+            && query.partitions.map { $0.capacity == partitionCount && $0.subtracting(held).isEmpty } ?? true
+    }
+
     /// Returns whether this node may reply as an owner to an offer of a partition, or to a delivery into it.
     ///
     /// The sender deletes its copy because of the reply. So this node must be an owner according to a membership with

@@ -1,4 +1,4 @@
-package import StateMachines
+import StateMachines
 
 extension FieldWriter {
     /// The maximum size of a dot in bytes.

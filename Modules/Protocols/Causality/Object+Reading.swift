@@ -7,6 +7,11 @@ extension Object {
         !siblings.contains { $0.isLive(at: wall) }
     }
 
+    /// Returns whether the key has values, and all of them have expired at a time in milliseconds since 1970.
+    package func hasOnlyExpiredValues(at wall: UInt64) -> Bool {
+        isDeleted(at: wall) && siblings.contains { $0.content != .tombstone }
+    }
+
     /// Returns the values to read at a wall-clock time in milliseconds since 1970, sorted by dot. A tombstone does not
     /// hide values that were written concurrently with it.
     public func liveSiblings(at wall: UInt64) -> [Sibling] {

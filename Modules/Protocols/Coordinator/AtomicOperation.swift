@@ -1,5 +1,5 @@
-package import Causality
-package import StateMachines
+import Causality
+import StateMachines
 
 /// A function of a key's value, which is applied at most once, and in one order with all others of the key.
 ///

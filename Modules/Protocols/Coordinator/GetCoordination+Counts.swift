@@ -1,4 +1,4 @@
-package import Causality
+import Causality
 import PlantedBugs
 
 /// The replicas that count towards R and PR: while the read waits, those that have answered; once the result is fixed,

@@ -42,7 +42,7 @@ extension ObjectReader {
                 return replicas.isOwner(index) || place >= entries.count - heldCount && replicas.isHolder(index)
             })
         else { return .reject(.notOwner) }
-        return .merge(entries.map { TransferEntry(key: $0.key, object: $0.object, generation: stamp) })
+        return .merge(entries.map { TransferEntry(key: $0.key, object: $0.object.visible, generation: stamp) })
     }
 
     /// Returns the context of each key. May wait for the disk.

@@ -89,7 +89,9 @@ public struct BackupReader: Sendable {
                 }
             }
         }
-        return merged.sorted { $0.token < $1.token }.map(\.entry)
+        // Ballots mean nothing in another cluster, or after the time of the backup.
+        for position in merged.indices { merged[position].entry.object = merged[position].entry.object.visible }
+        return merged.sorted { $0.token < $1.token }.map(\.entry).filter { !$0.object.isEmpty }
     }
 
     /// Returns what each source has to read for the batch that begins at a token, and advances the cursor. Of equal

@@ -64,7 +64,7 @@ public final class ControlPlane: StateMachine {
             generator: &generator)
         let publisher = ViewPublisher(
             HashRing(membership, configuration: configuration.ring), own: own,
-            generation: machines.generations.generation)
+            generation: machines.generations.generation, standing: machines.standing)
         cluster = ClusterState(
             membership, gossip: gossip, publisher: publisher, configuration: configuration, generator: generator)
 
@@ -163,6 +163,13 @@ public final class ControlPlane: StateMachine {
         settle(at: now, into: &effects)
     }
 
+    /// Handles that the store has forgotten copies this often since it was opened. The node catches up with the other
+    /// holders before its votes count again.
+    package func storeHasForgotten(_ count: UInt64, at now: Instant, into effects: inout Effects<ControlEffect>) {
+        background.storeHasForgotten(count, at: now, into: &effects)
+        settle(at: now, into: &effects)
+    }
+
     /// Handles the deadlines of all state machines here.
     public func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
         sync.expire(at: now, into: &effects)
@@ -180,6 +187,10 @@ public final class ControlPlane: StateMachine {
     /// Ends each event and each timeout: does what follows from the state of several parts, whichever has changed it.
     private func settle(at now: Instant, into effects: inout Effects<ControlEffect>) {
         if view.generation != background.reaping.generation {
+            publication.publish(at: now, into: &effects)
+        }
+        // A view can end further doubts.
+        while cluster.startup.hasStarted, view.standing != background.machines.standing {
             publication.publish(at: now, into: &effects)
         }
         if cluster.startup.hasStarted, let record = cluster.ownRecord {

@@ -29,7 +29,7 @@ struct Publication {
         }
         let next = ClusterView(
             ring: ring, own: cluster.own, unreachable: unreachable, gossipAddresses: relocatedMembers(in: ring),
-            generation: background.reaping.generation)
+            generation: background.reaping.generation, standing: background.machines.standing)
         cluster.clocks.clock.expect(others: ring.members.count - (next.ownIndex == nil ? 0 : 1))
         cluster.publisher.publish(next, into: &effects)
         listing.notify(.viewChanged(next), at: now, into: &effects)

@@ -21,8 +21,9 @@ struct ViewPublisher {
     /// The views that were published after the adopted one, oldest first.
     private var unconfirmed: [TransferView] = []
 
-    init(_ ring: HashRing, own: NodeID, generation: ReapGeneration = .first) {
-        latest = ClusterView(ring: ring, own: own, unreachable: [], generation: generation)
+    init(_ ring: HashRing, own: NodeID, generation: ReapGeneration = .first, standing: Standing = Standing()) {
+        latest = ClusterView(
+            ring: ring, own: own, unreachable: [], gossipAddresses: [:], generation: generation, standing: standing)
         latestForTransfers = TransferView(ring: ring, own: own) { _ in true }
         adopted = latestForTransfers
     }

@@ -19,7 +19,7 @@ public enum RequestRoute: Hashable, Sendable {
     public init(to kind: FrameKind, ofPeer isPeer: Bool) throws(DecodingFailure) {
         switch kind {
         case .request: self = .shard
-        case .replica where isPeer: self = .shard
+        case .replica where isPeer, .consensus where isPeer: self = .shard
         case .handoff where isPeer, .exchange where isPeer, .pushPull where isPeer, .statistics: self = .control
         case .query: self = .status
         case .backup: self = .backup

@@ -1,4 +1,5 @@
 public import Causality
+import Coordinator
 public import Gossip
 public import Ring
 public import StateMachines
@@ -17,6 +18,9 @@ public final class ClusterView: Sendable {
 
     /// Whether this node is the only member, and owns and holds every partition.
     let hasEverythingAlone: Bool
+    /// Whether all members have atomic operations.
+    let hasAtomicOperations: Bool
+    let standing: Standing
 
     private let reachable: [Bool]
     private let usesLeases: [Bool]
@@ -28,10 +32,21 @@ public final class ClusterView: Sendable {
     /// - Parameters:
     ///   - unreachable: The members that cannot be reached.
     ///   - gossipAddresses: The addresses that gossip uses for members, if they differ from those in their records.
-    public init(
+    public convenience init(
         ring: HashRing, own: NodeID, unreachable: Set<NodeID>, gossipAddresses: [NodeID: GossipAddress] = [:],
         generation: ReapGeneration = .first
     ) {
+        self.init(
+            ring: ring, own: own, unreachable: unreachable, gossipAddresses: gossipAddresses, generation: generation,
+            standing: Standing())
+    }
+
+    init(
+        ring: HashRing, own: NodeID, unreachable: Set<NodeID>, gossipAddresses: [NodeID: GossipAddress],
+        generation: ReapGeneration, standing: Standing
+    ) {
+        self.standing = standing
+        hasAtomicOperations = ring.members.allSatisfy { $0.supports(.atomicOperations) }
         self.generation = generation
         self.gossipAddresses = gossipAddresses
         self.ring = ring
@@ -49,6 +64,17 @@ public final class ClusterView: Sendable {
     @inlinable
     public func isReachable(_ member: MemberIndex) -> Bool {
         isReachable(at: Int(member))
+    }
+
+    /// Why no atomic operation can begin, or `nil` if one can.
+    var refusalOfAtomicOperations: RequestFailure? {
+        guard !hasAtomicOperations else { return nil }
+        return Capabilities.atomicOperations.refusal(by: ring.members).map { .invalid("atomic operations: \($0)") }
+    }
+
+    /// Returns whether this node's copies of a partition may lack votes that it has cast.
+    func isCatchingUp(_ partition: PartitionID) -> Bool {
+        standing.doubts(partition) && hasAtomicOperations
     }
 
     /// Returns whether a member understands leases.

@@ -37,6 +37,7 @@ struct GetWork {
     let generation: ReapGeneration
     var plan: ReplicaPlan
     var coordination: GetCoordination
+    var registers: RegisterWatch
     /// The time of the ``GetAlarm/fallback`` that follows a hedge.
     let fallbackTime: Instant
     /// What the alarm is for. `WorkTable` has its time.

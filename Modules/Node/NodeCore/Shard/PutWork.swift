@@ -23,6 +23,9 @@ struct ReceivedPut {
 
     /// Whether this is the second write of a ``PlainWrite``. The first has taken effect, whatever becomes of this one.
     var isSecond: Bool { firstTimestamp != nil }
+
+    /// Whether this is a read that has become an atomic operation, and so can be repeated.
+    var isRead: Bool { request.atomic?.change == AtomicOperation.Change.none }
 }
 
 /// A write that this node coordinates.

@@ -21,17 +21,13 @@ extension RequestShard {
     }
 
     /// Looks for another coordinator, after the local store has rejected a write without any effect.
-    mutating func coordinateElsewhere(
-        _ work: PutWork, after refusal: RequestFailure, at now: Instant, into effects: inout Effects<ShardEffect>
-    ) {
-        let forward = ForwardWork(
-            put: work.put, plan: work.plan, current: work.own, tried: work.rejectedBy, refusal: refusal)
-        guard let slot = forwards.insert(forward, alarm: work.put.deadline) else {
+    mutating func coordinateElsewhere(_ work: ForwardWork, at now: Instant, into effects: inout Effects<ShardEffect>) {
+        guard let slot = forwards.insert(work, alarm: work.put.deadline) else {
             failClient(
                 .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), work.put.caller, into: &effects)
             return
         }
-        forwardFailed(slot, work.own, mayBeApplied: false, at: now, into: &effects)
+        forwardFailed(slot, work.current, mayBeApplied: false, at: now, into: &effects)
     }
 
     /// Begins a forwarded write again under the current view.

@@ -109,7 +109,7 @@ extension RequestShard {
         _ slot: SlotID, _ position: Int, mayBeApplied: Bool, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         guard let work = forwards[slot], work.current == position else { return }
-        if mayBeApplied {
+        if mayBeApplied, !work.put.isRead {
             switch work.state {
             case _ where PlantedBug.unknownWriteIsRetried.isPlanted:
                 break
@@ -154,7 +154,7 @@ extension RequestShard {
                 .timeout(
                     required: requiredCount(of: work.put.request, work.plan), available: 0,
                     missing: work.plan.members(at: PositionSet(work.current)),
-                    outcome: work.delivery == nil ? .notApplied : .unknown),
+                    outcome: work.delivery == nil || work.put.isRead ? .notApplied : .unknown),
                 work.put.caller, into: &effects)
             return
         }

@@ -30,7 +30,7 @@ extension RequestShard {
         let work = GetWork(
             request: request, recipient: recipient, token: token, began: began, deadline: deadline,
             generation: view.generation, plan: plan,
-            coordination: coordination, fallbackTime: fallbackTime, alarm: canHedge ? .hedge : .fallback)
+            coordination: coordination, registers: RegisterWatch(of: request, needing: requirement, in: plan.map), fallbackTime: fallbackTime, alarm: canHedge ? .hedge : .fallback)
         guard let slot = gets.insert(work, alarm: alarmTime) else {
             fail(
                 .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), recipient, at: now,
@@ -47,7 +47,12 @@ extension RequestShard {
         switch response {
         case .copy(let object):
             replicaSentCopy(call, object, at: now, into: &effects)
+        case .coordinated(.found(let object), _):
+            replicaSentUnvouchedCopy(call, object, at: now, into: &effects)
+        case .coordinated(.absent, _):
+            replicaSentUnvouchedCopy(call, nil, at: now, into: &effects)
         case .differentView:
+            releaseDeferredCopies(of: call.slot, at: now, into: &effects)
             guard let work = gets[call.slot] else { return }
             effects.emit(.exchangeNeeded(with: work.plan.node(at: call.position)))
             disagreed(call.slot, work, at: now, into: &effects)
@@ -104,13 +109,55 @@ extension RequestShard {
     mutating func replicaSentCopy(
         _ call: CallID, _ object: Object?, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        let step = gets.change(call.slot) { $0.coordination.receive(object, from: call.position) }
+        var isWaitingInVain = false
+        let step = gets.change(call.slot) { work in
+            defer { isWaitingInVain = work.registers.isWaitingInVain(for: work.coordination, in: work.plan.map) }
+            return work.coordination.receive(object, from: call.position)
+        }
         apply(step, of: call.slot, at: now, into: &effects)
+        if isWaitingInVain { releaseDeferredCopies(of: call.slot, at: now, into: &effects) }
+    }
+
+    /// Handles the copy from this node's store.
+    mutating func ownStoreSentCopy(
+        _ call: CallID, _ object: Object?, at now: Instant, into effects: inout Effects<ShardEffect>
+    ) {
+        if gets.change(call.slot, { $0.plan.view.isCatchingUp($0.plan.partition) }) == true {
+            replicaSentUnvouchedCopy(call, object, at: now, into: &effects)
+        } else {
+            replicaSentCopy(call, object, at: now, into: &effects)
+        }
+    }
+
+    /// Handles a copy that is no evidence of a vote. A strict read prefers those of the other holders.
+    private mutating func replicaSentUnvouchedCopy(
+        _ call: CallID, _ object: Object?, at now: Instant, into effects: inout Effects<ShardEffect>
+    ) {
+        guard gets.change(call.slot, { $0.registers.note(unvouched: object, from: call.position) }) == true,
+            let work = gets[call.slot]
+        else { return replicaSentCopy(call, object, at: now, into: &effects) }
+        if work.coordination.hasReplied || work.coordination.isWritingBack
+            || work.registers.isWaitingInVain(for: work.coordination, in: work.plan.map)
+        {
+            return releaseDeferredCopies(of: call.slot, at: now, into: &effects)
+        }
+        let step = gets.change(call.slot) { $0.coordination.hedge() }
+        apply(step, of: call.slot, at: now, into: &effects)
+    }
+
+    /// Lets the deferred copies of a read count, because another holder fails or is slow, or all have answered.
+    private mutating func releaseDeferredCopies(
+        of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
+    ) {
+        for (position, copy) in gets.change(slot, { $0.registers.release() }) ?? [] {
+            replicaSentCopy(CallID(.gets, slot, position: position), copy, at: now, into: &effects)
+        }
     }
 
     mutating func replicaIsDamaged(
         _ slot: SlotID, _ position: Int, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
+        releaseDeferredCopies(of: slot, at: now, into: &effects)
         offerFallbacks(toGet: slot)
         let step = gets.change(slot) { $0.coordination.receiveDamage(from: position) }
         apply(step, of: slot, at: now, into: &effects)
@@ -119,6 +166,7 @@ extension RequestShard {
     mutating func replicaFailedGet(
         _ slot: SlotID, _ position: Int, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
+        releaseDeferredCopies(of: slot, at: now, into: &effects)
         offerFallbacks(toGet: slot)
         let step = gets.change(slot) { $0.coordination.fail(position) }
         apply(step, of: slot, at: now, into: &effects)
@@ -139,7 +187,8 @@ extension RequestShard {
         case .fallback:
             gets.setAlarm(.deadline, at: work.deadline, of: slot)
             offerFallbacks(toGet: slot)
-            step = gets.change(slot) { $0.coordination.useFallbacks() }
+            apply(gets.change(slot) { $0.coordination.useFallbacks() }, of: slot, at: now, into: &effects)
+            return releaseDeferredCopies(of: slot, at: now, into: &effects)
         case .restart:
             restartGet(slot, at: now, into: &effects)
             return

@@ -14,6 +14,14 @@ extension RequestShard {
     ) {
         // Check first, because copying the entry is expensive.
         guard let step, !step.isEmpty, let work = gets[slot] else { return }
+        if work.registers.isActive, step.hasResult, case .caller(let caller) = work.recipient {
+            let wall = work.request.arrival + UInt64(max(work.began.nanoseconds(to: now), 0) / 1_000_000)
+            if work.registers.needsProposer(for: work.coordination, in: work.plan.map, at: wall) {
+                gets.remove(slot)
+                let read = PutRequest(key: work.request.key, atomic: AtomicOperation(.none))
+                return beginPut(read, from: caller, began: work.began, deadline: work.deadline, at: now, into: &effects)
+            }
+        }
         for position in step.ask {
             let call = CallID(.gets, slot, position: position)
             let node = work.plan.node(at: position)
@@ -133,6 +141,7 @@ extension RequestShard {
 
     private func response(for outcome: GetOutcome, of work: GetWork) -> Response {
         switch outcome {
+        case .found(let object) where object.hasRegister: object.context.isEmpty ? .absent : .found(object.visible)
         case .found(let object): .found(object)
         case .absent: .absent
         case .unavailable(let required, let available)
@@ -155,5 +164,12 @@ extension RequestShard {
                     required: required, available: available,
                     missing: work.plan.members(at: work.coordination.missing), outcome: .notApplied))
         }
+    }
+}
+
+extension GetStep {
+    /// Whether the step returns what was read, or begins to write it back.
+    fileprivate var hasResult: Bool {
+        if case .found = reply { true } else { !writeBack.isEmpty }
     }
 }

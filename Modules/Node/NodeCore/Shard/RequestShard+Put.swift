@@ -16,6 +16,9 @@ extension RequestShard {
         let token = view.ring.tokenSpace.token(of: request.key)
         var plan = ReplicaPlan(view: view, token: token, down: down)
         let isSloppy = request.options.sloppy
+        if request.atomic != nil, let failure = view.refusalOfAtomicOperations {
+            return failClient(failure, caller, into: &effects)
+        }
         if !plan.map.owners.isEmpty,
             let flaw = request.options.flawOfWrite(
                 owners: plan.map.owners.count, isDurable: configuration.isDurable)
@@ -50,6 +53,10 @@ extension RequestShard {
         at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         let request = put.request
+        if let operation = request.atomic {
+            let work = SubmittedWork(put: put, plan: plan, own: own, rejectedBy: rejectedBy)
+            return submit(operation, work, at: now, into: &effects)
+        }
         let work = PutWork(
             put: put, generation: recovered?.generation ?? view.generation, plan: plan, own: own,
             coordination: coordination(of: request, plan, own: own),
@@ -125,7 +132,9 @@ extension RequestShard {
             let failure = Self.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)
             if refusal.isLocal, !work.put.isFromPeer {
                 // The store of this node is out of service, but other nodes may be able to take the write.
-                coordinateElsewhere(work, after: failure, at: now, into: &effects)
+                let forward = ForwardWork(
+                    put: work.put, plan: work.plan, current: work.own, tried: work.rejectedBy, refusal: failure)
+                coordinateElsewhere(forward, at: now, into: &effects)
             } else {
                 fail(failure, work.put, at: now, into: &effects)
             }

@@ -56,7 +56,7 @@ extension RequestShard {
     }
 
     /// Sends the outcome of a write to its sender: to the client, or to the node that forwarded the write.
-    private func reply(
+    func reply(
         _ response: Response, to put: ReceivedPut, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         var response = response
@@ -80,7 +80,7 @@ extension RequestShard {
     private func response(for outcome: PutOutcome, of work: PutWork) -> Response {
         switch outcome {
         case .written:
-            work.local.made.map { .written(dot: $0.dot, object: work.put.request.returnsObject ? $0.object : nil) }
+            work.local.made.map { .written(dot: $0.dot, object: work.put.request.returnsObject ? $0.object.visible : nil) }
                 ?? .failed(.storage("the write has no dot", outcome: .unknown))
         case .unavailable(let required, let available, let outcome):
             // If one acknowledgement is enough, the cause is this node's disk rather than a missing member.

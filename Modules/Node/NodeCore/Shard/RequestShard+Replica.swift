@@ -12,6 +12,9 @@ struct ServedWork {
     let caller: Caller
     /// What the object of a write without a context has lacked (``PlainWrite``).
     var unseen: Object?
+    /// For a read: whether this node is catching up, and whether the reader has its membership, with all boot IDs.
+    var isCatchingUp = false
+    var hasSameMembership = true
 }
 
 extension RequestShard {
@@ -28,6 +31,11 @@ extension RequestShard {
                 return
             }
             guard let slot = accept(caller, at: now, into: &effects) else { return }
+            let isCatchingUp = view.isCatchingUp(view.ring.partition(of: token))
+            let hasSameMembership = placement.epoch == view.ring.epoch
+            if isCatchingUp || !hasSameMembership {
+                served.change(slot) { ($0.isCatchingUp, $0.hasSameMembership) = (isCatchingUp, hasSameMembership) }
+            }
             effects.emit(.load(CallID(.served, slot), token: token.value, key: key))
         case .store(let key, let object, let purpose, let generation):
             let token = view.ring.tokenSpace.token(of: key)
@@ -78,6 +86,8 @@ extension RequestShard {
     ) {
         guard let work = served.remove(slot) else { return }
         switch result {
+        case .success(let object) where work.isCatchingUp || !work.hasSameMembership && object?.hasRegister == true:
+            effects.emit(.answerPeer(.unvouched(object), to: work.caller))
         case .success(let object): effects.emit(.answerPeer(.copy(object), to: work.caller))
         case .failure(.damaged): effects.emit(.answerPeer(.damaged, to: work.caller))
         case .failure(.busy): effects.emit(.answerPeer(.busy, to: work.caller))

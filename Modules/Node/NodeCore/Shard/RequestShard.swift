@@ -18,6 +18,7 @@ import Storage
 /// | puts | writes that this node coordinates | likewise |
 /// | forwards | writes of this node's clients that another node coordinates | once it has answered, or at the deadline |
 /// | served | reads and copies of other nodes, for which this node is a replica | once the local store has completed them |
+/// | submitted | atomic operations that this node coordinates | once the proposer of the key has responded |
 ///
 /// If a replica has a different view of the partition (`differentView`), the control plane exchanges memberships with
 /// it. The request restarts when a new view arrives, and keeps its deadline.
@@ -33,6 +34,11 @@ public struct RequestShard: StateMachine {
     var puts: WorkTable<PutWork>
     var forwards: WorkTable<ForwardWork>
     var served: SlotTable<ServedWork>
+    var submitted: SlotTable<SubmittedWork>
+    var proposers: Proposers
+    var acceptor: Acceptor
+    /// The effects of atomic operations. The driver takes them after each event, and after its other effects.
+    package internal(set) var atomicEffects: [AtomicEffect] = []
 
     /// Creates a shard with its first view of the cluster.
     public init(configuration: ShardConfiguration, view: ClusterView) {
@@ -43,13 +49,16 @@ public struct RequestShard: StateMachine {
         puts = WorkTable(capacity: configuration.requestLimit)
         forwards = WorkTable(capacity: configuration.requestLimit)
         served = SlotTable(capacity: min(configuration.replicaLimit, CallID.slotLimit))
+        submitted = SlotTable(capacity: configuration.requestLimit)
+        proposers = Proposers(configuration: configuration)
+        acceptor = Acceptor(capacity: configuration.replicaLimit)
     }
 
     /// The number of requests in progress.
-    public var workCount: Int { gets.count + puts.count + forwards.count + served.count }
+    public var workCount: Int { gets.count + forwards.count + writeCount }
 
     /// The number of requests in progress that can leave a copy or a hint in this node's store.
-    public var writeCount: Int { puts.count + served.count }
+    public var writeCount: Int { puts.count + served.count + submitted.count + proposers.count + acceptor.count }
 
     /// The time at which ``expire(at:into:)`` has to be called next. O(1).
     public var nextDeadline: Instant? {
@@ -58,6 +67,9 @@ public struct RequestShard: StateMachine {
             next = alarm
         }
         if let alarm = forwards.nextAlarm, next.map({ alarm < $0 }) ?? true {
+            next = alarm
+        }
+        if let alarm = proposers.nextAlarm, next.map({ alarm < $0 }) ?? true {
             next = alarm
         }
         return next
@@ -104,6 +116,7 @@ public struct RequestShard: StateMachine {
         while let slot = forwards.popAlarm(at: now) {
             expireForward(slot, at: now, into: &effects)
         }
+        if let alarm = proposers.nextAlarm, alarm <= now { propose(at: now, into: &effects) { $0.expire(&$1) } }
     }
 
     /// Begins a request of a client. (``servePeer(_:for:at:into:)`` handles the requests of other nodes.)
@@ -155,7 +168,7 @@ public struct RequestShard: StateMachine {
         switch call.table {
         case .gets:
             switch result {
-            case .success(let object): replicaSentCopy(call, object, at: now, into: &effects)
+            case .success(let object): ownStoreSentCopy(call, object, at: now, into: &effects)
             case .failure(.damaged): replicaIsDamaged(call.slot, call.position, at: now, into: &effects)
             case .failure: replicaFailedGet(call.slot, call.position, at: now, into: &effects)
             }
@@ -252,6 +265,7 @@ public struct RequestShard: StateMachine {
             guard let work = forwards[slot], positions(work.plan).contains(work.current) else { continue }
             forwardFailed(slot, work.current, mayBeApplied: true, at: now, into: &effects)
         }
+        if proposers.count > 0 { propose(at: now, into: &effects) { $0.failCalls(&$1) } }
     }
 
     // MARK: - For requests of all kinds

@@ -30,6 +30,8 @@ public struct ShardConfiguration: Sendable {
     public var coordinatorPatience: ClosedRange<Int64> = 100_000_000...300_000_000
     /// The start of this process, a random number.
     public var bootID: UInt64 = 0
+    /// The number of the shard among those of its node.
+    package var index = 0
     /// Whether a read first asks only as many holders as it needs, and the others if these are slow. If not, it asks
     /// all holders at once.
     public var isHedging = true

@@ -31,6 +31,10 @@ public struct StoreAdmission: Sendable {
     /// Adds an operation, or returns `false` if it would exceed the limits.
     public mutating func admit(_ operation: StoreOperation, byteCount: Int) -> Bool {
         let isHint = if case .hint = operation { true } else { false }
+        return admit(byteCount: byteCount, isHint: isHint)
+    }
+
+    mutating func admit(byteCount: Int, isHint: Bool = false) -> Bool {
         guard operations < operationLimit + (isHint ? hintReserve : 0),
             isHint || operations == 0 || bytes + byteCount <= byteLimit
         else { return false }

@@ -37,10 +37,11 @@ public struct StorePass {
         let completion: @Sendable (StorageAnswer) -> Void
     }
 
-    private var work: ArraySlice<StoreQueue.Work>
+    private var work: ArraySlice<StoreQueue.Entry>
     private var rejectedHints: [StoreQueue.RejectedHint: any StoreClient]
     private var operations: (rest: ArraySlice<StoreQueue.Operation>, receiver: any StoreClient)?
     private var task: Writing?
+    private var registers: (rest: ArraySlice<RegisterTask>, receiver: any RegisterClient)?
 
     // The current batch:
     private var count = 0
@@ -48,11 +49,12 @@ public struct StorePass {
     /// The batch's part of the queue's limits. Pass it to ``StoreQueue/release(_:)`` after the commit.
     public private(set) var admitted = (operations: 0, bytes: 0)
     private var stored: [(receiver: any StoreClient, calls: [CallID])] = []
+    private var voted: [(receiver: any RegisterClient, calls: [CallID])] = []
     private var written: [(isDone: Bool, completion: @Sendable (StorageAnswer) -> Void)] = []
     /// Whether the last batch was prepared.
     private var isLast = false
 
-    init(_ work: [StoreQueue.Work], rejectedHints: [StoreQueue.RejectedHint: any StoreClient]) {
+    init(_ work: [StoreQueue.Entry], rejectedHints: [StoreQueue.RejectedHint: any StoreClient]) {
         self.work = work[...]
         self.rejectedHints = rejectedHints
     }
@@ -94,6 +96,9 @@ public struct StorePass {
             if let (rest, receiver) = operations {
                 let left = prepare(rest, of: receiver, on: store, wall: wall, clock: clock, isFull: isFull)
                 operations = left.isEmpty ? nil : (left, receiver)
+            } else if let (rest, receiver) = registers {
+                let left = perform(rest, of: receiver, on: store, wall: wall, clock: clock, isFull: isFull)
+                registers = left.isEmpty ? nil : (left, receiver)
             } else if var writing = task {
                 while !isFull(count), !writing.rest.isEmpty {
                     store.prefetch(startOf: writing.rest) { $0.objectToken }
@@ -114,17 +119,19 @@ public struct StorePass {
         return true
     }
 
-    private mutating func begin(_ work: StoreQueue.Work, on store: ObjectStore, _ identity: IdentityFile) {
+    private mutating func begin(_ work: StoreQueue.Entry, on store: ObjectStore, _ identity: IdentityFile) {
         switch work {
-        case .operations(let operations, let receiver):
+        case .registers(let tasks, let receiver):
+            registers = (tasks[...], receiver)
+        case .work(.operations(let operations, let receiver)):
             self.operations = (operations[...], receiver)
-        case .task(let task, let completion):
+        case .work(.task(let task, let completion)):
             if let operations = task.operations(in: store.tokenSpace) {
                 self.task = Writing(rest: operations[...], completion: completion)
             } else {
                 reads.append((task, completion))
             }
-        case .change(let change):
+        case .work(.change(let change)):
             change(store, identity)
         }
     }
@@ -158,6 +165,24 @@ public struct StorePass {
         return rest
     }
 
+    private mutating func perform(
+        _ tasks: ArraySlice<RegisterTask>, of receiver: any RegisterClient, on store: ObjectStore, wall: UInt64,
+        clock: () -> Instant, isFull: (Int) -> Bool
+    ) -> ArraySlice<RegisterTask> {
+        var (rest, events, calls) = (tasks, [AtomicEvent](), [CallID]())
+        while !isFull(count), let task = rest.popFirst() {
+            let result = task.perform(on: store, wall: wall, now: clock())
+            events.append(.performed(task.call, result))
+            if case .success = result { calls.append(task.call) }
+            count += 1
+            admitted.operations += 1
+            admitted.bytes += task.byteCount
+        }
+        receiver.handle(events)
+        voted.append((receiver, calls))
+        return rest
+    }
+
     private func isLate(_ operation: StoreQueue.Operation, _ clock: () -> Instant) -> Bool {
         if PlantedBug.lateWritesAreApplied.isPlanted { return false }
         return operation.latest != .distantFuture && operation.latest < clock()
@@ -168,6 +193,9 @@ public struct StorePass {
     public mutating func finish(_ failure: StorageFailure?, on store: ObjectStore) -> [Read] {
         for (receiver, calls) in stored {
             receiver.committed(calls, failure)
+        }
+        for (receiver, calls) in voted {
+            receiver.handle(calls.map { .committed($0, failure) })
         }
         if failure != nil, let receiver = stored.first?.receiver {
             let dirtyPartitions = store.takePartitionsOfLostHints()
@@ -186,6 +214,7 @@ public struct StorePass {
         defer {
             count = 0
             stored = []
+            voted = []
             written = []
             reads = []
             admitted = (0, 0)

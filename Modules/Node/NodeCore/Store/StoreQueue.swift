@@ -42,6 +42,12 @@ public struct StoreQueue: Sendable {
         case change(@Sendable (ObjectStore, IdentityFile) -> Void)
     }
 
+    /// What waits in the queue.
+    enum Entry: Sendable {
+        case work(Work)
+        case registers([RegisterTask], any RegisterClient)
+    }
+
     /// A recipient that missed a write of a partition, and for which no hint could be stored.
     struct RejectedHint: Hashable, Sendable {
         let recipient: NodeID
@@ -49,7 +55,7 @@ public struct StoreQueue: Sendable {
     }
 
     private let tokenSpace: TokenSpace
-    private(set) var waiting: [Work] = []
+    private(set) var waiting: [Entry] = []
     /// The limits of the waiting operations.
     public var admission = StoreAdmission()
     /// Whether the queue rejects everything, because the store is closed.
@@ -76,7 +82,7 @@ public struct StoreQueue: Sendable {
         guard !isClosed else { return operations.map { ($0.call, .storage(.closed)) } }
         let firstRejected = operations.firstIndex { !admission.admit($0.operation, byteCount: $0.byteCount) }
         guard let firstRejected else {
-            if !operations.isEmpty { waiting.append(.operations(operations, receiver)) }
+            if !operations.isEmpty { waiting.append(.work(.operations(operations, receiver))) }
             return []
         }
         isRefusing = true
@@ -89,17 +95,31 @@ public struct StoreQueue: Sendable {
                 rejected.append(operation)
             }
         }
-        if !taken.isEmpty { waiting.append(.operations(taken, receiver)) }
+        if !taken.isEmpty { waiting.append(.work(.operations(taken, receiver))) }
         for case .hint(let recipient, let token, _) in rejected.map(\.operation) {
             rejectedHints[RejectedHint(recipient: recipient, partition: tokenSpace.partition(of: token))] = receiver
         }
         return rejected.map { ($0.call, .busy) }
     }
 
+    /// Adds steps of atomic operations. Returns the events for those that were rejected, like operations.
+    package mutating func submit(_ tasks: [RegisterTask], from receiver: any RegisterClient) -> [AtomicEvent] {
+        var (taken, rejected) = ([RegisterTask](), [AtomicEvent]())
+        for task in tasks {
+            if !isClosed, admission.admit(byteCount: task.byteCount) {
+                taken.append(task)
+            } else {
+                rejected.append(.performed(task.call, .failure(isClosed ? .storage(.closed) : .busy)))
+            }
+        }
+        if !taken.isEmpty { waiting.append(.registers(taken, receiver)) }
+        return rejected
+    }
+
     /// Adds work without checking the limits. Returns `false` if the queue is closed.
     public mutating func submit(_ work: Work) -> Bool {
         guard !isClosed else { return false }
-        waiting.append(work)
+        waiting.append(.work(work))
         return true
     }
 

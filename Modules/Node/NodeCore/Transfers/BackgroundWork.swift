@@ -26,6 +26,10 @@ struct BackgroundWork {
         carryOut(machines.receive(event, by: kind, at: now), of: kind, at: now, into: &effects)
     }
 
+    func storeHasForgotten(_ count: UInt64, at now: Instant, into effects: inout Effects<ControlEffect>) {
+        carryOut(machines.storeHasForgotten(count, at: now), of: .repair, at: now, into: &effects)
+    }
+
     func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
         reaping.handover.expire(at: now)
         for kind in TransferKind.allCases {

@@ -38,7 +38,10 @@ struct HandoffRouter {
         switch request {
         case .pull(let pull):
             guard pull.partitions.capacity == view.partitionCount else { break }
-            task = .pull(pull, refused: view.refusals(of: pull, by: node), heldCount: view.held.count)
+            var refused = view.refusals(of: pull, by: node)
+            // A new holder must not take a copy that may lack votes for one of those that it needs.
+            refused.formUnion(pull.partitions.filtered { cluster.view.isCatchingUp($0) })
+            task = .pull(pull, refused: refused, heldCount: view.held.count)
         case .bulk(let bulk):
             if view.canAnswer(bulk, of: node) { task = .bulk(bulk) }
         case .offer(let offer):
@@ -58,7 +61,7 @@ struct HandoffRouter {
             if case .keys(let scan) = query {
                 return listing.beginScan(scan, under: epoch, for: .peer(caller), at: now, into: &effects)
             }
-            if view.canAnswer(query) { task = query.task }
+            if view.canAnswer(query) || view.canAnswer(query, asHolderUnder: epoch) { task = query.task }
         case .reap(let request, let epoch):
             task = reaping.admit(request, under: epoch, at: now, into: &effects)
         case .direct(let command, _):

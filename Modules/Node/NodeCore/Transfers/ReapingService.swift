@@ -77,6 +77,7 @@ final class ReapingService {
     func forPeer(_ answer: StorageAnswer) -> StorageAnswer {
         guard case .inspected(.surveyed(var survey)) = answer else { return answer }
         survey.incidents &+= firstIncident
+        if cluster.view.hasAtomicOperations { survey.adoptedEpoch = cluster.publisher.adopted.epoch }
         return .inspected(.surveyed(survey))
     }
 

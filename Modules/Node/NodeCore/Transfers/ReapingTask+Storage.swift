@@ -30,7 +30,7 @@ extension ReapingTask {
             try reader.scanTombstones(partitions, from: from, limit: limit, in: space)
         case .confirm(let entries): .missing(try reader.unconfirmed(entries))
         case .scanDoubtful(let generation, let from, let limit):
-            reader.scanDoubtful(under: generation, from: from, limit: limit, in: space)
+            try reader.scanDoubtful(under: generation, from: from, limit: limit, in: space)
         case .loadQuarantined(let tokens, let limit): try reader.loadQuarantined(tokens: tokens, limit: limit)
         case .drop, .enter, .suspend, .replace, .quarantine, .discard: .failed
         }
@@ -46,9 +46,11 @@ extension ObjectReader {
         let used = PartitionSet.all(of: summaries.count).filtered {
             summaries[Int($0.index)].records > 0 || summaries[Int($0.index)].newestSequence > sequence
         }
-        return StoreSurvey(
+        var survey = StoreSurvey(
             generation: generation, condition: isSuspended ? .suspended : isComplete ? .sound : .incomplete,
             incidents: incidents, sequence: summaries.lazy.map(\.newestSequence).max() ?? 0, used: used)
+        survey.hasRegisters = hasRegisters
+        return survey
     }
 
     fileprivate func scanTombstones(
@@ -79,7 +81,7 @@ extension ObjectReader {
 
     fileprivate func scanDoubtful(
         under current: ReapGeneration, from: UInt64, limit: Int, in space: TokenSpace
-    ) -> StorageAnswer {
+    ) throws(StorageFailure) -> StorageAnswer {
         guard let first = page(tokens: from...UInt64.max, limit: 1).entries.first else {
             return .scanned([], next: nil)
         }
@@ -87,8 +89,17 @@ extension ObjectReader {
         let page = page(tokens: first.token...last, limit: limit)
         // Tombstones cannot bring anything back, and may be deletes that the witnesses have missed.
         let bound = firstYoungSequence(under: current)
+        // A vote for one can, if it hides a value.
+        func hasValue(_ entry: IndexEntry) throws(StorageFailure) -> Bool {
+            if !entry.isDeleted || !hasRegisters { return !entry.isDeleted }
+            return try objects(of: [entry])[0]?.object.hidesValue ?? false
+        }
+        var doubtful: [OfferRequest.Entry] = []
+        for entry in page.entries where entry.sequence < bound {
+            if try hasValue(entry) { doubtful.append(OfferRequest.Entry(entry)) }
+        }
         return .scanned(
-            page.entries.filter { !$0.isDeleted && $0.sequence < bound }.map(OfferRequest.Entry.init),
+            doubtful,
             next: page.next ?? (last == .max ? nil : last + 1))
     }
 

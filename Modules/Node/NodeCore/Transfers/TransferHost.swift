@@ -39,6 +39,10 @@ final class TransferHost {
     private(set) var scrub: Scrub
     private(set) var reaper: Reaper
     private(set) var generations: GenerationKeeper
+    /// It compares as anti-entropy does, and gets the events of ``TransferKind/repair``.
+    private(set) var catchUp: CatchUp
+    /// How often the store had forgotten a copy when the node began to catch up.
+    private var forgettings: UInt64 = 0
     private var effects = Effects<TransferEffect>()
 
     init(
@@ -51,6 +55,9 @@ final class TransferHost {
         outbound = OutboundTransfer(partitionCount: partitionCount, configuration: configuration.outbound, seed: seed)
         repair = ReplicaRepair(configuration: configuration.repair, seed: seed &+ 1)
         scrub = Scrub(period: configuration.repair.scrubPeriod, space: configuration.ring.tokenSpace, seed: seed &+ 2)
+        catchUp = CatchUp(
+            partitionCount: partitionCount, configuration: configuration.repair, patience: configuration.trustDiskAfter,
+            seed: seed &+ 3)
         reaper = Reaper(configuration: configuration.reaping)
         generations = GenerationKeeper(
             store?.generation ?? .first, isSuspended: store?.isSuspended ?? false, configuration: configuration.reaping)
@@ -60,7 +67,20 @@ final class TransferHost {
     var nextDeadline: Instant? {
         inbound.nextDeadline.orEarlier(hints.nextDeadline).orEarlier(outbound.nextDeadline)
             .orEarlier(repair.nextDeadline).orEarlier(scrub.nextDeadline).orEarlier(reaper.nextDeadline).orEarlier(
-                generations.nextDeadline)
+                generations.nextDeadline).orEarlier(catchUp.nextDeadline)
+    }
+
+    /// How far this node's copies count as votes.
+    var standing: Standing {
+        Standing(doubted: catchUp.doubted.isEmpty ? nil : catchUp.doubted, forgettings: forgettings)
+    }
+
+    /// Begins to catch up again, unless that has begun since the store's count was reached. Returns the effects.
+    func storeHasForgotten(_ count: UInt64, at now: Instant) -> [TransferEffect] {
+        guard count > forgettings else { return [] }
+        forgettings = count
+        catchUp.restart(at: now, into: &effects)
+        return effects.takeAll()
     }
 
     /// Passes an event to one machine, and returns the machine's effects.
@@ -69,7 +89,9 @@ final class TransferHost {
         case .inbound: inbound.receive(event, at: now, into: &effects)
         case .hints: hints.receive(event, at: now, into: &effects)
         case .outbound: outbound.receive(event, at: now, into: &effects)
-        case .repair: repair.receive(event, at: now, into: &effects)
+        case .repair:
+            catchUp.receive(event, at: now, into: &effects)
+            repair.receive(event, at: now, into: &effects)
         case .scrub: scrub.receive(event, at: now, into: &effects)
         case .reaper: reaper.receive(event, at: now, into: &effects)
         case .generations: generations.receive(event, at: now, into: &effects)
@@ -83,7 +105,9 @@ final class TransferHost {
         case .inbound: inbound.expire(at: now, into: &effects)
         case .hints: hints.expire(at: now, into: &effects)
         case .outbound: outbound.expire(at: now, into: &effects)
-        case .repair: repair.expire(at: now, into: &effects)
+        case .repair:
+            catchUp.expire(at: now, into: &effects)
+            repair.expire(at: now, into: &effects)
         case .scrub: scrub.expire(at: now, into: &effects)
         case .reaper: reaper.expire(at: now, into: &effects)
         case .generations: generations.expire(at: now, into: &effects)

@@ -1,4 +1,5 @@
 import Causality
+import Consensus
 import Coordinator
 import Gossip
 import PlantedBugs
@@ -11,6 +12,27 @@ import WireFormat
 extension SingleThreadedNode {
     func executeShardEffects(_ index: Int, into effects: inout Effects<NodeEffect>) {
         shardEffects.drain { execute($0, ofShard: index, into: &effects) }
+        guard !shards[index].atomicEffects.isEmpty else { return }
+        for effect in shards[index].takeAtomicEffects() { execute(effect, ofShard: index, into: &effects) }
+    }
+
+    private func execute(_ effect: AtomicEffect, ofShard index: Int, into effects: inout Effects<NodeEffect>) {
+        switch effect {
+        case .submit(let submission):
+            inbox.emit(.atomic(submission.shard(of: shards.count), .submitted(submission)))
+        case .respond(let response, let origin):
+            inbox.emit(.atomic(origin.shard, .responded(response, to: origin)))
+        case .send(let exchange, let node, let call):
+            effects.emit(.ask(question(.consensus, call.rawValue) { exchange.encode(into: &$0) }, of: node, lane: index))
+        case .answer(let reply, .connection(let connection, let requestID)):
+            answer(.consensus, .reply, requestID, over: connection, into: &effects) { reply.encode(into: &$0) }
+        case .answer(_, .client):
+            break
+        case .store(let task):
+            store(task, ofShard: index)
+        case .storeHasForgotten(let count):
+            inbox.emit(.storeHasForgotten(count))
+        }
     }
 
     private func execute(

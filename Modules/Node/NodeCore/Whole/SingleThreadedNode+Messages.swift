@@ -23,6 +23,8 @@ extension SingleThreadedNode {
     ) {
         do throws(DecodingFailure) {
             switch try RequestRoute(to: frame.kind, ofPeer: true) {
+            case .shard where frame.kind == .consensus:
+                inbox.emit(.atomic(Int(connection) % shards.count, try AtomicEvent(question: frame, over: connection)))
             case .shard:
                 let event = try ShardEvent(question: frame, over: connection, time: time)
                 deliver(toShard: Int(connection) % shards.count, event, at: now, into: &effects)
@@ -53,7 +55,10 @@ extension SingleThreadedNode {
         answer frame: Frame, of node: NodeID, lane: Int, at now: Instant, into effects: inout Effects<NodeEffect>
     ) {
         var flaw: String?
-        if lane < shards.count {
+        if lane < shards.count, frame.kind == .consensus {
+            inbox.emit(.atomic(lane, AtomicEvent(answer: frame, flaw: &flaw)))
+            if let flaw { effects.emit(.observe(.unreadable(flaw))) }
+        } else if lane < shards.count {
             let event = ShardEvent(answer: frame, flaw: &flaw)
             if let flaw { effects.emit(.observe(.unreadable(flaw))) }
             deliver(toShard: lane, event, at: now, into: &effects)

@@ -14,7 +14,7 @@ final class StoreMailbox: @unchecked Sendable {
     var coordinated: [(object: Object, dot: Dot)] = []
 
     /// Receives the reports about one shard's operations.
-    final class Port: StoreClient {
+    final class Port: StoreClient, RegisterClient {
         private let mailbox: StoreMailbox
         private let shard: Int
 
@@ -31,6 +31,10 @@ final class StoreMailbox: @unchecked Sendable {
                 }
                 mailbox.events.append(.shard(shard, .prepared(call, result)))
             }
+        }
+
+        func handle(_ events: [AtomicEvent]) {
+            mailbox.events += events.map { .atomic(shard, $0) }
         }
 
         func committed(_ calls: [CallID], _ failure: StorageFailure?) {
@@ -114,6 +118,11 @@ extension SingleThreadedNode {
         for (call, refusal) in queue.submit([operation], from: ports[index]) {
             inbox.emit(.shard(index, .prepared(call, .refused(refusal))))
         }
+        if !configuration.isAsynchronous { prepareOperations() }
+    }
+
+    func store(_ task: RegisterTask, ofShard index: Int) {
+        for event in queue.submit([task], from: ports[index]) { inbox.emit(.atomic(index, event)) }
         if !configuration.isAsynchronous { prepareOperations() }
     }
 

@@ -1,4 +1,5 @@
 import Causality
+import Consensus
 import Coordinator
 public import Gossip
 public import ReplicaHandoff
@@ -71,7 +72,9 @@ public final class SingleThreadedNode: StateMachine {
     /// An event from one part of the node to another.
     enum InternalEvent {
         case shard(Int, ShardEvent)
+        case atomic(Int, AtomicEvent)
         case control(ControlEvent)
+        case storeHasForgotten(UInt64)
     }
 
     /// Creates a node from its data directory, with the engine that stores its objects.
@@ -100,8 +103,9 @@ public final class SingleThreadedNode: StateMachine {
         let view = control.view
         var shard = configuration.shard
         shard.bootID = home.membership[identity.node]?.bootID ?? seed
-        shards = (0..<max(configuration.shards, 1)).map { _ in
-            RequestShard(configuration: shard, view: view)
+        shards = (0..<max(configuration.shards, 1)).map { index in
+            shard.index = index
+            return RequestShard(configuration: shard, view: view)
         }
         if configuration.acceptsLoss { try store.forgetLoss() }
         let inventory = try StoreInventory.of(store, in: home)
@@ -239,7 +243,9 @@ public final class SingleThreadedNode: StateMachine {
         case .pushPullAnswered(let frame):
             handlePushPull(answer: frame, into: &effects)
         case .notSent(let frame, _, let lane):
-            if lane < shards.count {
+            if frame.kind == .consensus {
+                inbox.emit(.atomic(lane, .answered(CallID(rawValue: frame.requestID), .abstains)))
+            } else if lane < shards.count {
                 deliver(toShard: lane, .notSent(CallID(rawValue: frame.requestID)), at: now, into: &effects)
             } else if let outcome = calls.notSent(frame.requestID) {
                 handle(outcome)
@@ -354,6 +360,12 @@ public final class SingleThreadedNode: StateMachine {
         case .shard(let index, let event):
             shards[index].receive(event, at: now, into: &shardEffects)
             executeShardEffects(index, into: &effects)
+        case .atomic(let index, let event):
+            shards[index].receive(event, at: now, into: &shardEffects)
+            executeShardEffects(index, into: &effects)
+        case .storeHasForgotten(let count):
+            control.storeHasForgotten(count, at: now, into: &controlEffects)
+            executeControlEffects(at: now, into: &effects)
         case .control(let event):
             control.receive(event, at: now, into: &controlEffects)
             executeControlEffects(at: now, into: &effects)

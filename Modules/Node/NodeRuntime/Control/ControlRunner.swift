@@ -96,6 +96,16 @@ final class ControlRunner: @unchecked Sendable {
         }
     }
 
+    /// Tells the control plane how often the store has forgotten a copy.
+    func storeHasForgotten(_ count: UInt64) {
+        eventLoop.execute {
+            let now = self.readClock()
+            self.machine.storeHasForgotten(count, at: now, into: &self.effects)
+            self.carryOutEffects(at: now)
+            self.finishBatch()
+        }
+    }
+
     /// Handles a request of another node or a client that is not about a single key.
     func handle(question frame: Frame, of node: NodeID, over connection: UInt32) {
         eventLoop.execute {

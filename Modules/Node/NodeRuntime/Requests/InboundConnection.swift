@@ -131,6 +131,8 @@ final class InboundConnection: RPCConnectionDelegate {
         var payload = frame.payload
         let (caller, control) = (ControlCaller(connection: id, requestID: frame.requestID), control)
         switch try RequestRoute(to: frame.kind, ofPeer: isPeer) {
+        case .shard where frame.kind == .consensus:
+            shard.handle(atomic: try AtomicEvent(question: frame, over: id))
         case .shard:
             var trace: TraceCarrier?
             let event = try ShardEvent(question: frame, over: id, time: shard.commonTime, trace: &trace)

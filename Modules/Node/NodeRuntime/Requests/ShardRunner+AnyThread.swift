@@ -13,8 +13,9 @@ import WireFormat
 // What other threads ask of a shard. Each call switches to its event loop.
 extension ShardRunner {
     /// Opens connections to the nodes of the first view, since requests can arrive before there is another one.
-    func start(view: ClusterView, dialer: PeerDialer, randomSeed: UInt64) {
+    func start(view: ClusterView, dialer: PeerDialer, randomSeed: UInt64, shards: [ShardRunner], control: ControlRunner) {
         eventLoop.execute {
+            self.atomics.connect(to: shards, control: control)
             self.peers = PeerConnections(with: dialer, on: self.eventLoop, delegate: self, seed: randomSeed)
             self.peerEndpoints.update(from: view, on: self.peers)
         }
@@ -126,6 +127,7 @@ extension ShardRunner {
                 self.localCallers.remove(slot)?(.failed(.timeout(required: 1, available: 0, outcome: .unknown)))
             }
             self.tracing?.stop()
+            self.atomics = AtomicDriver()
             self.timer.cancel()
             self.peers?.close()
             self.peers = nil

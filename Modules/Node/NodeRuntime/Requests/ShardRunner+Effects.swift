@@ -15,6 +15,10 @@ extension ShardRunner {
     func carryOutEffects() {
         while true {
             effects.drain { carryOut($0) }
+            if !machine.atomicEffects.isEmpty {
+                carryOutAtomicEffects()
+                continue
+            }
             guard !pendingEvents.isEmpty else { return }
             pendingEvents.drain { event in
                 activeTracing?.note(event)

@@ -38,6 +38,7 @@ final class ShardRunner: @unchecked Sendable {
     /// that would copy each event when it is handled.
     var pendingEvents = Effects<ShardEvent>()
     var operations: [StoreQueue.Operation] = []
+    var atomics = AtomicDriver()
     /// Reports for the control plane, sent once the operations of the batch are in the store's queue. So any storage
     /// task that the control plane starts because of them runs after these operations.
     var transferCauses: [TransferCause] = []
@@ -117,14 +118,16 @@ final class ShardRunner: @unchecked Sendable {
     func finishBatch() {
         // If the store rejects an operation, the state machine may emit others, such as hints. This loop ends, because
         // no request repeats an operation that was rejected for the same reason.
-        while !operations.isEmpty {
+        while !operations.isEmpty || !atomics.tasks.isEmpty {
             let batch = operations
             operations = []
             operations.reserveCapacity(batch.count)
             for (call, refusal) in storage.submit(batch, from: self) {
                 handle(.prepared(call, .refused(refusal)))
             }
+            if !atomics.tasks.isEmpty { submitRegisterTasks() }
         }
+        if atomics.hasMail { atomics.deliverMail() }
         if !transferCauses.isEmpty {
             for cause in transferCauses {
                 control(.transfer(TransferEvent(cause)))
@@ -158,11 +161,14 @@ extension ShardRunner: StoreClient {}
 
 extension ShardRunner: PeerConnectionsDelegate {
     func peers(_ peers: PeerConnections, received frame: Frame, from peer: NodeID) {
-        guard frame.kind == .replica, frame.flags.contains(.reply) else { return }
+        guard frame.flags.contains(.reply) else { return }
         var flaw: String?
-        let event = ShardEvent(answer: frame, flaw: &flaw)
+        if frame.kind == .replica {
+            handle(ShardEvent(answer: frame, flaw: &flaw))
+        } else if frame.kind == .consensus {
+            handle(atomic: AtomicEvent(answer: frame, flaw: &flaw))
+        }
         if let flaw { observers.observe(.unreadable("\(peer): \(flaw)")) }
-        handle(event)
     }
 
     func peersReadComplete(_ peers: PeerConnections, from peer: NodeID) {

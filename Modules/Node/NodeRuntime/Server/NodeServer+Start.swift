@@ -172,7 +172,8 @@ extension NodeServer {
         let tracer = RequestTracer(configuration.tracing, node: home.record?.name ?? "", cluster: configuration.cluster)
         shardConfiguration.isTraced = tracer != nil
         let shards = loops.enumerated().map { index, loop in
-            ShardRunner(
+            shardConfiguration.index = index
+            return ShardRunner(
                 index: index, machine: RequestShard(configuration: shardConfiguration, view: view), eventLoop: loop,
                 storage: storage, control: { control.receive($0) }, observers: observers, tracer: tracer)
         }
@@ -194,7 +195,7 @@ extension NodeServer {
             throw .port("\(ListenFailure(error, of: .gossip, at: Endpoint(host: bindHost, port: port)))")
         }
         for shard in shards {
-            shard.start(view: view, dialer: dialer, randomSeed: generator.next())
+            shard.start(view: view, dialer: dialer, randomSeed: generator.next(), shards: shards, control: control)
         }
         control.start(
             dialer: dialer, shards: shards, datagrams: datagrams, seeds: GossipSeeds(configuration.seeds),

@@ -36,6 +36,7 @@ final class DirectReader: Sendable {
         let began = Clock.now()
         let object: Object
         switch try? control.storage.reader.readIfCached(token: token, key: request.key) {
+        case .found(let found) where found.hasRegister: return nil
         case .found(let found): object = found
         case .absent: object = Object()
         case .wouldBlock, nil: return nil

@@ -92,6 +92,18 @@ final class StorageRunner: Sendable {
         return refused
     }
 
+    /// Submits steps of atomic operations, and returns the events for those that were rejected.
+    func submit(_ tasks: [RegisterTask], from shard: any RegisterClient) -> [AtomicEvent] {
+        let (rejected, mustSchedule) = queue.withLock { ($0.work.submit(tasks, from: shard), $0.mustSchedule()) }
+        if mustSchedule {
+            schedule()
+        }
+        if !rejected.isEmpty {
+            observers.observe(.store(.rejected(operations: rejected.count)))
+        }
+        return rejected
+    }
+
     /// Performs a task after everything that was submitted earlier. It fails if the store is closed.
     func submit(_ task: StorageTask, completion: @escaping @Sendable (StorageAnswer) -> Void) {
         if !enqueue(.task(task, completion)) {

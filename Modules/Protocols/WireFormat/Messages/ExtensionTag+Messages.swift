@@ -45,4 +45,6 @@ extension ExtensionTag {
     static let partitionsCopied = ExtensionTag(rawValue: 21)
     /// In ``NodeStatistics``: the problems that the node has found at itself.
     static let problems = ExtensionTag(rawValue: 22)
+    /// In the survey of a store: whether it has registers, 1 byte, and the epoch that all shards of its node use.
+    static let registers = ExtensionTag(rawValue: 23)
 }

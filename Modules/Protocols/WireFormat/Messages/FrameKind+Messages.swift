@@ -19,6 +19,8 @@ extension FrameKind {
     public static let statistics = FrameKind(rawValue: 22)
     /// A ``FormationNote`` between new nodes that have not formed a cluster yet; answered by another.
     public static let formation = FrameKind(rawValue: 23)
+    /// An `Exchange` of an atomic operation between nodes; answered by an `ExchangeAnswer`.
+    package static let consensus = FrameKind(rawValue: 24)
     /// A `BackupRequest` of the command line; answered by a `BackupResponse`. The module `Backup` has both.
     public static let backup = FrameKind(rawValue: 30)
 }

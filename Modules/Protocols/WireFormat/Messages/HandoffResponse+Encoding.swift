@@ -15,7 +15,8 @@ public import StateMachines
 //     8   inspected              the report as in CopyQuery+Encoding
 //     9   bulk                   the response as in BulkRequest+Encoding
 //
-// Extension field of a pulled batch: the damaged partitions, as in PartitionSet+Encoding.
+// Extension field of a pulled batch: the damaged partitions, as in PartitionSet+Encoding. Of a survey: what a node
+// that catches up has to know.
 
 extension HandoffResponse {
     private enum Tag: UInt8 {
@@ -60,6 +61,12 @@ extension HandoffResponse {
         case .inspected(let report):
             buffer.writeInteger(Tag.inspected.rawValue)
             report.encode(into: &buffer)
+            if isExtended, case .surveyed(let survey) = report, let epoch = survey.adoptedEpoch {
+                buffer.writeExtension(.registers) { field in
+                    field.writeInteger(UInt8(survey.hasRegisters ? 1 : 0))
+                    epoch.encode(into: &field)
+                }
+            }
         }
     }
 
@@ -89,7 +96,12 @@ extension HandoffResponse {
         case .inspected:
             self = .inspected(try CopyReport(decoding: &buffer))
         }
-        try buffer.decodeExtensions("handoff response")
+        try buffer.decodeExtensions("handoff response") { (tag, field) throws(DecodingFailure) in
+            guard tag == .registers, case .inspected(.surveyed(var survey)) = self else { return }
+            survey.hasRegisters = try field.decodeFlag("registers")
+            survey.adoptedEpoch = try RingEpoch(decoding: &field)
+            self = .inspected(.surveyed(survey))
+        }
     }
 
     static func decodePlaces(from buffer: inout ByteBuffer, limit: Int) throws(DecodingFailure) -> [Int] {

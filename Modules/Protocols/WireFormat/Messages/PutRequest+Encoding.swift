@@ -7,7 +7,8 @@ public import StateMachines
 //     options        RequestOptions+Encoding
 //     key            varint length, 1–4096 bytes
 //     given          bit 0: a value (else a tombstone); 1: the context; 2: expiry; 3: return the object in the reply;
-//                    bits 4–5: the precondition, 0 none, 1 unchanged, 2 absent, 3 present; 6: time to live; 7: zero
+//                    bits 4–5: the precondition, 0 none, 1 unchanged, 2 absent, 3 present; 6: time to live
+//                    Bit 7, alone: the rest is as in AtomicOperation+Encoding. Releases up to 0.3 reject that.
 //     expiry         8 bytes, not 0: milliseconds since 1970; with bit 6, since the node receives the request
 //     context        as in its own encoding
 //     unchanged      the precondition's context
@@ -26,6 +27,7 @@ extension PutRequest {
         static let precondition: UInt8 = 3 << 4
         static let timeToLive: UInt8 = 1 << 6
         static let all: UInt8 = 0x7f
+        static let atomic: UInt8 = 1 << 7
     }
 
     /// Writes the request, without allocations other than the buffer's.
@@ -36,6 +38,10 @@ extension PutRequest {
     func encode(into writer: inout FieldWriter) {
         options.encode(into: &writer)
         writer.writePrefixed(key)
+        if let atomic {
+            writer.writeInteger(Given.atomic)
+            return atomic.encode(into: &writer)
+        }
         writer.writeInteger(given)
         switch expiry {
         case .never: break
@@ -56,6 +62,7 @@ extension PutRequest {
     /// An upper bound for the size of the encoded request.
     var encodedByteLimit: Int {
         var count = RequestOptions.encodedByteLimit + ByteBuffer.prefixedByteLimit(key.readableBytes) + 9
+        if let atomic { return count + atomic.encodedByteLimit }
         if case .seen(let context) = seeing {
             count += context.encodedByteLimit
         }
@@ -81,6 +88,11 @@ extension PutRequest {
         let options = try RequestOptions(decoding: &reader)
         let key = try reader.decodeKey()
         let given = try reader.decodeInteger(as: UInt8.self, "put")
+        if given == Given.atomic {
+            self.init(key: key, atomic: try AtomicOperation(decoding: &reader), timeout: options.timeout)
+            guard options == self.options else { throw .invalid("options of an atomic operation") }
+            return
+        }
         guard given & ~Given.all == 0 else { throw .invalid("put") }
         let expiry: Expiry
         switch given & (Given.expiry | Given.timeToLive) {
@@ -132,7 +144,7 @@ extension PutRequest {
 
 extension FieldReader {
     /// Decodes milliseconds that are not 0.
-    fileprivate mutating func decodeTime(_ field: @autoclosure () -> String) throws(DecodingFailure) -> UInt64 {
+    mutating func decodeTime(_ field: @autoclosure () -> String) throws(DecodingFailure) -> UInt64 {
         let milliseconds = try decodeInteger(as: UInt64.self, field())
         guard milliseconds != 0 else { throw .invalid(field()) }
         return milliseconds

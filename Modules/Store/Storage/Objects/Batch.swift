@@ -31,6 +31,10 @@ struct Batch {
     var generation: ReapGeneration?
     /// Whether ``generation`` ends a suspension.
     var endsSuspension = false
+    /// Whether it has an object with a register.
+    var hasRegisters = false
+    /// Whether a vote depends on it, and on all earlier batches.
+    var isVote = false
 
     private let reader: ObjectReader
     /// The index of the last operation on each object. The objects are not kept, because few are needed again, and
@@ -92,11 +96,13 @@ struct Batch {
         object.hash(key: key, using: &scratch)
     }
 
-    /// Adds an object.
+    /// Adds an object, and returns its hash.
+    @discardableResult
     mutating func put(
         _ object: Object, epoch: UInt64, token: UInt64, key: ByteBuffer, replacing sequence: UInt64?,
         isNew: Bool = false
-    ) {
+    ) -> UInt64 {
+        if object.hasRegister { hasRegisters = true }
         let record = ObjectRecord(epoch: epoch, object: object)
         let hash = hash(of: object, key: key)
         records.put(
@@ -107,6 +113,7 @@ struct Batch {
         if PlantedBug.deleteForgetsTheKey.isPlanted, object.siblings.allSatisfy({ $0.content == .tombstone }) {
             drop(token: token, key: key, replacing: nil)
         }
+        return hash
     }
 
     /// Drops an object.
@@ -124,7 +131,7 @@ struct Batch {
     /// Begins the next batch, in the memory of this one.
     mutating func removeAll() {
         (byteCount, confirmedRoom) = (0, 0)
-        (generation, endsSuspension) = (nil, false)
+        (generation, endsSuspension, hasRegisters, isVote) = (nil, false, false, false)
         // Most are empty, and even emptying an empty one takes time.
         if !records.isEmpty { records.removeAll() }
         if !lastOperations.isEmpty { lastOperations.removeAll(keepingCapacity: true) }

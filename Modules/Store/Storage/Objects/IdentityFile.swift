@@ -26,6 +26,9 @@ public struct NodeIdentity: Hashable, Sendable {
     public var epochFloor: UInt64
     /// The highest incarnation that the node has announced by gossip.
     public var incarnation: UInt64
+    /// Whether the store may have objects with a register. Releases up to 0.3 do not open it then, because they would
+    /// take these for damaged.
+    package var hasRegisters = false
 
     /// Creates the identity of a new data directory.
     public init(
@@ -56,8 +59,9 @@ public struct NodeIdentity: Hashable, Sendable {
         buffer.writeVarint(epochBound)
         buffer.writeVarint(epochFloor)
         buffer.writeVarint(incarnation)
-        // Releases before 0.2 reject this byte, so the default has none.
-        if hash == .md5 { buffer.writeInteger(UInt8(1)) }
+        // Releases reject the flags that they do not know, and those before 0.2 the byte.
+        let flags: UInt8 = (hash == .md5 ? 1 : 0) | (hasRegisters ? 2 : 0)
+        if flags != 0 { buffer.writeInteger(flags) }
     }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
@@ -72,10 +76,9 @@ public struct NodeIdentity: Hashable, Sendable {
         incarnation = try buffer.decodeVarint("incarnation")
         hash = .murmur3
         if buffer.readableBytes > 0 {
-            guard try buffer.decodeInteger(as: UInt8.self, "hash function") == 1 else {
-                throw .invalid("hash function")
-            }
-            hash = .md5
+            let flags = try buffer.decodeInteger(as: UInt8.self, "flags")
+            guard (1...3).contains(flags) else { throw .invalid("flags, perhaps of a later release") }
+            (hash, hasRegisters) = (flags & 1 != 0 ? .md5 : .murmur3, flags & 2 != 0)
         }
         try buffer.decodeEnd("identity")
     }

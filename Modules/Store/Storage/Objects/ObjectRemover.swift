@@ -39,7 +39,7 @@ struct ObjectRemover {
                 reaping.check.countIfUnproven(record, at: reader)
                 var value = record.value
                 if let stored = try? ObjectRecord(decoding: &value) {
-                    if let object = stored.object.restamped(at: reaping.wall, hash: hash) {
+                    if let object = stored.object.forNextRound(at: reaping.wall, hash: hash) {
                         batch.put(
                             object, epoch: stored.epoch, token: token, key: record.key, replacing: record.sequence)
                         continue
@@ -75,7 +75,7 @@ struct ObjectRemover {
                 return .refused(.busy)
             }
             if isUnknown, !PlantedBug.quarantineIsSkipped.isPlanted {
-                try Quarantine(reader: reader).merge(own, token: token, key: record.key, into: &batch)
+                try Quarantine(reader: reader).merge(own.visible, token: token, key: record.key, into: &batch)
             }
             if !other.covers(own) { willRemove?(record.key, own, .replaced) }
             if other.isEmpty {
@@ -85,5 +85,16 @@ struct ObjectRemover {
             }
         }
         return .accepted
+    }
+}
+
+extension Object {
+    /// Returns what has to take the place of a confirmed tombstone until the next round, or `nil` if it can be dropped.
+    fileprivate func forNextRound(at wall: UInt64, hash: UInt64) -> Object? {
+        guard hidesValue, !PlantedBug.hidingVoteIsReaped.isPlanted else { return restamped(at: wall, hash: hash) }
+        // A later vote would uncover the value at an owner that has missed the drop.
+        var folded = self
+        folded.fold()
+        return folded
     }
 }

@@ -52,6 +52,7 @@ public final class ObjectStore {
     public let reader: ObjectReader
 
     private let engine: any StorageEngine
+    private let identity: IdentityFile
     private let configuration: Configuration
     private var gate: WriteGate
     private var batch: Batch
@@ -61,6 +62,8 @@ public final class ObjectStore {
     private var generation: StoreGeneration
     /// The last record of a probe. With it, the next probe does not have to read from a disk that may fail.
     private var probeSequence: UInt64?
+    /// How often copies were replaced by a revalidation, or lost records given up.
+    private var replacements: UInt64 = 0
 
     /// Opens the store of a node, on an open engine and with the identity of its data directory.
     ///
@@ -74,6 +77,8 @@ public final class ObjectStore {
         self.configuration = configuration
         let reader = ObjectReader(engine: engine)
         self.reader = reader
+        self.identity = identity
+        reader.shared.hasRegisters.store(identity.identity.hasRegisters, ordering: .releasing)
         let recovery = engine.recovery
         let isFirstStore = identity.identity.epochBound <= 1
         if recovery.isNew, !isFirstStore { try engine.assumeLoss() }
@@ -165,6 +170,34 @@ public final class ObjectStore {
         }
     }
 
+    /// Adds a step of an atomic operation to the batch, which is then synced, whatever the configured durability.
+    ///
+    /// - Parameters:
+    ///   - incoming: What is merged into the local copy first. It was read under `generation`.
+    ///   - isOfClient: Whether `change` may issue dots, so that the store must accept clients' writes.
+    ///   - change: Changes the copy, with the actor for new dots.
+    package func changeRegister<Outcome: Sendable>(
+        token: UInt64, key: ByteBuffer, merging incoming: Object, generation: ReapGeneration, isOfClient: Bool,
+        wall: UInt64, _ change: (inout Object, ActorID) -> Outcome
+    ) -> Result<RegisterChange<Outcome>, StoreRefusal> {
+        if let refusal = reader.refusal(ofCopyFrom: generation) { return .failure(refusal) }
+        if isOfClient {
+            do throws(StorageFailure) { try gate.admit() } catch { return .failure(.storage(error)) }
+            guard gate.mayIssueDots else { return .failure(.busy) }
+        }
+        do throws(StoreRefusal) {
+            let (outcome, copy, hash) = try writer.changeRegister(
+                token: token, key: key, merging: incoming, isOfClient: isOfClient, wall: wall, into: &batch, change)
+            let forgettings = reader.isComplete ? UInt64(writer.rebuiltCopies) + replacements : nil
+            return .success(RegisterChange(outcome: outcome, copy: copy, hash: hash, forgettings: forgettings))
+        } catch {
+            return .failure(error)
+        }
+    }
+
+    /// The limits that clients' writes must not exceed.
+    package var limits: SiblingLimits { configuration.limits }
+
     private func perform(_ operation: ReapingOperation, wall: UInt64) throws(StorageFailure) -> PreparedOperation {
         switch operation {
         case .enter(let next):
@@ -175,6 +208,7 @@ public final class ObjectStore {
             // One record that cannot be read must not end every round.
             try? remover.dropIfUnchanged(token: token, hash: hash, reaping: (generation.reapCheck, wall), in: &batch)
         case .replace(let token, let hash, let others):
+            replacements += 1
             return try remover.replace(token: token, hash: hash, by: others, epochs: &writer.epochs, in: &batch)
         case .quarantine(let token, let key, let object):
             try Quarantine(reader: reader).add(object, token: token, key: key, to: &batch)
@@ -198,7 +232,7 @@ public final class ObjectStore {
         storeAwaitedActor()
         hints.addUnwrittenMarks(to: &batch)
         let mustProbe = gate.takeProbe()
-        if !batch.records.isEmpty { try append() }
+        if !batch.records.isEmpty || batch.isVote { try append() }
         if let next = batch.generation { generation.publish(next, endingSuspension: batch.endsSuspension) }
         // No operation depends on the result.
         if mustProbe, failing != nil { try? probe() }
@@ -208,8 +242,16 @@ public final class ObjectStore {
         // ``prepare(_:wall:)`` has checked the space for each operation's own use.
         batch.records.use = .maintenance
         batch.records.attachValues()
-        do {
-            try engine.append(batch.records, durability: batch.generation == nil ? configuration.durability : .sync)
+        do throws(StorageFailure) {
+            if batch.hasRegisters, !identity.identity.hasRegisters {
+                try identity.update { $0.hasRegisters = true }
+                reader.shared.hasRegisters.store(true, ordering: .releasing)
+            }
+            if !batch.records.isEmpty {
+                try engine.append(batch.records, durability: batch.generation == nil ? configuration.durability : .sync)
+            }
+            // A vote may also rest on an earlier batch.
+            if batch.isVote, configuration.durability != .sync { try engine.sync() }
         } catch {
             reader.shared.incidents.add(1, ordering: .releasing)
             gate.failed(error, byteCount: (try? batch.records.byteCount()) ?? 0)
@@ -334,6 +376,7 @@ public final class ObjectStore {
 
     /// Notes that the missing records have been recovered or given up.
     public func forgetLoss() throws(StorageFailure) {
+        replacements += 1
         try engine.forgetLoss()
     }
 

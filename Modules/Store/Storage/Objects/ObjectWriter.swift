@@ -1,4 +1,5 @@
 import Causality
+import PlantedBugs
 import StateMachines
 import Synchronization
 
@@ -46,9 +47,10 @@ struct ObjectWriter {
         }
         var incoming = write.recovered?.context ?? CausalContext()
         if case .seen(let context) = write.seeing { incoming.merge(context) }
-        guard gate.mayIssueDots, let epoch = epochs.epoch(after: copy, incoming: incoming) else {
-            return .refused(.busy)
-        }
+        // What was recovered may have displaced a vote with this node's last dot.
+        let isNewLifetime = write.recovered != nil && object.hasRegister
+        guard gate.mayIssueDots, let epoch = epochs.epoch(after: isNewLifetime ? Batch.LocalCopy() : copy, incoming: incoming)
+        else { return .refused(.busy) }
         clock.comeBack(to: wall)
         let timestamp = if case .second(let first) = write.stage { first } else { clock.now(wall: wall) }
         let dot = object.write(
@@ -79,12 +81,44 @@ struct ObjectWriter {
         for sibling in incoming.siblings {
             _ = clock.observe(sibling.timestamp, wall: wall)
         }
-        guard let epoch = epochs.epoch(after: copy, incoming: incoming.context) else { return .refused(.busy) }
         var object = copy.object ?? Object()
-        object.merge(incoming)
+        object.merge(PlantedBug.promiseStaysBehind.isPlanted ? incoming.withoutPromise : incoming)
+        guard let epoch = epochs.epoch(after: copy, merging: incoming, into: object) else { return .refused(.busy) }
         if !copy.isKnown { countRebuiltCopy() }
         batch.put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence, isNew: copy.isNew)
         return result
+    }
+
+    /// Merges a copy into the local one, and lets `change` go on with it. A damaged copy is not rebuilt.
+    mutating func changeRegister<Outcome>(
+        token: UInt64, key: ByteBuffer, merging incoming: Object, isOfClient: Bool, wall: UInt64,
+        into batch: inout Batch, _ change: (inout Object, ActorID) -> Outcome
+    ) throws(StoreRefusal) -> (outcome: Outcome, copy: Object, hash: UInt64) {
+        let copy: Batch.LocalCopy
+        do throws(StorageFailure) {
+            copy = try batch.localCopy(token: token, key: key)
+        } catch {
+            throw .storage(error)
+        }
+        guard copy.isKnown else { throw .storage(.damaged) }
+        let before = copy.object ?? Object()
+        var object = before
+        let isMerged = object.merge(incoming)
+        guard let epoch = epochs.epoch(after: copy, merging: incoming, into: object) else { throw .busy }
+        let outcome = change(&object, ActorID(node: epochs.actor, epoch: epoch))
+        batch.isVote = true
+        guard isMerged || !object.isSameState(as: before) else {
+            return (outcome, object, batch.hash(of: object, key: key))
+        }
+        let byteCount = object.encodedByteLimit
+        let isDelete = object.siblings.allSatisfy { $0.content == .tombstone }
+        let use: SpaceUse = isDelete ? .delete : isOfClient && object.context != before.context ? .write : .copy
+        guard batch.hasRoom(for: key.readableBytes + byteCount, use) else { throw .storage(.full) }
+        for sibling in object.siblings {
+            _ = clock.observe(sibling.timestamp, wall: wall)
+        }
+        let hash = batch.put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence, isNew: copy.isNew)
+        return (outcome, object, hash)
     }
 
     private mutating func countRebuiltCopy() {

@@ -7,6 +7,7 @@ struct Quarantine {
 
     /// Adds an object from a backup, unless the quarantine has all of it.
     func add(_ object: Object, token: UInt64, key: ByteBuffer, to batch: inout Batch) throws(StorageFailure) {
+        let object = object.visible
         guard batch.hasRoom(for: key.readableBytes + object.encodedByteLimit, .write) else { throw .full }
         if try kept(token: token, key: key, in: batch)?.covers(object) != true {
             try merge(object, token: token, key: key, into: &batch)

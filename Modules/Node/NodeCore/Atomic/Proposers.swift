@@ -1,0 +1,238 @@
+import Causality
+import Consensus
+import Coordinator
+import Hashing
+import Ring
+import StateMachines
+import Storage
+
+/// The keys for which a shard proposes. It gives each ``AtomicCoordination`` its batches, views, pauses and deadlines,
+/// and translates positions to nodes.
+struct Proposers {
+    /// What the shard knows of the cluster, and where its effects go.
+    struct Context: ~Copyable {
+        let view: ClusterView
+        let down: DownNodes
+        let now: Instant
+        var effects: [AtomicEffect]
+        /// The nodes with another view.
+        var disagreeing: [NodeID] = []
+        /// The tokens of which a copy goes to the store.
+        var stored: [Token] = []
+    }
+
+    /// The bounds of the longest pause after a failed attempt, in nanoseconds. It doubles with each.
+    private static let pauses: ClosedRange<Int64> = 2_000_000...128_000_000
+
+    private let configuration: ShardConfiguration
+    private var proposers: WorkTable<KeyProposer>
+    /// Only looked up, never iterated.
+    private var slots: [ByteBuffer: SlotID] = [:]
+    /// The proposer of each round in progress. The answers to other rounds match no slot.
+    private var rounds: SlotTable<SlotID>
+    private var leads = Leads()
+    private var attemptCount: UInt64 = 0
+    private var generator: SeededGenerator
+
+    init(configuration: ShardConfiguration) {
+        self.configuration = configuration
+        proposers = WorkTable(capacity: configuration.requestLimit)
+        rounds = SlotTable(capacity: min(configuration.requestLimit, CallID.slotLimit))
+        generator = SeededGenerator(seed: configuration.bootID &+ UInt64(configuration.index))
+    }
+
+    var count: Int { proposers.count }
+    var nextAlarm: Instant? { proposers.nextAlarm }
+
+    // MARK: - Events
+
+    mutating func submit(_ submission: Submission, _ context: inout Context) {
+        if let slot = slots[submission.key], let proposer = proposers[slot] {
+            proposer.add(submission)
+            return arm(proposer, slot)
+        }
+        let proposer = KeyProposer(key: submission.key, token: Token(value: submission.token))
+        guard let slot = proposers.insert(proposer, alarm: nil) else {
+            return context.effects.append(.respond(.failed(busy), to: submission.origin))
+        }
+        slots[submission.key] = slot
+        proposer.add(submission)
+        beginBatch(proposer, slot, &context)
+    }
+
+    mutating func performed(_ call: CallID, _ result: RegisterTask.Result, _ context: inout Context) {
+        guard let slot = rounds[call.slot], let proposer = proposers[slot], let plan = proposer.round?.plan else { return }
+        switch result {
+        case .success(let change):
+            let counts = plan.view.standing.vouches(for: change, in: plan.partition, into: &context.effects)
+            proposer.ownAnswer = counts ? .same : .abstains
+            let step = proposer.coordination.performed(change.outcome, copy: change.copy)
+            guard case .send(let object, let positions) = step else { return apply(step, proposer, slot, &context) }
+            let exchange = Exchange(
+                key: proposer.key, object: object, hash: change.hash, fingerprint: plan.bootFingerprint,
+                generation: proposer.coordination.generation)
+            for position in positions {
+                let call = CallID(.puts, call.slot, position: position)
+                context.effects.append(.send(exchange, to: plan.node(at: position), call: call))
+            }
+            // Members may have been lost while the store was working.
+            failCalls(of: proposer, slot, &context)
+        case .failure(let refusal):
+            proposer.coordination.abandon()
+            guard refusal != .otherGeneration else { return apply(.retry(atOnce: false), proposer, slot, &context) }
+            let failure = RequestShard.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)
+            proposer.fail(into: &context.effects) { $0 == .notApplied ? failure : .storage("\(failure)", outcome: $0) }
+            beginBatch(proposer, slot, &context)
+        }
+    }
+
+    mutating func committed(_ call: CallID, _ failure: StorageFailure?, _ context: inout Context) {
+        guard let slot = rounds[call.slot], let proposer = proposers[slot], let own = proposer.coordination.round?.own
+        else { return }
+        let step = proposer.coordination.receive(failure == nil ? proposer.ownAnswer : .abstains, from: own)
+        apply(step, proposer, slot, &context)
+    }
+
+    mutating func answered(_ call: CallID, _ answer: ExchangeAnswer, _ context: inout Context) {
+        guard let slot = rounds[call.slot], let proposer = proposers[slot], let plan = proposer.round?.plan,
+            plan.map.replicas.contains(call.position)
+        else { return }
+        if answer == .differentView { context.disagreeing.append(plan.node(at: call.position)) }
+        apply(proposer.coordination.receive(answer, from: call.position), proposer, slot, &context)
+    }
+
+    /// Stops waiting for the replicas that can no longer be reached.
+    mutating func failCalls(_ context: inout Context) {
+        for slot in proposers.ids {
+            if let proposer = proposers[slot] { failCalls(of: proposer, slot, &context) }
+        }
+    }
+
+    mutating func expire(_ context: inout Context) {
+        while let slot = proposers.popAlarm(at: context.now), let proposer = proposers[slot] {
+            proposer.expire(at: context.now, into: &context.effects)
+            if !proposer.hasBatch {
+                beginBatch(proposer, slot, &context)
+            } else if let time = proposer.retryTime, time <= context.now {
+                prepare(proposer, slot, &context)
+            } else {
+                arm(proposer, slot)
+            }
+        }
+    }
+
+    // MARK: - Steps
+
+    private var busy: RequestFailure { .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds) }
+
+    private mutating func failCalls(of proposer: KeyProposer, _ slot: SlotID, _ context: inout Context) {
+        guard proposer.coordination.isAwaitingAnswers, let (round, plan) = proposer.round else { return }
+        for position in proposer.coordination.round?.outstanding ?? [] {
+            let node = plan.node(at: position)
+            if node != context.view.own, context.down.contains(node) || !context.view.isReachable(node) {
+                answered(CallID(.puts, round, position: position), .abstains, &context)
+            }
+        }
+    }
+
+    private mutating func apply(
+        _ step: AtomicCoordination.Step, _ proposer: KeyProposer, _ slot: SlotID, _ context: inout Context
+    ) {
+        switch step {
+        case .wait, .send:
+            break
+        case .waitBriefly:
+            guard proposer.retryTime == nil else { return }
+            let patience = configuration.fallbackDelay << min(proposer.failures, 8)
+            proposer.retryTime = context.now.advanced(byNanoseconds: patience)
+            arm(proposer, slot)
+        case .propose:
+            beginRound(proposer, slot, &context) { proposer.coordination.propose(proposer.entries, in: $0) }
+        case .retry(atOnce: true):
+            prepare(proposer, slot, &context)
+        case .retry(atOnce: false):
+            let longest = min(Self.pauses.lowerBound << min(proposer.failures, 8), Self.pauses.upperBound)
+            proposer.retryTime = context.now.advanced(byNanoseconds: 1 + Int64(generator.below(UInt64(longest))))
+            arm(proposer, slot)
+        case .chosen(let responses, let decision):
+            proposer.respond(with: responses, into: &context.effects)
+            if decision.renewsLead || decision.position.step > 0 {
+                leads.add(Leads.Lead(token: proposer.token.value, position: decision.position, end: proposer.leadEnd))
+            }
+            if decision.needsFold { store(.fold(decision.position), of: proposer, call: .ignored, &context) }
+            beginBatch(proposer, slot, &context)
+        case .giveUp:
+            let required = proposer.coordination.round?.requiredCount ?? 1
+            proposer.fail(into: &context.effects) { outcome in
+                outcome == .unknown ? .unavailable(required: required, available: 0, missing: [], outcome: outcome) : nil
+            }
+            beginBatch(proposer, slot, &context)
+        }
+    }
+
+    /// Begins the next batch, or forgets the key if there is none.
+    private mutating func beginBatch(_ proposer: KeyProposer, _ slot: SlotID, _ context: inout Context) {
+        guard proposer.beginBatch() else {
+            if let round = proposer.round { rounds.remove(round.slot) }
+            slots[proposer.key] = nil
+            proposers.remove(slot)
+            return
+        }
+        guard let lead = leads.take(proposer.token.value, at: context.now) else {
+            return prepare(proposer, slot, &context)
+        }
+        proposer.leadEnd = lead.end
+        let generation = context.view.generation
+        beginRound(proposer, slot, &context) { round in
+            proposer.coordination.propose(proposer.entries, after: lead.position, in: round, generation: generation)
+        }
+    }
+
+    private mutating func prepare(_ proposer: KeyProposer, _ slot: SlotID, _ context: inout Context) {
+        if proposer.coordination.round != nil { proposer.failures += 1 }
+        attemptCount += 1
+        proposer.leadEnd = context.now.advanced(byNanoseconds: Leads.duration)
+        let (bootID, attempt, generation) = (configuration.bootID, attemptCount, context.view.generation)
+        beginRound(proposer, slot, &context) { round in
+            proposer.coordination.prepare(in: round, bootID: bootID, attempt: attempt, generation: generation)
+        }
+    }
+
+    /// Begins a round under the current view, with the step that `begin` returns. Fails the batch if too few replicas
+    /// can be reached.
+    private mutating func beginRound(
+        _ proposer: KeyProposer, _ slot: SlotID, _ context: inout Context, _ begin: (Round) -> RegisterStep
+    ) {
+        if let round = proposer.round.take() { rounds.remove(round.slot) }
+        proposer.retryTime = nil
+        let plan = ReplicaPlan(view: context.view, token: proposer.token, down: context.down)
+        let round = Round(map: plan.map, own: plan.ownPosition)
+        // A node that has left may be stopped at any time, and takes its copies with it.
+        guard round.isPossible, context.view.ownIndex != nil, let roundSlot = rounds.insert(slot) else {
+            let missing = plan.members(at: plan.map.replicas - round.outstanding)
+            let busy = round.isPossible ? busy : nil
+            proposer.fail(into: &context.effects) { outcome in
+                (outcome == .notApplied ? busy : nil)
+                    ?? .unavailable(
+                        required: round.requiredCount, available: round.outstanding.count, missing: missing,
+                        outcome: outcome)
+            }
+            return beginBatch(proposer, slot, &context)
+        }
+        proposer.round = (roundSlot, plan)
+        store(begin(round), of: proposer, call: CallID(.puts, roundSlot), &context)
+        arm(proposer, slot)
+    }
+
+    private func store(_ step: RegisterStep, of proposer: KeyProposer, call: CallID, _ context: inout Context) {
+        let task = RegisterTask(
+            call: call, token: proposer.token.value, key: proposer.key, step: step,
+            generation: proposer.coordination.generation)
+        context.effects.append(.store(task))
+        context.stored.append(proposer.token)
+    }
+
+    private mutating func arm(_ proposer: KeyProposer, _ slot: SlotID) {
+        proposers.setAlarm(min(proposer.deadline, proposer.retryTime ?? .distantFuture), of: slot)
+    }
+}

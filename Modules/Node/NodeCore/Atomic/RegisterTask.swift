@@ -1,0 +1,36 @@
+import Causality
+import Consensus
+import StateMachines
+import Storage
+
+/// A step of an atomic operation for the store.
+package struct RegisterTask: Sendable {
+    package typealias Result = Swift.Result<RegisterChange<RegisterStep.Outcome>, StoreRefusal>
+
+    package let call: CallID
+    let token: UInt64
+    let key: ByteBuffer
+    let step: RegisterStep
+    /// The generation under which the copies in the step were read.
+    let generation: ReapGeneration
+
+    /// The approximate size of the task in memory, in bytes.
+    var byteCount: Int { 128 + key.readableBytes + step.incoming.encodedByteLimit }
+
+    /// Adds the step to the store's batch.
+    func perform(on store: ObjectStore, wall: UInt64, now: Instant) -> Result {
+        let (current, limits) = (store.reader.generation, store.limits)
+        return store.changeRegister(
+            token: token, key: key, merging: step.incoming, generation: generation, isOfClient: step.isOfClient,
+            wall: wall
+        ) { copy, actor in
+            step.perform(on: &copy, StoreContext(actor: actor, generation: current, limits: limits, wall: wall, now: now))
+        }
+    }
+}
+
+/// A recipient of the results of ``RegisterTask``s. Called by the thread that writes.
+package protocol RegisterClient: AnyObject, Sendable {
+    /// Handles ``AtomicEvent/performed(_:_:)`` or ``AtomicEvent/committed(_:_:)`` of some tasks.
+    func handle(_ events: [AtomicEvent])
+}

@@ -1,0 +1,51 @@
+import Causality
+import Consensus
+import Coordinator
+import PlantedBugs
+
+/// What a read needs in order to be in one order with atomic operations.
+///
+/// It returns a key with a register only if a quorum has voted for it. Otherwise it becomes an atomic operation.
+struct RegisterWatch {
+    /// Whether the read is one that has to be in that order: strict, and of a majority.
+    let isActive: Bool
+    /// The replicas whose copies are no evidence of a vote (`ReplicaResponse.unvouched`).
+    private var unvouched: PositionSet = []
+    /// Their copies, while other holders may answer in their place. One that has forgotten a register would otherwise
+    /// make a quorum with one that has missed it.
+    private var deferred: [(position: Int, copy: Object?)] = []
+    private var mayDefer: Bool
+
+    init(of request: GetRequest, needing requirement: QuorumRequirement, in map: ReplicaMap) {
+        isActive =
+            request.followsRegisters && !PlantedBug.unsettledReadIsAnswered.isPlanted
+            && requirement.holders >= QuorumRequirement.read(.quorum, primaries: nil, map: map).holders
+        mayDefer = isActive && (map.holders - map.reachable).isEmpty
+    }
+
+    /// Notes a copy that is no evidence. Returns whether it is deferred.
+    mutating func note(unvouched copy: Object?, from position: Int) -> Bool {
+        unvouched.insert(position)
+        if mayDefer { deferred.append((position, copy)) }
+        return mayDefer
+    }
+
+    /// Returns whether copies are deferred, although all other holders have answered.
+    func isWaitingInVain(for coordination: GetCoordination, in map: ReplicaMap) -> Bool {
+        !deferred.isEmpty && (map.holders - coordination.answered - unvouched).isEmpty
+    }
+
+    /// Returns the deferred copies, and defers no further ones.
+    mutating func release() -> [(position: Int, copy: Object?)] {
+        defer { (deferred, mayDefer) = ([], false) }
+        return deferred
+    }
+
+    /// Returns whether the result of a read cannot be returned at a time in milliseconds since 1970.
+    func needsProposer(for coordination: GetCoordination, in map: ReplicaMap, at wall: UInt64) -> Bool {
+        guard isActive, let result = coordination.result ?? coordination.merged, result.hasRegister else { return false }
+        if result.hasOnlyExpiredValues(at: wall), !PlantedBug.expiryIsNotVoted.isPlanted { return true }
+        let voters = coordination.replicas(having: result) - unvouched
+        return !result.hasVoted || !Round(map: map, own: nil).isQuorum(voters)
+    }
+}

@@ -1,0 +1,85 @@
+import Consensus
+import NIOCore
+import NodeCore
+import RPC
+import StateMachines
+import WireFormat
+
+/// What the atomic operations of a shard have for the store and for other shards, until the end of the batch.
+struct AtomicDriver {
+    var tasks: [RegisterTask] = []
+    private(set) var hasMail = false
+    /// All shards of the node, with the events for each. Empty before the start and after the stop.
+    private var shards: [(runner: ShardRunner, mail: [AtomicEvent])] = []
+    private(set) var control: ControlRunner?
+
+    var shardCount: Int { max(shards.count, 1) }
+
+    mutating func connect(to runners: [ShardRunner], control: ControlRunner) {
+        shards = runners.map { ($0, []) }
+        self.control = control
+    }
+
+    mutating func post(_ event: AtomicEvent, to shard: Int) {
+        guard shards.indices.contains(shard) else { return }
+        shards[shard].mail.append(event)
+        hasMail = true
+    }
+
+    /// Passes the events to their shards, with one switch of threads for each.
+    mutating func deliverMail() {
+        hasMail = false
+        for index in shards.indices where !shards[index].mail.isEmpty {
+            shards[index].runner.handle(shards[index].mail)
+            shards[index].mail = []
+        }
+    }
+}
+
+extension ShardRunner: RegisterClient {
+    /// Handles events from any thread, as one batch.
+    func handle(_ events: [AtomicEvent]) {
+        eventLoop.execute {
+            for event in events { self.handle(atomic: event) }
+            self.finishBatch()
+        }
+    }
+
+    /// Passes an event to the state machine, and carries out the effects.
+    func handle(atomic event: AtomicEvent) {
+        now = Clock.now()
+        machine.receive(event, at: now, into: &effects)
+        carryOutEffects()
+    }
+
+    func carryOutAtomicEffects() {
+        for effect in machine.takeAtomicEffects() {
+            switch effect {
+            case .submit(let submission):
+                atomics.post(.submitted(submission), to: submission.shard(of: atomics.shardCount))
+            case .respond(let response, let origin):
+                atomics.post(.responded(response, to: origin), to: origin.shard)
+            case .send(let exchange, let node, let call):
+                let outcome = peers?.send(to: node, kind: .consensus, requestID: call.rawValue) {
+                    exchange.encode(into: &$0)
+                }
+                if outcome != .queued { machine.receive(AtomicEvent.answered(call, .abstains), at: now, into: &effects) }
+            case .answer(let answer, let caller):
+                guard case .connection(let id, let requestID) = caller, let connection = inbound[id] else { continue }
+                if connection.reply(kind: .consensus, requestID: requestID, { buffer, _ in answer.encode(into: &buffer) }) {
+                    flushLater(connection)
+                }
+            case .store(let task):
+                atomics.tasks.append(task)
+            case .storeHasForgotten(let count):
+                atomics.control?.storeHasForgotten(count)
+            }
+        }
+    }
+
+    func submitRegisterTasks() {
+        let tasks = atomics.tasks
+        atomics.tasks = []
+        for rejection in storage.submit(tasks, from: self) { handle(atomic: rejection) }
+    }
+}

@@ -1,0 +1,124 @@
+import Causality
+import Coordinator
+import PlantedBugs
+import StateMachines
+
+/// What a proposer needs to turn a batch into a vote. Its store does that in one operation, so that no plain write of
+/// this node comes in between.
+package struct Proposal: Sendable {
+    /// An operation of the batch.
+    package struct Entry: Sendable {
+        let operation: AtomicOperation
+        /// The last instant at which it may run: its deadline, or the end of its lease. `nil` if it has its response.
+        let latest: Instant?
+
+        package init(_ operation: AtomicOperation, latest: Instant?) {
+            self.operation = operation
+            self.latest = latest
+        }
+    }
+
+    /// What has become of a proposal.
+    package enum Outcome: Sendable {
+        /// The copy has the vote.
+        case cast(Attempt)
+        /// The copy has a higher promise, or has changed since the proposer's last vote. Nothing was done.
+        case outdated
+        /// An earlier attempt may or may not have taken effect, so the batch must not run again.
+        case untraceable
+    }
+
+    let position: Vote.Position
+    /// The merged answers of the first round; empty if that was skipped.
+    package let answers: Object
+    /// The least timestamp of a write.
+    let floor: HybridTimestamp
+    let entries: [Entry]
+    /// The earlier attempts of this batch that have written.
+    let attempts: [Attempt]
+    /// The generation in which the first of them has begun.
+    let firstGeneration: ReapGeneration
+
+    /// Casts the vote in the proposer's copy, into which the ``answers`` are merged.
+    package func cast(in copy: inout Object, _ store: StoreContext) -> Outcome {
+        var vote = copy.vote
+        guard copy.promise == position.ballot, vote.position < position else { return .outdated }
+        let isPrepared = position.step == 0
+        if !isPrepared {
+            let last = Vote.Position(position.ballot, step: position.step - 1)
+            guard vote.position == last, copy.siblings.count == 1, copy.siblings.first?.dot == vote.sibling?.dot else {
+                return .outdated
+            }
+        }
+        var attempt: Attempt
+        switch PlantedBug.retryRunsAgain.isPlanted ? .none : trace(in: copy, generation: store.generation) {
+        case .unclear:
+            return .untraceable
+        case .inLineage(let earlier):
+            attempt = earlier
+            attempt.isPrepared = true
+        case .none:
+            var evaluation = Evaluation(
+                of: copy, as: store.actor, timestamp: timestamp(after: copy, wall: store.wall), wall: store.wall,
+                limits: store.limits)
+            if !PlantedBug.expiryIsNotVoted.isPlanted { evaluation.buryExpiredValues() }
+            let responses = entries.map { entry in
+                entry.latest.flatMap { store.now <= $0 ? evaluation.apply(entry.operation) : nil }
+            }
+            if evaluation.hasWritten { vote.advance(to: evaluation.object) }
+            attempt = Attempt(
+                responses: responses, dot: evaluation.hasWritten ? vote.sibling?.dot : nil,
+                seen: evaluation.object.context, actor: store.actor, isPrepared: isPrepared)
+        }
+        vote.position = position
+        copy.cast(vote)
+        return .cast(attempt)
+    }
+
+    private enum Trace {
+        /// No earlier attempt is part of the vote, and none can be chosen once this one is.
+        case none
+        /// The vote is that of this attempt, or was computed from it.
+        case inLineage(Attempt)
+        case unclear
+    }
+
+    private func trace(in copy: Object, generation: ReapGeneration) -> Trace {
+        guard !attempts.isEmpty else { return .none }
+        // After two generations, its trace may have been reaped.
+        guard generation.overlaps(firstGeneration) else { return .unclear }
+        let lineage = copy.vote.lineage
+        if let attempt = attempts.last(where: { $0.dot.map(lineage.contains) == true }) {
+            return attempt.hasMissedNothing(of: copy) ? .inLineage(attempt) : .unclear
+        }
+        return attempts.contains { $0.dot.map(copy.context.contains) == true } ? .unclear : .none
+    }
+
+    /// A write sits directly behind the one that it was computed from, so that it hides no concurrent plain write.
+    private func timestamp(after copy: Object, wall: UInt64) -> HybridTimestamp {
+        if PlantedBug.atomicWriteIsStampedAnew.isPlanted { return HybridTimestamp(milliseconds: wall, counter: .max) }
+        return copy.siblings.reduce(floor) { max($0, $1.timestamp) }
+    }
+}
+
+/// What a proposer remembers of a vote that it has cast.
+package struct Attempt: Sendable {
+    /// The response to each operation if the vote is chosen; `nil` for those that were too late.
+    let responses: [Response?]
+    /// The last write of the batch, if it has written.
+    let dot: Dot?
+    /// The writes that the batch has seen or made.
+    let seen: CausalContext
+    let actor: ActorID
+    /// Whether a quorum was read before the batch ran.
+    var isPrepared: Bool
+
+    /// Returns whether a copy has no plain write that may have ended before the batch began, and that it has not seen.
+    /// Those of the proposer's own actor went through the same store, so they began later.
+    func hasMissedNothing(of copy: Object) -> Bool {
+        if isPrepared || PlantedBug.leaderIgnoresPlainWrites.isPlanted { return true }
+        let known = copy.plain.context
+        let foreign = VersionVector(known.vector.entries.filter { $0.actor != actor })
+        return seen.vector.dominates(foreign) && known.cloud.allSatisfy { $0.actor == actor || seen.contains($0) }
+    }
+}

@@ -1,0 +1,131 @@
+import Causality
+import Coordinator
+import StateMachines
+
+// An atomic operation. Bytes and media types have a length prefix.
+//
+//     flags        bit 0: each sibling counts; 1: return the old value
+//     condition    1 byte: 0 always, 1 absent, 2 present, 3 equals and the bytes, 4 unchanged and a context
+//     change       1 byte: 0 none, 1 set with expiry, media type and bytes, 2 delete, 3 expire with expiry,
+//                  4 increment with 8 bytes, 5 append with bytes
+//
+// An expiry is 1 byte: 0 never, 1 at, 2 after, 3 that of the old value. 1 and 2 have milliseconds in 8 bytes, not 0.
+
+extension AtomicOperation {
+    var encodedByteLimit: Int {
+        var count = 12
+        switch condition {
+        case .always, .absent, .present: break
+        case .equals(let bytes): count += ByteBuffer.prefixedByteLimit(bytes.readableBytes)
+        case .unchanged(let context): count += context.encodedByteLimit
+        }
+        switch change {
+        case .none, .delete, .expire, .increment: break
+        case .set(let bytes, let type, _):
+            count += ByteBuffer.prefixedByteLimit(bytes.readableBytes) + ByteBuffer.prefixedByteLimit(type.utf8.count)
+        case .append(let bytes): count += ByteBuffer.prefixedByteLimit(bytes.readableBytes)
+        }
+        return count
+    }
+
+    func encode(into writer: inout FieldWriter) {
+        writer.writeByte((siblings == .all ? 1 : 0) | (returnsOldValue ? 2 : 0))
+        switch condition {
+        case .always: writer.writeByte(0)
+        case .absent: writer.writeByte(1)
+        case .present: writer.writeByte(2)
+        case .equals(let bytes):
+            writer.writeByte(3)
+            writer.writePrefixed(bytes)
+        case .unchanged(let context):
+            writer.writeByte(4)
+            context.encode(into: &writer)
+        }
+        switch change {
+        case .none: writer.writeByte(0)
+        case .set(let bytes, let contentType, let expiry):
+            writer.writeByte(1)
+            writer.writeExpiry(expiry)
+            writer.writePrefixed(contentType)
+            writer.writePrefixed(bytes)
+        case .delete: writer.writeByte(2)
+        case .expire(let expiry):
+            writer.writeByte(3)
+            writer.writeExpiry(expiry)
+        case .increment(let amount):
+            writer.writeByte(4)
+            writer.writeInteger(amount)
+        case .append(let bytes):
+            writer.writeByte(5)
+            writer.writePrefixed(bytes)
+        }
+    }
+
+    convenience init(decoding reader: inout FieldReader) throws(DecodingFailure) {
+        let flags = try reader.decodeInteger(as: UInt8.self, "atomic operation")
+        guard flags < 4 else { throw .invalid("atomic operation") }
+        let condition = try reader.decodeCondition()
+        self.init(
+            try reader.decodeChange(), if: condition, siblings: flags & 1 != 0 ? .all : .latest,
+            returnsOldValue: flags & 2 != 0)
+    }
+}
+
+extension FieldWriter {
+    fileprivate mutating func writeByte(_ byte: UInt8) {
+        writeInteger(byte)
+    }
+
+    fileprivate mutating func writeExpiry(_ expiry: Expiry?) {
+        switch expiry {
+        case .never: writeByte(0)
+        case .at(let milliseconds):
+            writeByte(1)
+            writeInteger(milliseconds)
+        case .after(let milliseconds):
+            writeByte(2)
+            writeInteger(milliseconds)
+        case nil: writeByte(3)
+        }
+    }
+}
+
+extension FieldReader {
+    fileprivate mutating func decodeCondition() throws(DecodingFailure) -> AtomicOperation.Condition {
+        switch try decodeInteger(as: UInt8.self, "condition") {
+        case 0: return .always
+        case 1: return .absent
+        case 2: return .present
+        case 3: return .equals(try decodePrefixed(limit: .max, "expected value"))
+        case 4: return .unchanged(since: try CausalContext(decoding: &self, limits: .client))
+        default: throw .invalid("condition")
+        }
+    }
+
+    fileprivate mutating func decodeChange() throws(DecodingFailure) -> AtomicOperation.Change {
+        switch try decodeInteger(as: UInt8.self, "change") {
+        case 0: return .none
+        case 1:
+            let expiry = try decodeExpiry()
+            let contentType = try decodePrefixedString(limit: CausalityLimits.contentTypeBytes, "content type")
+            return .set(try decodePrefixed(limit: .max, "value"), contentType: contentType, expiry)
+        case 2: return .delete
+        case 3:
+            guard let expiry = try decodeExpiry() else { throw .invalid("expiry") }
+            return .expire(expiry)
+        case 4: return .increment(try decodeInteger("increment"))
+        case 5: return .append(try decodePrefixed(limit: .max, "value"))
+        default: throw .invalid("change")
+        }
+    }
+
+    private mutating func decodeExpiry() throws(DecodingFailure) -> Expiry? {
+        switch try decodeInteger(as: UInt8.self, "expiry") {
+        case 0: return .never
+        case 1: return .at(milliseconds: try decodeTime("expiry"))
+        case 2: return .after(milliseconds: try decodeTime("time to live"))
+        case 3: return nil
+        default: throw .invalid("expiry")
+        }
+    }
+}
