@@ -21,7 +21,7 @@ func survey(_ generation: UInt64, _ condition: StoreSurvey.Condition = .sound) -
 }
 
 @Suite struct ReapRoundTests {
-    /// The steps of a round without faults: survey, confirm, measure, four advances, drop.
+    /// The steps of a round without faults: survey, confirm, measure, four advances, confirm again, drop.
     private static let polls = [0, 2, 3, 4, 5, 6]
 
     /// Runs a round among members of generation 10. `change` can alter the answer of one member in one step.
@@ -87,6 +87,31 @@ func survey(_ generation: UInt64, _ condition: StoreSurvey.Condition = .sound) -
         let use = surveyed { $0.used.insert(PartitionID(index: 0)) }
         #expect(run(step: step, use) == ([entries[1]], 14, [nodes[3]]))
         #expect(run(step: step, at: 2, use).dropped == entries)
+    }
+
+    @Test(arguments: 0..<3)
+    func `a key that has changed while the generations advanced is not dropped anywhere`(owner: Int) {
+        #expect(run(step: 7, at: owner) { $0 = .unconfirmed([1]) } == ([entries[0]], 14, [nodes[owner]]))
+        #expect(run(step: 7, at: owner) { $0 = nil } == ([], 14, [nodes[owner]]))
+    }
+
+    @Test(arguments: [(1, 7), (2, 8), (20, 12)])
+    func `short generations do not make a round shorter than seven seconds`(period: Int, seconds: Int) {
+        var round = ReapRound(
+            entries, view: view, highest: .first, configuration: ReapConfiguration(period: .seconds(period)))
+        var waited = Duration.zero
+        while !round.isOver {
+            waited += round.delay
+            round.handle(
+                round.requests.map { node, request in
+                    switch request {
+                    case .poll(let next, _): (node, .surveyed(survey(next.number)))
+                    case .confirm: (node, .unconfirmed([]))
+                    case .drop: (node, .dropped)
+                    }
+                })
+        }
+        #expect(waited == .seconds(seconds) && round.reapedCount == 2)
     }
 
     @Test(arguments: 0..<3)

@@ -1,3 +1,4 @@
+import Consensus
 import Coordinator
 import Gossip
 import ReplicaHandoff
@@ -55,6 +56,8 @@ extension HandoffResponse: Message {
 }
 
 extension Request: Message {}
+extension Exchange: Message {}
+extension ExchangeAnswer: Message {}
 extension ReplicaRequest: Message {}
 extension HandoffRequest: Message {
     func encodePlain(into buffer: inout ByteBuffer) {

@@ -90,7 +90,7 @@ extension RequestShard {
             let forward = ForwardWork(put: put, plan: work.plan, current: work.own, tried: work.rejectedBy, refusal: failure)
             coordinateElsewhere(forward, at: now, into: &effects)
         case let response?:
-            latencies.record(since: put.began, at: now, into: &effects)
+            load.countRequest(at: now, into: &effects)
             reply(response, to: put, at: now, into: &effects)
         }
     }

@@ -1,0 +1,54 @@
+import Causality
+import Consensus
+import Coordinator
+import ReplicaHandoff
+import Ring
+import StateMachines
+import Testing
+import WireFormat
+
+@Suite struct AtomicMessageTests {
+    private static let (key, value) = (ByteBuffer(string: "k"), ByteBuffer(string: "v"))
+    private static let promise = Object(promising: Ballot(generation: .first, round: 1, bootID: 2, attempt: 3))
+    private static let promiseBytes = "02 0100 0001000000000000000203 0000000000000000000000 00 0100 00"
+
+    private func expect<Subject: Message>(_ message: Subject, _ golden: String...) throws {
+        #expect(encoded(message.encode) == bytes(golden.joined()))
+        #expect(try message.comesBack() && message.withstandsDamage(seed: 1, rounds: 200))
+    }
+
+    @Test func `operations`() throws {
+        let operations: [(AtomicOperation, String)] = [
+            (AtomicOperation(.none), "00 00 00"),
+            (AtomicOperation(.delete, if: .equals(Self.value), returnsOldValue: true), "02 03 0176 02"),
+            (AtomicOperation(.set(Self.value, contentType: "t", nil), if: .present), "00 02 01 03 0174 0176"),
+            (AtomicOperation(.set(Self.value, contentType: "", .never), if: .absent), "00 01 01 00 00 0176"),
+            (AtomicOperation(.expire(.at(milliseconds: 9))), "00 00 03 01 0000000000000009"),
+            (AtomicOperation(.expire(.after(milliseconds: 9))), "00 00 03 02 0000000000000009"),
+            (AtomicOperation(.increment(-1), siblings: .all), "01 00 04 ffffffffffffffff"),
+            (AtomicOperation(.append(Self.value), if: .unchanged(since: CausalContext())), "00 04 00 05 0176"),
+        ]
+        for (operation, golden) in operations {
+            try expect(Request.put(PutRequest(key: Self.key, atomic: operation)), "02 00 016b 80", golden)
+        }
+    }
+
+    @Test func `exchanges and their answers`() throws {
+        try expect(
+            Exchange(key: Self.key, object: Self.promise, hash: 5, fingerprint: 4, generation: ReapGeneration(6)),
+            "0000000000000004 0000000000000005 06 016b", Self.promiseBytes)
+        try expect(ExchangeAnswer.same, "01")
+        try expect(ExchangeAnswer.copy(Self.promise), "02", Self.promiseBytes)
+        try expect(ExchangeAnswer.differentView, "03")
+        try expect(ExchangeAnswer.abstains, "04")
+    }
+
+    @Test func `a survey tells a node that catches up more than an earlier release`() throws {
+        let plain = StoreSurvey(generation: .first, condition: .sound, incidents: 0, sequence: 0, used: .none(of: 8))
+        var survey = plain
+        (survey.hasRegisters, survey.adoptedEpoch) = (true, RingEpoch(measure: 1, digest: 2))
+        let response = HandoffResponse.inspected(.surveyed(survey))
+        #expect(try response.comesBack())
+        #expect(try HandoffResponse.inspected(.surveyed(plain)).isRead(from: encoded(response.encodePlain)))
+    }
+}
