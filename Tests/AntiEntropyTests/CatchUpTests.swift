@@ -75,7 +75,9 @@ private final class Starter {
             let peer = Int(node.low)
             sent.append((query, peer))
             willAnswer(peer)
-            guard case .inspected(var report) = owners.perform(.inspect(query), at: peer) else { return .failed(ticket) }
+            guard case .inspected(var report) = owners.perform(.inspect(query), at: peer) else {
+                return .failed(ticket)
+            }
             if case .surveyed(var survey) = report {
                 survey.adoptedEpoch = behind.contains(peer) ? RingEpoch(measure: 1, digest: 1) : .zero
                 report = .surveyed(survey)
@@ -97,7 +99,8 @@ private final class Starter {
         node.owners.write(0..<5, at: 1)
         node.show()
         #expect(node.isCaughtUp && node.machine.nextDeadline == nil && !node.owners.areAlike)
-        #expect(node.sent.map(\.to).sorted() == [1, 1, 2, 2] && node.sent.allSatisfy { $0.query == .survey(since: .max) })
+        #expect(
+            node.sent.map(\.to).sorted() == [1, 1, 2, 2] && node.sent.allSatisfy { $0.query == .survey(since: .max) })
     }
 
     @Test(arguments: [1, 2])

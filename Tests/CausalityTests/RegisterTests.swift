@@ -129,7 +129,9 @@ private func copies(seed: UInt64) -> [Object] {
         copy.vote("v", in: Ballot(generation: ReapGeneration(3), round: 4, bootID: 5, attempt: 6), as: actor("a"))
         let ballot: [UInt8] = [3, 4, 0, 0, 0, 0, 0, 0, 0, 5, 6]
         let node: [UInt8] = [0, 0, 0, 0, 0, 0, 0, 0x61, 0, 0, 0, 0, 0, 0, 0, 0]
-        let parts: [[UInt8]] = [[2, 1, 0], ballot, ballot, [0], Array(buffer: copy.visible.encoded), [1], node, [1, 1]]
+        let parts: [[UInt8]] = [
+            [2, 1, 0], ballot, ballot, [0], Array(buffer: copy.visible.encoded), [1], node, [1, 1],
+        ]
         #expect(Array(buffer: copy.encoded) == parts.flatMap { $0 })
     }
 

@@ -81,7 +81,8 @@ import Testing
     @Test func `the next batch skips the first round, unless the copy has changed`() {
         let first = increment(at: 0, with: 1)
         let second = increment(at: 0).follow(first, reaching: 2)
-        #expect(second.outcome == ["wrote 2"] && first.decision?.renewsLead == true && second.decision?.renewsLead == false)
+        #expect(
+            second.outcome == ["wrote 2"] && first.decision?.renewsLead == true && second.decision?.renewsLead == false)
         replicas.put("7", at: 0)
         #expect(increment(at: 0).follow(second, reaching: 1).step == .retry(atOnce: true))
     }
@@ -112,7 +113,8 @@ import Testing
 
     @Test func `while members change, a quorum leaves out at most one of all owners and holders`() {
         let pulling = ReplicaMap(owners: [0, 1, 2], holders: [0, 1, 3], fallbacks: [4], reachable: [0, 1, 2, 3, 4])
-        let claimed = ReplicaMap(owners: [0, 1, 2], holders: [0, 1, 2, 3], fallbacks: [4], reachable: [0, 1, 2, 3, 4])
+        let claimed = ReplicaMap(
+            owners: [0, 1, 2], holders: [0, 1, 2, 3], fallbacks: [4], reachable: [0, 1, 2, 3, 4])
         for round in [Round(map: pulling, own: 4), Round(map: claimed, own: 4)] {
             #expect(round.own == nil)
             for bits in 0..<UInt64(32) {

@@ -15,7 +15,8 @@ import Testing
                 .value(ByteBuffer(string: value), contentType: "text/plain"), expiry: expiry,
                 timestamp: HybridTimestamp(milliseconds: UInt64(index)), seeing: .seen(CausalContext()), as: actor(9))
         }
-        return Evaluation(of: object, as: actor(1), timestamp: .zero, wall: Self.wall, limits: SiblingLimits(valueBytes: 24))
+        return Evaluation(
+            of: object, as: actor(1), timestamp: .zero, wall: Self.wall, limits: SiblingLimits(valueBytes: 24))
     }
 
     private func set(_ text: String, _ expiry: Expiry? = .never) -> AtomicOperation.Change {
@@ -40,7 +41,8 @@ import Testing
     @Test func `an overflow and a value beyond the limit change nothing`() {
         var evaluation = evaluation(of: ["9223372036854775807"])
         #expect(describe(evaluation.apply(AtomicOperation(.increment(1)))) == "increment or decrement would overflow")
-        #expect(evaluation.apply(AtomicOperation(.append(ByteBuffer(string: "123456")))) == .failed(.tooLarge(limit: 24)))
+        #expect(
+            evaluation.apply(AtomicOperation(.append(ByteBuffer(string: "123456")))) == .failed(.tooLarge(limit: 24)))
         #expect(!evaluation.hasWritten)
     }
 
@@ -48,8 +50,11 @@ import Testing
         var evaluation = evaluation(of: ["1"], expiry: 2000)
         #expect(describe(evaluation.apply(AtomicOperation(.append(ByteBuffer(string: "0"))))) == "wrote 2")
         _ = evaluation.apply(AtomicOperation(.increment(1)))
-        #expect(evaluation.object.siblings.map(\.content) == [.value(ByteBuffer(string: "11"), contentType: "text/plain")])
-        let changes = [set("a", nil), .expire(.after(milliseconds: 5)), .expire(.never), set("b", .at(milliseconds: 1001))]
+        #expect(
+            evaluation.object.siblings.map(\.content) == [.value(ByteBuffer(string: "11"), contentType: "text/plain")])
+        let changes = [
+            set("a", nil), .expire(.after(milliseconds: 5)), .expire(.never), set("b", .at(milliseconds: 1001)),
+        ]
         let expiries = changes.map { change in
             _ = evaluation.apply(AtomicOperation(change))
             return evaluation.object.siblings[0].expiry
@@ -81,12 +86,14 @@ import Testing
         var evaluation = evaluation(of: [])
         let add = AtomicOperation(set("a"), if: .absent, returnsOldValue: true)
         let take = AtomicOperation(.delete, returnsOldValue: true)
-        #expect([add, add, take, take].map { describe(evaluation.apply($0)) } == ["wrote", "found a", "wrote a", "absent"])
+        #expect(
+            [add, add, take, take].map { describe(evaluation.apply($0)) } == ["wrote", "found a", "wrote a", "absent"])
     }
 
     @Test func `concurrent values are the last one, or a reason to refuse`() {
         var evaluation = evaluation(of: ["1", "5"])
-        #expect(describe(evaluation.apply(AtomicOperation(.increment(1), siblings: .all))).contains("concurrent values"))
+        #expect(
+            describe(evaluation.apply(AtomicOperation(.increment(1), siblings: .all))).contains("concurrent values"))
         #expect(describe(evaluation.apply(AtomicOperation(.none))) == "found 1 5")
         #expect(describe(evaluation.apply(AtomicOperation(.increment(1)))) == "wrote 6")
         #expect(texts(of: evaluation.object) == ["6"])

@@ -82,7 +82,8 @@ final class Batch {
     @discardableResult
     func prepare(reaching peers: Int...) -> Batch {
         replicas.serial += 1
-        let first = coordination.prepare(in: round, bootID: 1, attempt: replicas.serial, generation: replicas.generation)
+        let first = coordination.prepare(
+            in: round, bootID: 1, attempt: replicas.serial, generation: replicas.generation)
         return run(first, reaching: peers)
     }
 
@@ -94,7 +95,8 @@ final class Batch {
     @discardableResult
     func follow(_ earlier: Batch, reaching peers: Int...) -> Batch {
         guard let lead = earlier.decision?.position else { return self }
-        return run(coordination.propose(entries, after: lead, in: round, generation: replicas.generation), reaching: peers)
+        return run(
+            coordination.propose(entries, after: lead, in: round, generation: replicas.generation), reaching: peers)
     }
 
     private func run(_ first: RegisterStep, reaching peers: [Int]) -> Batch {

@@ -65,7 +65,8 @@ package struct CatchUp: Sendable {
     }
 
     /// Handles a view, or a result. It does nothing until all members have atomic operations.
-    package mutating func receive(_ event: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>) {
+    package mutating func receive(_ event: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>)
+    {
         switch event {
         case .viewChanged(let next):
             view = next
@@ -144,7 +145,8 @@ package struct CatchUp: Sendable {
         case .resting:
             let ticket = tickets.next()
             holders[index].phase = .asking(ticket, until: now.advanced(by: configuration.requestTimeout))
-            effects.emit(.send(CopyQuery.survey(since: .max).request(under: view.epoch), to: holders[index].node, ticket))
+            effects.emit(
+                .send(CopyQuery.survey(since: .max).request(under: view.epoch), to: holders[index].node, ticket))
         case .asking:
             fail(index, at: now)
         case .comparing(var comparison):
@@ -169,7 +171,9 @@ package struct CatchUp: Sendable {
             holders[index].note(merged: comparison.partitions, at: now)
             return review(at: now)
         }
-        guard case .surveyed(let survey) = CopyQuery.result(in: result)?.reply.answer else { return fail(index, at: now) }
+        guard case .surveyed(let survey) = CopyQuery.result(in: result)?.reply.answer else {
+            return fail(index, at: now)
+        }
         if !holder.knowsThisStart {
             guard survey.adoptedEpoch == view.epoch else {
                 effects.emit(.exchangeNeeded(with: holder.node))

@@ -43,7 +43,8 @@ struct Comparison: Sendable {
         self.space = space
         began = now
         phase = .ready(at: now)
-        search = DifferenceSearch(partitions, in: space, configuration: configuration, seed: seed, settles: !isCatchingUp)
+        search = DifferenceSearch(
+            partitions, in: space, configuration: configuration, seed: seed, settles: !isCatchingUp)
     }
 
     /// Whether the next step moves objects, and so is subject to the limit of the rate.

@@ -62,7 +62,10 @@ struct DifferenceSearch: Sendable {
     /// The token at which the listing of the group continues, if there is one.
     private var nextPage: UInt64?
 
-    init(_ partitions: PartitionSet, in space: TokenSpace, configuration: RepairConfiguration, seed: UInt64, settles: Bool = true) {
+    init(
+        _ partitions: PartitionSet, in space: TokenSpace, configuration: RepairConfiguration, seed: UInt64,
+        settles: Bool = true
+    ) {
         self.settles = settles
         self.configuration = configuration
         self.space = space

@@ -64,7 +64,8 @@ package enum RegisterStep: Sendable {
             return .done
         case .promise(let highest, let bootID, let attempt, let generation):
             let generation = PlantedBug.ballotIgnoresGeneration.isPlanted ? .first : generation
-            copy.merge(Object(promising: max(highest, copy.promise).next(in: generation, bootID: bootID, attempt: attempt)))
+            copy.merge(
+                Object(promising: max(highest, copy.promise).next(in: generation, bootID: bootID, attempt: attempt)))
             return .promised(wall: store.wall)
         case .propose(let proposal):
             return .proposed(proposal.cast(in: &copy, store))

@@ -61,7 +61,9 @@ struct Proposers {
     }
 
     mutating func performed(_ call: CallID, _ result: RegisterTask.Result, _ context: inout Context) {
-        guard let slot = rounds[call.slot], let proposer = proposers[slot], let plan = proposer.round?.plan else { return }
+        guard let slot = rounds[call.slot], let proposer = proposers[slot], let plan = proposer.round?.plan else {
+            return
+        }
         switch result {
         case .success(let change):
             let counts = plan.view.standing.vouches(for: change, in: plan.partition, into: &context.effects)
@@ -164,7 +166,8 @@ struct Proposers {
         case .giveUp:
             let required = proposer.coordination.round?.requiredCount ?? 1
             proposer.fail(into: &context.effects) { outcome in
-                outcome == .unknown ? .unavailable(required: required, available: 0, missing: [], outcome: outcome) : nil
+                outcome == .unknown
+                    ? .unavailable(required: required, available: 0, missing: [], outcome: outcome) : nil
             }
             beginBatch(proposer, slot, &context)
         }

@@ -24,7 +24,8 @@ package struct RegisterTask: Sendable {
             token: token, key: key, merging: step.incoming, generation: generation, isOfClient: step.isOfClient,
             wall: wall
         ) { copy, actor in
-            step.perform(on: &copy, StoreContext(actor: actor, generation: current, limits: limits, wall: wall, now: now))
+            step.perform(
+                on: &copy, StoreContext(actor: actor, generation: current, limits: limits, wall: wall, now: now))
         }
     }
 }

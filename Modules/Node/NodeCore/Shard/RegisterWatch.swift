@@ -43,7 +43,9 @@ struct RegisterWatch {
 
     /// Returns whether the result of a read cannot be returned at a time in milliseconds since 1970.
     func needsProposer(for coordination: GetCoordination, in map: ReplicaMap, at wall: UInt64) -> Bool {
-        guard isActive, let result = coordination.result ?? coordination.merged, result.hasRegister else { return false }
+        guard isActive, let result = coordination.result ?? coordination.merged, result.hasRegister else {
+            return false
+        }
         if result.hasOnlyExpiredValues(at: wall), !PlantedBug.expiryIsNotVoted.isPlanted { return true }
         let voters = coordination.replicas(having: result) - unvouched
         return !result.hasVoted || !Round(map: map, own: nil).isQuorum(voters)

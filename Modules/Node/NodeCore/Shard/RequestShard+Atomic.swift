@@ -17,7 +17,8 @@ struct SubmittedWork {
 /// Where atomic operations leave the way of a write, and where their responses join it again.
 extension RequestShard {
     /// Handles an event of atomic operations. Its effects are in `effects` and in ``atomicEffects``.
-    package mutating func receive(_ event: AtomicEvent, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    package mutating func receive(atomic event: AtomicEvent, at now: Instant, into effects: inout Effects<ShardEffect>)
+    {
         switch event {
         case .responded(let response, let origin):
             if let work = submitted.remove(origin.slot) { finish(work, with: response, at: now, into: &effects) }
@@ -68,7 +69,8 @@ extension RequestShard {
         let put = work.put
         if let failure = view.refusalOfAtomicOperations { return fail(failure, put, at: now, into: &effects) }
         guard let slot = submitted.insert(work) else {
-            return fail(.busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), put, at: now, into: &effects)
+            return fail(
+                .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), put, at: now, into: &effects)
         }
         let submission = Submission(
             key: put.request.key, token: put.token.value, operation: operation, latest: put.latest,
@@ -87,7 +89,8 @@ extension RequestShard {
             let required = requiredCount(of: put.request, work.plan)
             fail(.timeout(required: required, available: 0, outcome: .notApplied), put, at: now, into: &effects)
         case .failed(let failure) where failure.isOfCoordinator && !put.isFromPeer:
-            let forward = ForwardWork(put: put, plan: work.plan, current: work.own, tried: work.rejectedBy, refusal: failure)
+            let forward = ForwardWork(
+                put: put, plan: work.plan, current: work.own, tried: work.rejectedBy, refusal: failure)
             coordinateElsewhere(forward, at: now, into: &effects)
         case let response?:
             load.countRequest(at: now, into: &effects)

@@ -30,7 +30,8 @@ extension RequestShard {
         let work = GetWork(
             request: request, recipient: recipient, token: token, began: began, deadline: deadline,
             generation: view.generation, plan: plan,
-            coordination: coordination, registers: RegisterWatch(of: request, needing: requirement, in: plan.map), fallbackTime: fallbackTime, alarm: canHedge ? .hedge : .fallback)
+            coordination: coordination, registers: RegisterWatch(of: request, needing: requirement, in: plan.map),
+            fallbackTime: fallbackTime, alarm: canHedge ? .hedge : .fallback)
         guard let slot = gets.insert(work, alarm: alarmTime) else {
             fail(
                 .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), recipient, at: now,
@@ -149,8 +150,8 @@ extension RequestShard {
     private mutating func releaseDeferredCopies(
         of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        for (position, copy) in gets.change(slot, { $0.registers.release() }) ?? [] {
-            replicaSentCopy(CallID(.gets, slot, position: position), copy, at: now, into: &effects)
+        for deferred in gets.change(slot, { $0.registers.release() }) ?? [] {
+            replicaSentCopy(CallID(.gets, slot, position: deferred.position), deferred.copy, at: now, into: &effects)
         }
     }
 

@@ -80,7 +80,9 @@ extension RequestShard {
     private func response(for outcome: PutOutcome, of work: PutWork) -> Response {
         switch outcome {
         case .written:
-            work.local.made.map { .written(dot: $0.dot, object: work.put.request.returnsObject ? $0.object.visible : nil) }
+            work.local.made.map {
+                .written(dot: $0.dot, object: work.put.request.returnsObject ? $0.object.visible : nil)
+            }
                 ?? .failed(.storage("the write has no dot", outcome: .unknown))
         case .unavailable(let required, let available, let outcome):
             // If one acknowledgement is enough, the cause is this node's disk rather than a missing member.

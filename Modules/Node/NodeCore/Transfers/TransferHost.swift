@@ -67,7 +67,8 @@ final class TransferHost {
     var nextDeadline: Instant? {
         inbound.nextDeadline.orEarlier(hints.nextDeadline).orEarlier(outbound.nextDeadline)
             .orEarlier(repair.nextDeadline).orEarlier(scrub.nextDeadline).orEarlier(reaper.nextDeadline).orEarlier(
-                generations.nextDeadline).orEarlier(catchUp.nextDeadline)
+                generations.nextDeadline
+            ).orEarlier(catchUp.nextDeadline)
     }
 
     /// How far this node's copies count as votes.

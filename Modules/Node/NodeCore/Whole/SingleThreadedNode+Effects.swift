@@ -23,7 +23,8 @@ extension SingleThreadedNode {
         case .respond(let response, let origin):
             inbox.emit(.atomic(origin.shard, .responded(response, to: origin)))
         case .send(let exchange, let node, let call):
-            effects.emit(.ask(question(.consensus, call.rawValue) { exchange.encode(into: &$0) }, of: node, lane: index))
+            effects.emit(
+                .ask(question(.consensus, call.rawValue) { exchange.encode(into: &$0) }, of: node, lane: index))
         case .answer(let reply, .connection(let connection, let requestID)):
             answer(.consensus, .reply, requestID, over: connection, into: &effects) { reply.encode(into: &$0) }
         case .answer(_, .client):

@@ -361,7 +361,7 @@ public final class SingleThreadedNode: StateMachine {
             shards[index].receive(event, at: now, into: &shardEffects)
             executeShardEffects(index, into: &effects)
         case .atomic(let index, let event):
-            shards[index].receive(event, at: now, into: &shardEffects)
+            shards[index].receive(atomic: event, at: now, into: &shardEffects)
             executeShardEffects(index, into: &effects)
         case .storeHasForgotten(let count):
             control.storeHasForgotten(count, at: now, into: &controlEffects)

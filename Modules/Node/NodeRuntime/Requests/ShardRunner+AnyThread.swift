@@ -13,7 +13,8 @@ import WireFormat
 // What other threads ask of a shard. Each call switches to its event loop.
 extension ShardRunner {
     /// Opens connections to the nodes of the first view, since requests can arrive before there is another one.
-    func start(view: ClusterView, dialer: PeerDialer, randomSeed: UInt64, shards: [ShardRunner], control: ControlRunner) {
+    func start(view: ClusterView, dialer: PeerDialer, randomSeed: UInt64, shards: [ShardRunner], control: ControlRunner)
+    {
         eventLoop.execute {
             self.atomics.connect(to: shards, control: control)
             self.peers = PeerConnections(with: dialer, on: self.eventLoop, delegate: self, seed: randomSeed)

@@ -48,7 +48,7 @@ extension ShardRunner: RegisterClient {
     /// Passes an event to the state machine, and carries out the effects.
     func handle(atomic event: AtomicEvent) {
         now = Clock.now()
-        machine.receive(event, at: now, into: &effects)
+        machine.receive(atomic: event, at: now, into: &effects)
         carryOutEffects()
     }
 
@@ -63,10 +63,12 @@ extension ShardRunner: RegisterClient {
                 let outcome = peers?.send(to: node, kind: .consensus, requestID: call.rawValue) {
                     exchange.encode(into: &$0)
                 }
-                if outcome != .queued { machine.receive(AtomicEvent.answered(call, .abstains), at: now, into: &effects) }
+                if outcome != .queued { machine.receive(atomic: .answered(call, .abstains), at: now, into: &effects) }
             case .answer(let answer, let caller):
                 guard case .connection(let id, let requestID) = caller, let connection = inbound[id] else { continue }
-                if connection.reply(kind: .consensus, requestID: requestID, { buffer, _ in answer.encode(into: &buffer) }) {
+                if connection.reply(
+                    kind: .consensus, requestID: requestID, { buffer, _ in answer.encode(into: &buffer) })
+                {
                     flushLater(connection)
                 }
             case .store(let task):

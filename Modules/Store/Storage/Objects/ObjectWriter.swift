@@ -49,7 +49,8 @@ struct ObjectWriter {
         if case .seen(let context) = write.seeing { incoming.merge(context) }
         // What was recovered may have displaced a vote with this node's last dot.
         let isNewLifetime = write.recovered != nil && object.hasRegister
-        guard gate.mayIssueDots, let epoch = epochs.epoch(after: isNewLifetime ? Batch.LocalCopy() : copy, incoming: incoming)
+        guard gate.mayIssueDots,
+            let epoch = epochs.epoch(after: isNewLifetime ? Batch.LocalCopy() : copy, incoming: incoming)
         else { return .refused(.busy) }
         clock.comeBack(to: wall)
         let timestamp = if case .second(let first) = write.stage { first } else { clock.now(wall: wall) }
