@@ -1,8 +1,11 @@
 import AntiEntropy
 import Causality
+import Hashing
+import NodeCore
 import ReplicaHandoff
 import Ring
 import StateMachines
+import Storage
 import StoreFixture
 import Testing
 

@@ -96,6 +96,9 @@ extension Member {
     /// What the member can do.
     package var capabilities: Capabilities { Capabilities(announcedIn: softwareVersion) }
 
+    /// The member's software version without its capabilities, as operators see it.
+    package var release: String { String(softwareVersion.prefix { $0 != "+" }) }
+
     /// Returns whether the member has all of some capabilities.
     package func supports(_ needed: Capabilities) -> Bool {
         capabilities.isSuperset(of: needed)

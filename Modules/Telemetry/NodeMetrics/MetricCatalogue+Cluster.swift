@@ -10,7 +10,7 @@ extension MetricCatalogue {
             labels: ["cluster", "name", "id", "zone", "version"]
         ) { node in
             guard let own = node.own else { return [] }
-            let labels = [node.runtime.cluster, own.name, own.id.description, own.effectiveZone, own.softwareVersion]
+            let labels = [node.runtime.cluster, own.name, own.id.description, own.effectiveZone, own.release]
             return [Series(labels, true)]
         },
         .gauge(

@@ -42,7 +42,7 @@ struct ClusterReport {
                 bytes: Int(clamping: numbers?.bytes ?? 0), hintsPending: Int(clamping: numbers?.hintsPending ?? 0),
                 damagedRecords: numbers.map { Int(clamping: $0.damagedRecords) },
                 clockOffsetMilliseconds: clockOffset(of: record.id).map { Int($0) },
-                version: record.softwareVersion)
+                version: record.release)
             if let count = numbers?.quarantinedKeys, count > 0 { status.quarantinedKeys = Int(clamping: count) }
             if let count = numbers?.partitionsCopied, count > 0 { status.partitionsCopied = Int(clamping: count) }
             status.diskBytes = numbers?.diskBytes.map { Int(clamping: $0) }
