@@ -18,6 +18,8 @@ private final class Starter {
     private(set) var exchanges = 0
     /// The nodes whose shards have another view.
     var behind: Set<Int> = []
+    var silent: Set<Int> = []
+    var omitsObjects = false
     /// Called before a node answers.
     var willAnswer: (Int) -> Void = { _ in }
 
@@ -77,10 +79,12 @@ private final class Starter {
         case .send(.inspect(let query, _), let node, let ticket):
             let peer = Int(node.low)
             sent.append((query, peer))
+            guard !silent.contains(peer) else { return nil }
             willAnswer(peer)
             guard case .inspected(var report) = owners.perform(.inspect(query), at: peer) else {
                 return .failed(ticket)
             }
+            if omitsObjects, case .loaded(_, let count) = report { report = .loaded([], count: count) }
             if case .surveyed(var survey) = report {
                 survey.adoptedEpoch = behind.contains(peer) ? RingEpoch(measure: 1, digest: 1) : .zero
                 report = .surveyed(survey)
@@ -145,6 +149,27 @@ private final class Starter {
         patient.show()
         patient.run(for: .seconds(1))
         #expect(patient.isCaughtUp)
+    }
+
+    @Test func `a holder that is silent is left out after the same time as one that is down`() throws {
+        let node = try Starter()
+        node.silent = [1]
+        node.show()
+        node.run(for: .milliseconds(9999))
+        #expect(!node.isCaughtUp)
+        node.run(for: .milliseconds(1))
+        #expect(node.isCaughtUp)
+    }
+
+    @Test func `a key that the holder leaves out of its answer is asked for again`() throws {
+        let node = try Starter()
+        node.promise(3, at: 1)
+        node.omitsObjects = true
+        node.show()
+        #expect(!node.isCaughtUp)
+        node.omitsObjects = false
+        node.run(for: .seconds(1))
+        #expect(try node.isCaughtUp && node.promised() == 3)
     }
 
     @Test func `a merge that fails is repeated`() throws {

@@ -95,7 +95,7 @@ func survey(_ generation: UInt64, _ condition: StoreSurvey.Condition = .sound) -
         #expect(run(step: 7, at: owner) { $0 = nil } == ([], 14, [nodes[owner]]))
     }
 
-    @Test(arguments: [(1, 7), (2, 8), (20, 12)])
+    @Test(arguments: [(1, 8), (2, 9), (20, 12)])
     func `short generations do not make a round shorter than seven seconds`(period: Int, seconds: Int) {
         var round = ReapRound(
             entries, view: view, highest: .first, configuration: ReapConfiguration(period: .seconds(period)))

@@ -19,7 +19,7 @@ import StateMachines
 /// another restarts, and a vote can be lost if that one's disk has gone back in time too.
 package struct CatchUp: Sendable {
     fileprivate enum Phase: Sendable {
-        case resting(until: Instant)
+        case resting(since: Instant, until: Instant)
         case asking(TransferTicket, until: Instant)
         case comparing(Comparison)
     }
@@ -32,8 +32,8 @@ package struct CatchUp: Sendable {
         var wanted: PartitionSet
         var phase: Phase
         var knowsThisStart = false
-        /// The beginning of the first failure since the last progress.
-        var failingSince: Instant?
+        /// The time that timeouts and earlier pauses have taken since the last merge.
+        var lostTime = Duration.zero
         var retryDelay = Duration.milliseconds(10)
     }
 
@@ -52,6 +52,8 @@ package struct CatchUp: Sendable {
     /// Creates a machine that doubts all partitions. With a `patience` of `nil`, it waits for every holder.
     package init(partitionCount: Int, configuration: RepairConfiguration, patience: Duration?, seed: UInt64) {
         doubted = PlantedBug.restartedReplicaIsTrusted.isPlanted ? .none(of: partitionCount) : .all(of: partitionCount)
+        var configuration = configuration
+        configuration.requestTimeout = min(configuration.requestTimeout, max(patience ?? .seconds(60), .seconds(1)))
         self.configuration = configuration
         self.patience = patience
         generator = SeededGenerator(seed: seed)
@@ -98,7 +100,11 @@ package struct CatchUp: Sendable {
         guard view.members(lacking: .atomicOperations).isEmpty else { return holders = [] }
         let none = PartitionSet.none(of: doubted.capacity)
         holders.removeAll { !view.isMember($0.node) }
-        for index in holders.indices { holders[index].wanted = none }
+        for index in holders.indices {
+            // While nothing was wanted of it, no time was lost.
+            if holders[index].wanted.isEmpty { holders[index].note(merged: none, at: now) }
+            holders[index].wanted = none
+        }
         // A partition that this node does not hold is pulled before its copy counts.
         let candidates = doubted.intersection(view.held)
         doubted = none
@@ -106,7 +112,8 @@ package struct CatchUp: Sendable {
             for node in view.holders(of: partition) where node != view.own {
                 let index = holders.firstIndex { $0.node == node } ?? holders.count
                 if index == holders.count {
-                    holders.append(Holder(node: node, merged: none, wanted: none, phase: .resting(until: now)))
+                    holders.append(
+                        Holder(node: node, merged: none, wanted: none, phase: .resting(since: now, until: now)))
                 }
                 guard !holders[index].merged.contains(partition) else { continue }
                 holders[index].wanted.insert(partition)
@@ -119,7 +126,7 @@ package struct CatchUp: Sendable {
 
     private func deadline(of holder: Holder) -> Instant {
         switch holder.phase {
-        case .resting(let end):
+        case .resting(_, let end):
             let retry = view?.isReachable(holder.node) == true ? end : .distantFuture
             return min(retry, endOfPatience(with: holder))
         case .asking(_, let end):
@@ -133,8 +140,8 @@ package struct CatchUp: Sendable {
     }
 
     private func endOfPatience(with holder: Holder) -> Instant {
-        guard let patience, let since = holder.failingSince else { return .distantFuture }
-        return since.advanced(by: patience)
+        guard let patience, case .resting(let since, _) = holder.phase else { return .distantFuture }
+        return since.advanced(by: max(patience - holder.lostTime, .zero))
     }
 
     private mutating func advance(_ index: Int, at now: Instant, into effects: inout Effects<TransferEffect>) {
@@ -142,15 +149,16 @@ package struct CatchUp: Sendable {
         switch holders[index].phase {
         case .resting where endOfPatience(with: holders[index]) <= now:
             holders[index].note(merged: holders[index].wanted, at: now)
-        case .resting:
+        case .resting(let since, _):
+            holders[index].lostTime += .nanoseconds(since.nanoseconds(to: now))
             let ticket = tickets.next()
             holders[index].phase = .asking(ticket, until: now.advanced(by: configuration.requestTimeout))
             effects.emit(
                 .send(CopyQuery.survey(since: .max).request(under: view.epoch), to: holders[index].node, ticket))
         case .asking:
-            fail(index, at: now)
+            timeOut(index, at: now)
         case .comparing(var comparison):
-            guard case .ready = comparison.phase else { return fail(index, at: now) }
+            guard case .ready = comparison.phase else { return timeOut(index, at: now) }
             _ = comparison.start(epoch: view.epoch, &tickets, at: now, into: &effects)
             holders[index].phase = .comparing(comparison)
         }
@@ -165,9 +173,10 @@ package struct CatchUp: Sendable {
             let repairedBefore = comparison.repairedCount
             comparison.receive(result, at: now, into: &effects)
             holders[index].phase = .comparing(comparison)
-            if comparison.repairedCount > repairedBefore { holders[index].failingSince = nil }
+            if comparison.repairedCount > repairedBefore { holders[index].lostTime = .zero }
             guard case .ended(let isComplete) = comparison.phase else { return }
-            guard isComplete else { return fail(index, at: now) }
+            // A key that was being written may have been left out.
+            guard isComplete, comparison.divergence.count == 0 else { return fail(index, at: now) }
             holders[index].note(merged: comparison.partitions, at: now)
             return review(at: now)
         }
@@ -179,7 +188,7 @@ package struct CatchUp: Sendable {
                 effects.emit(.exchangeNeeded(with: holder.node))
                 return fail(index, at: now)
             }
-            (holders[index].knowsThisStart, holders[index].phase) = (true, .resting(until: now))
+            (holders[index].knowsThisStart, holders[index].phase) = (true, .resting(since: now, until: now))
         } else if survey.hasRegisters, !holder.wanted.isEmpty {
             holders[index].phase = .comparing(
                 Comparison(
@@ -191,11 +200,16 @@ package struct CatchUp: Sendable {
         }
     }
 
+    private mutating func timeOut(_ index: Int, at now: Instant) {
+        holders[index].lostTime += configuration.requestTimeout
+        fail(index, at: now)
+    }
+
     private mutating func fail(_ index: Int, at now: Instant) {
         let delay = holders[index].retryDelay
-        holders[index].phase = .resting(until: now.advanced(by: delay))
+        let since = if case .resting(let since, _) = holders[index].phase { since } else { now }
+        holders[index].phase = .resting(since: since, until: now.advanced(by: delay))
         holders[index].retryDelay = min(delay * 2, .milliseconds(500))
-        if holders[index].failingSince == nil { holders[index].failingSince = now }
     }
 }
 
@@ -211,6 +225,6 @@ extension CatchUp.Holder {
     fileprivate mutating func note(merged partitions: PartitionSet, at now: Instant) {
         merged.formUnion(partitions)
         wanted.subtract(partitions)
-        (phase, failingSince) = (.resting(until: now), nil)
+        (phase, lostTime) = (.resting(since: now, until: now), .zero)
     }
 }

@@ -66,7 +66,8 @@ struct ReapRound: Sendable {
         switch phase {
         case .advance: configuration.generationTime
         case .confirmAgain(isFirstBatch: true):
-            max(configuration.leastAge - configuration.generationTime * Self.distance, .zero)
+            // Another round may have taken the first step.
+            max(configuration.leastAge - configuration.generationTime * (Self.distance - 1), .zero)
         default: .zero
         }
     }

@@ -22,7 +22,7 @@ package struct Ballot: Hashable, Sendable {
 
     /// Returns a higher ballot for a proposer in a generation.
     package func next(in current: ReapGeneration, bootID: UInt64, attempt: UInt64) -> Ballot {
-        Ballot(generation: max(generation, current), round: round + 1, bootID: bootID, attempt: attempt)
+        Ballot(generation: max(generation, current), round: min(round, .max - 1) + 1, bootID: bootID, attempt: attempt)
     }
 }
 
@@ -45,8 +45,7 @@ extension Ballot {
 
     init(decoding reader: inout FieldReader) throws(DecodingFailure) {
         generation = ReapGeneration(try reader.decodeVarint("generation of a ballot"))
-        // The limit leaves room for the next one.
-        round = UInt64(try reader.decodeCount(limit: .max, "round of a ballot"))
+        round = try reader.decodeVarint("round of a ballot")
         bootID = try reader.decodeInteger("boot ID of a ballot")
         attempt = try reader.decodeVarint("attempt of a ballot")
     }

@@ -76,7 +76,7 @@ extension ReplicaResponse {
     /// Returns the reply to a write without a context whose object was stored, but lacked the context of `unseen`.
     package static func storedReporting(_ unseen: Object) -> ReplicaResponse { .copy(unseen) }
 
-    /// Returns the answer to a read with a copy that is no evidence of a vote: the replica is catching up, or the copy
+    /// Returns the answer to a read with a copy that is not evidence of a vote: the replica is catching up, or the copy
     /// has a register, and the two nodes have different memberships.
     package static func unvouched(_ copy: Object?) -> ReplicaResponse {
         .coordinated(copy.map(Response.found) ?? .absent, at: nil)

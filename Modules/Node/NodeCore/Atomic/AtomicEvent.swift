@@ -45,7 +45,7 @@ package enum AtomicEvent: Sendable {
         self = .asked(try Exchange(decoding: &payload), by: .connection(connection, requestID: frame.requestID))
     }
 
-    /// Decodes the answer in a frame. If it is malformed or a failure, the replica abstains, and `flaw` gets the reason.
+    /// Decodes the answer in a frame. A malformed one or a failure abstains, and `flaw` gets the reason.
     package init(answer frame: Frame, flaw: inout String?) {
         var (payload, answer) = (frame.payload, ExchangeAnswer.abstains)
         do throws(DecodingFailure) {

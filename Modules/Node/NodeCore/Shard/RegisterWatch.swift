@@ -9,7 +9,7 @@ import PlantedBugs
 struct RegisterWatch {
     /// Whether the read is one that has to be in that order: strict, and of a majority.
     let isActive: Bool
-    /// The replicas whose copies are no evidence of a vote (`ReplicaResponse.unvouched`).
+    /// The replicas whose copies are not evidence of a vote (`ReplicaResponse.unvouched`).
     private var unvouched: PositionSet = []
     /// Their copies, while other holders may answer in their place. One that has forgotten a register would otherwise
     /// make a quorum with one that has missed it.
@@ -23,7 +23,7 @@ struct RegisterWatch {
         mayDefer = isActive && (map.holders - map.reachable).isEmpty
     }
 
-    /// Notes a copy that is no evidence. Returns whether it is deferred.
+    /// Notes a copy that is not evidence. Returns whether it is deferred.
     mutating func note(unvouched copy: Object?, from position: Int) -> Bool {
         unvouched.insert(position)
         if mayDefer { deferred.append((position, copy)) }

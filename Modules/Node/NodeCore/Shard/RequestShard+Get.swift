@@ -130,7 +130,7 @@ extension RequestShard {
         }
     }
 
-    /// Handles a copy that is no evidence of a vote. A strict read prefers those of the other holders.
+    /// Handles a copy that is not evidence of a vote. A strict read prefers those of the other holders.
     private mutating func replicaSentUnvouchedCopy(
         _ call: CallID, _ object: Object?, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
@@ -194,6 +194,7 @@ extension RequestShard {
             restartGet(slot, at: now, into: &effects)
             return
         case .repair, .deadline:
+            releaseDeferredCopies(of: slot, at: now, into: &effects)
             step = gets.change(slot) { $0.coordination.expire() }
         }
         apply(step, of: slot, at: now, into: &effects)
