@@ -22,7 +22,8 @@ public struct Invariant: Hashable, Sendable, CustomStringConvertible {
         .nothingInvented, .dotsUnique, .refusedIsNotWritten, .siblingsConcurrent, .overwrittenStaysGone,
         .causesAreKnown, .preconditionsHold, .bounded, .valuesEndInTime, .readsRegular, .monotonicReads,
         .readYourWrites, .writesFollowReads, .monotonicWrites, .plainWritesReplace, .linearizable,
-        .acknowledgedIsPresent, .survivesLoss,
+        .acknowledgedIsPresent, .survivesLoss, .atomicsAreLinearizable, .orderIsDecided, .atomicDotsUnique,
+        .healthyCallsSucceed,
     ]
 }
 
@@ -66,4 +67,12 @@ extension Invariant {
         "acknowledgedIsPresent",
         "every acknowledged write is present in the end, or replaced by a write whose client had seen it")
     package static let survivesLoss = Invariant("survivesLoss", "an acknowledged write survives the loss of W−1 disks")
+    package static let atomicsAreLinearizable = Invariant(
+        "atomicsAreLinearizable", "the atomic operations and strict reads of a key are linearizable")
+    package static let orderIsDecided = Invariant(
+        "orderIsDecided", "the search for an order of a key's atomic operations ends within its limit")
+    package static let atomicDotsUnique = Invariant(
+        "atomicDotsUnique", "each write of an atomic operation has a dot of its own")
+    package static let healthyCallsSucceed = Invariant(
+        "healthyCallsSucceed", "in a cluster without faults, no request for a key with atomic operations fails")
 }

@@ -30,6 +30,10 @@ package struct WriteSet: Equatable, Sendable {
         }
     }
 
+    func isSubset(of other: WriteSet) -> Bool {
+        words.indices.allSatisfy { words[$0] & ~($0 < other.words.count ? other.words[$0] : 0) == 0 }
+    }
+
     /// Returns the writes that are in both sets.
     package func intersection(_ other: WriteSet) -> WriteSet {
         var common = WriteSet()
