@@ -123,9 +123,12 @@ struct PlantedCommand: AsyncParsableCommand {
     /// Returns the circumstances in which to try a bug; `nil` stands for those that the seeds choose.
     private func circumstances(of bug: PlantedBug) -> [PlantedBug.Circumstances?] {
         if let faults {
-            return [PlantedBug.Circumstances(faults: faults, seconds: seconds)]
+            let isAtomic = bug.circumstances?.isAtomic ?? false
+            return [PlantedBug.Circumstances(faults: faults, seconds: seconds, isAtomic: isAtomic)]
         }
         guard let circumstances = bug.circumstances else { return [nil] }
+        // The runs that seeds draw have no atomic operations.
+        if circumstances.isAtomic { return [circumstances] }
         return (own ? [] : [nil]) + (plain ? [] : [circumstances])
     }
 

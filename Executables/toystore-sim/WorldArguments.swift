@@ -32,6 +32,9 @@ struct WorldArguments: ParsableArguments {
     @Option(help: "Whether a further client lists keys: true or false.")
     var listing = false
 
+    @Option(help: "Whether further clients send atomic operations: true or false.")
+    var atomic = false
+
     @Option(parsing: .unconditional, help: "Partition the network once more, for this many simulated days: 0 to 30.")
     var partitionDays = 0
 
@@ -64,6 +67,7 @@ struct WorldArguments: ParsableArguments {
         options.nodes = nodes
         options.isReaping = reaping
         options.isListing = listing
+        options.isAtomic = atomic
         options.partitionDays = partitionDays
         options.seconds = seconds ?? (minutes ?? 1) * 60
         if let faults {

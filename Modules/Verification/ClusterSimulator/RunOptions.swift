@@ -16,6 +16,8 @@ public struct RunOptions: Sendable {
     public var isReaping = true
     /// Whether a further client lists keys. Its requests change the course of a run, so seeds do not draw this.
     public var isListing = false
+    /// Whether further clients send atomic operations. Like ``isListing``, seeds do not draw this.
+    public var isAtomic = false
     /// The length in days of one more partition, in the middle of the faults; 0 for none. Requests and other faults
     /// pause, except during its first and last 30 seconds.
     public var partitionDays = 0
@@ -43,6 +45,9 @@ public struct RunOptions: Sendable {
         }
         if isListing {
             command += " --listing true"
+        }
+        if isAtomic {
+            command += " --atomic true"
         }
         if partitionDays > 0 {
             command += " --partition-days \(partitionDays)"

@@ -15,7 +15,8 @@ extension Simulation {
 
     /// Checks what must hold at every moment but is too expensive to check after each event.
     func checkRegularly() -> Violation? {
-        let checker = ClusterChecker(world: world, keyLimit: workload.history.keys.count)
+        let keyCount = workload.history.keys.count + (atomic?.workload.keys.count ?? 0)
+        let checker = ClusterChecker(world: world, keyLimit: keyCount)
         return checker.checkBounds() ?? deaths.check(world)
             ?? (injector.disksLost == 0 ? checker.checkIncarnations() : nil)
             ?? checkAnyCopies() ?? checkHints()
@@ -131,12 +132,14 @@ extension Simulation {
     }
 
     /// Whether the last copy of a key is damaged. Then reads must fail until a client writes the key again.
-    func isLost(_ key: KeyHistory) -> Bool {
+    func isLost(_ key: ByteBuffer) -> Bool {
         guard injector.disksLost > 0 else { return false }
         var isDamaged = false
         for node in world.hosts.compactMap(\.node) {
             do throws(StorageFailure) {
-                guard try node.reader.read(token: key.token.value, key: key.key) == nil else { return false }
+                guard try node.reader.read(token: Token(key: key, hash: world.ring.hash).value, key: key) == nil else {
+                    return false
+                }
             } catch {
                 guard error == .damaged else { return false }
                 isDamaged = true

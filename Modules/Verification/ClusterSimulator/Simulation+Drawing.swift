@@ -30,6 +30,7 @@ extension Simulation {
         cluster.drawRepair(seed: run.seed)
         cluster.drawReaping(seed: run.seed)
         if !run.isReaping { cluster.reaping.period = nil }
+        if run.isAtomic { cluster.drawForAtomicOperations(seed: run.seed) }
         return cluster
     }
 
@@ -127,6 +128,16 @@ extension WorldOptions {
         reaping.roundLimit = 1 << Int(pace.below(10))
         reaping.batchLimit = 1 << Int(pace.below(4))
         reaping.scanLimit = max(transfer.listing, 4)
+    }
+
+    /// Whether generations last as long as in production. The order of plain deletes and atomic writes needs that.
+    var hasLongGenerations: Bool { reaping.generationTime >= .seconds(3) }
+
+    /// Lets replicas wait for all holders, and gives half of the runs long generations.
+    fileprivate mutating func drawForAtomicOperations(seed: UInt64) {
+        trustsDisks = false
+        var pace = SeededGenerator(seed: seed ^ 0x10_96e4)
+        if pace.chance(1, in: 2) { reaping.generationTime = .seconds(3) }
     }
 
     /// Draws how many nodes begin with an earlier release.

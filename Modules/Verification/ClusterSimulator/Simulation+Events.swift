@@ -62,7 +62,9 @@ extension Simulation {
 
     /// Handles the next event of the schedule: of the world, a client, a fault or the regular checks.
     private func handle(_ event: consuming WorldEvent) throws(Violation) {
-        switch world.consume(event) {
+        let event = world.consume(event)
+        if atomic != nil, try handleAtomic(event) { return }
+        switch event {
         case nil, .host, .frame, .replay, .wake, .notice, .connect:
             break
         case .reply(let operation, let response):
@@ -155,16 +157,20 @@ extension Simulation {
         }
     }
 
-    /// Ends a request without a response, which is a violation unless its node has stopped or was busy.
+    /// Ends a request without a response.
     private func giveUp(_ number: Int) throws(Violation) {
         let operation = workload.history.operations[number]
         guard operation.outcome == .pending else { return }
         workload.giveUp(number, in: world)
-        let host = world.hosts[operation.node]
-        if host.life == operation.life, host.node != nil, host.lastBusy < operation.began, host.eventCost == 0 {
+        let key = workload.history.keys[operation.key].name
+        try checkSilence(of: world.hosts[operation.node], operation.life, since: operation.began, key: key)
+    }
+
+    /// Checks that a host which has not answered a request has stopped or was busy.
+    func checkSilence(of host: SimulatedHost, _ life: UInt32, since began: Int64, key: String) throws(Violation) {
+        if host.life == life, host.node != nil, host.lastBusy < began, host.eventCost == 0 {
             throw Violation(
-                .answeredInTime, "host \(host.index) has not answered a request, although it was not busy",
-                key: workload.history.keys[operation.key].name)
+                .answeredInTime, "host \(host.index) has not answered a request, although it was not busy", key: key)
         }
     }
 }

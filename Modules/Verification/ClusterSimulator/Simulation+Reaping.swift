@@ -90,6 +90,7 @@ extension Simulation {
                 throw Violation(
                     .tombstonesAreReaped, "\(status.tombstones) tombstones wait for \(status.reapBlockedBy)")
             }
+            try checkAtomicKeysAreGone()
         }
         for (index, key) in workload.history.keys.enumerated() {
             try endRun(if: reaping.checkCopies(of: index, key, in: world))

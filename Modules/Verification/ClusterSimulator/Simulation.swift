@@ -33,6 +33,7 @@ public final class Simulation {
     var reaping = ReapChecker()
     var quarantine = QuarantineChecker()
     var listing: ListingClient
+    let atomic: AtomicClients?
     /// The members that have left or were removed, according to any node at any time.
     var formerMembers: Set<NodeID> = []
     /// A fingerprint of each key's owners and holders at the last check.
@@ -73,6 +74,7 @@ public final class Simulation {
         let faults = FaultOptions(drawing: options.faults, isEach: options.areFaultsFixed, seed: generator.next())
         if faults[.evict] > 0 { cluster.evictAfter = .seconds(5 << Int(options.seed % 3)) }
         world = World(options: cluster, seed: generator.next())
+        atomic = options.isAtomic ? AtomicClients(options, in: world) : nil
         let omissions = options.omissions
         workload = Workload(load, replicas: cluster.ring.replicas, seed: generator.next()) { client, turn in
             omissions.contains(turn, of: .client(client))
@@ -98,12 +100,17 @@ public final class Simulation {
             try checkFinalState()
             try divergeAndRepair()
             try reapAll()
+            try auditAtomicKeys()
+            try checkAtomicCalls()
         } catch {
             violation = error
             if let key = workload.history.keys.first(where: { $0.name == error.key }) {
                 violation?.story =
                     Story.lines(leadingTo: error, workload.history, incidents: world.trace.incidents)
-                    + Story.copies(of: key, world)
+                    + Story.copies(of: key.key, world)
+            } else if let key = atomic?.workload.keys.first(where: { $0.name == error.key }) {
+                violation?.story =
+                    key.story(of: error, incidents: world.trace.incidents) + Story.copies(of: key.key, world)
             } else {
                 violation?.story += summary
             }
@@ -116,11 +123,13 @@ public final class Simulation {
         }
         var marks = world.marks
         marks.merge(Marks(workload.counts))
+        if let atomic { marks.atomic.count(atomic.workload.keys, judgedUntil: atomic.checker.end) }
         return RunOutcome(
             options: options, faults: injector.options, violation: violation, seconds: Double(world.now) / 1e9,
             events: world.trace.eventCount, traceHash: world.trace.hash.value,
             operations: workload.history.operations.count,
-            parts: injector.parts + workload.activeClients.map { (.client($0), workload.turns(of: $0)) },
+            parts: injector.parts + workload.activeClients.map { (.client($0), workload.turns(of: $0)) }
+                + (atomic?.parts ?? []),
             marks: marks)
     }
 
@@ -143,6 +152,7 @@ public final class Simulation {
 
     private func injectFaults() throws(Violation) {
         workload.start(in: world)
+        if let atomic { atomic.workload.start(in: atomic) }
         world.after(FaultInjector.second, .check)
         if options.isListing { world.after(0, .listingTurn) }
         injector.begin(in: world)
@@ -172,6 +182,10 @@ public final class Simulation {
         try run(for: time - 2 * margin)
         (workload.isStopped, injector.isResting) = (false, false)
         workload.start(in: world)
+        if let atomic {
+            atomic.workload.isStopped = false
+            atomic.workload.start(in: atomic)
+        }
     }
 
     private func comeToRest() throws(Violation) {
@@ -188,8 +202,10 @@ public final class Simulation {
             throw Violation(.comesToRest, "the cluster does not come to rest after the faults")
         }
         try endRun(if: checkDelivery())
+        try finishAtomicKeys()
         try awaitRepair()
         try audit()
+        try auditAtomicKeys()
         // Repairs that are in flight do not count as work of any node.
         try run(for: FaultInjector.second)
         guard try run(for: Self.restLimit, until: isAtRest) else {
@@ -208,7 +224,7 @@ public final class Simulation {
                 workload.audit(key, at: running[(key + attempt) % running.count], in: world)
                 _ = try run(for: workload.options.timeout + FaultInjector.second) { $0.workload.isIdle }
             }
-            guard auditedKeys[key] || isLost(workload.history.keys[key]) else {
+            guard auditedKeys[key] || isLost(workload.history.keys[key].key) else {
                 throw Violation(
                     .goodput, "a key cannot be read from all owners after the faults",
                     key: workload.history.keys[key].name)

@@ -21,7 +21,8 @@ struct ListingChecker {
             tokens.contains($0.token.value) && $0.key.readableBytesView.starts(with: request.prefix.readableBytesView)
         }
         let listed = candidates.filter { page.keys.contains($0.key) }.sorted { $0.token.value < $1.token.value }
-        guard listed.map(\.key) == page.keys, page.keys.count <= request.limit else {
+        guard listed.map(\.key) == page.keys.filter({ !AtomicClients.owns($0) }), page.keys.count <= request.limit
+        else {
             return Violation(.listingsAreComplete, "a page has too many keys, foreign ones, or the wrong order")
         }
         for key in candidates {

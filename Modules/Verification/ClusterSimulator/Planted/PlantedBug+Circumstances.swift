@@ -8,12 +8,16 @@ extension PlantedBug {
         package var nodes = 5
         package var seconds = 60
         package var isListing = false
+        package var isAtomic = false
 
-        package init(faults: [FaultKind], nodes: Int = 5, seconds: Int = 60, isListing: Bool = false) {
+        package init(
+            faults: [FaultKind], nodes: Int = 5, seconds: Int = 60, isListing: Bool = false, isAtomic: Bool = false
+        ) {
             self.faults = faults
             self.nodes = nodes
             self.seconds = seconds
             self.isListing = isListing
+            self.isAtomic = isAtomic
         }
     }
 
@@ -76,6 +80,15 @@ extension PlantedBug {
             Circumstances(faults: [.restoredBackup, .clone, .lateControl, .overload])
         case .absentWitnessVouches: Circumstances(faults: [.restoredBackup, .massRestart, .partition], seconds: 120)
         case .pageOutrunsAMember, .listingSkipsTombstones: Circumstances(faults: [.partition, .kill], isListing: true)
+        case .voteReplacesAtOnce, .ballotIgnoresGeneration, .refusalIsNotVoted, .retryRunsAgain, .lostVoteKeepsEpoch,
+            .atomicWriteIsStampedAnew, .leaderIgnoresPlainWrites, .unsettledReadIsAnswered, .reapingConfirmsOnce,
+            .hidingVoteIsReaped:
+            Circumstances(faults: [.partition, .clogging, .disconnection], isAtomic: true)
+        case .promiseStaysBehind, .atomicQuorumIgnoresHolders:
+            Circumstances(faults: [.weight, .join, .partition, .clogging], isAtomic: true)
+        case .expiryIsNotVoted: Circumstances(faults: [.clock, .clogging, .slowDisk], isAtomic: true)
+        case .restartedReplicaIsTrusted, .viewOmitsBoots:
+            Circumstances(faults: [.restoredBackup, .partition, .clogging], isAtomic: true)
         default: nil
         }
     }
@@ -113,6 +126,7 @@ extension PlantedBug {
         options.nodes = circumstances.nodes
         options.seconds = circumstances.seconds
         options.isListing = circumstances.isListing
+        options.isAtomic = circumstances.isAtomic
         options.faults = circumstances.faults
         options.areFaultsFixed = true
         return options

@@ -91,6 +91,9 @@ extension RunOptions {
             case "--listing":
                 guard let isListing = Bool(value) else { return nil }
                 self.isListing = isListing
+            case "--atomic":
+                guard let isAtomic = Bool(value) else { return nil }
+                self.isAtomic = isAtomic
             case "--partition-days":
                 guard let days = Int(value) else { return nil }
                 partitionDays = days

@@ -102,6 +102,7 @@ extension Mark {
 /// How often each ``Mark`` was hit.
 public struct Marks: Equatable, Sendable {
     private var counts = [Int](repeating: 0, count: Mark.allCases.count)
+    var atomic = AtomicMarks()
 
     /// Creates counts of zero.
     public init() {}
@@ -124,6 +125,7 @@ public struct Marks: Equatable, Sendable {
         for index in counts.indices {
             counts[index] += other.counts[index]
         }
+        atomic.merge(other.atomic)
     }
 
     mutating func count(_ mark: Mark) {
@@ -170,8 +172,9 @@ public struct Marks: Equatable, Sendable {
 extension Marks: CustomStringConvertible {
     /// A heading for each group, and a line for each of its marks.
     public var description: String {
-        Mark.Group.allCases.flatMap { group in
+        let lines = Mark.Group.allCases.flatMap { group in
             [group.rawValue] + Mark.allCases.filter { $0.group == group }.map { "  \($0): \(self[$0])" }
-        }.joined(separator: "\n")
+        }
+        return (lines + atomic.lines).joined(separator: "\n")
     }
 }

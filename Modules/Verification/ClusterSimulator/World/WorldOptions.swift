@@ -53,6 +53,8 @@ public struct WorldOptions: Sendable {
     public var repair = RepairConfiguration()
     /// The pace at which tombstones are reaped.
     var reaping = ReapConfiguration()
+    /// Whether a replica that starts ever votes without having heard from all other holders.
+    var trustsDisks = true
 
     /// The maximum bytes in a batch and keys in a listing, for data that moves between nodes. With small values, a
     /// transfer needs several of each.

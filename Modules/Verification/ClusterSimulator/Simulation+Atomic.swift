@@ -1,0 +1,181 @@
+import Causality
+import Coordinator
+import Hashing
+import Histories
+import NodeCore
+import Ring
+import StateMachines
+import Storage
+
+/// The clients of atomic operations, in runs with ``RunOptions/isAtomic``, and their way into the world.
+final class AtomicClients: ClusterUnderTest {
+    /// The numbers that the world and ``Omissions`` have for the first client and the first request.
+    static let firstClient = 100
+    static let firstRequest = 1 << 40
+
+    var workload: AtomicWorkload
+    var checker = AtomicChecker()
+    /// Draws the duels.
+    var generator: SeededGenerator
+    /// The keys whose last operation was a delete.
+    var deleted: [Int] = []
+    private let world: World
+
+    init(_ options: RunOptions, in world: World) {
+        self.world = world
+        generator = SeededGenerator(seed: options.seed ^ 0xa70_41c)
+        let omissions = options.omissions
+        workload = AtomicWorkload(
+            clients: 3 + Int(generator.below(6)), models: AtomicKey.Model.allCases + [.lock, .log],
+            deletesPlainly: !options.isReaping || world.options.hasLongGenerations, seed: generator.next()
+        ) { client, turn in omissions.contains(turn, of: .client(AtomicClients.firstClient + client)) }
+    }
+
+    var now: Int64 { world.now }
+    var running: [Int] { world.running }
+    func life(of node: Int) -> UInt32 { world.life(of: node) }
+
+    func submit(_ request: Request, operation: Int, to node: Int) {
+        world.submit(request, operation: Self.firstRequest + operation, to: node)
+    }
+
+    func setTimer(_ timer: WorkloadTimer, after nanoseconds: Int64) {
+        switch timer {
+        case .turn(let client): world.after(nanoseconds, .turn(client: Self.firstClient + client))
+        case .giveUp(let request): world.after(nanoseconds, .giveUp(operation: Self.firstRequest + request))
+        }
+    }
+
+    /// The turns of each client.
+    var parts: [(source: Omissions.Source, count: Int)] {
+        workload.turns.enumerated().map { (.client(Self.firstClient + $0), $1) }
+    }
+
+    /// Whether a key is one of theirs.
+    static func owns(_ key: ByteBuffer) -> Bool { key.readableBytesView.starts(with: AtomicKey.prefix.utf8) }
+}
+
+/// The events, faults and checks of runs with atomic operations.
+extension Simulation {
+    /// Handles an event if it is for the clients of atomic operations, and returns whether it was.
+    func handleAtomic(_ event: WorldEvent?) throws(Violation) -> Bool {
+        guard let atomic else { return false }
+        noteEndOfPromises(in: &atomic.checker)
+        (atomic.workload.isStopped, atomic.workload.slowdown) = (
+            workload.isStopped || world.now - Self.recoveryTime >= faultsEnded, workload.slowdown
+        )
+        switch event {
+        case .turn(let client) where client >= AtomicClients.firstClient:
+            atomic.workload.handle(.turn(client: client - AtomicClients.firstClient), in: atomic)
+        case .reply(let number, let response) where number >= AtomicClients.firstRequest:
+            world.evidence.clockReadings[number] = nil
+            atomic.workload.handle(response, to: number - AtomicClients.firstRequest, in: atomic)
+        case .giveUp(let number) where number >= AtomicClients.firstRequest:
+            let (call, key) = atomic.workload.call(number - AtomicClients.firstRequest)
+            atomic.workload.handle(.giveUp(operation: number - AtomicClients.firstRequest), in: atomic)
+            guard call.outcome == .pending else { break }
+            try checkSilence(
+                of: world.hosts[call.node], call.life, since: call.began, key: atomic.workload.keys[key].name)
+        case .check:
+            provokeDuel(atomic)
+            return false
+        default:
+            return false
+        }
+        return true
+    }
+
+    /// Notes when a run leaves the conditions under which atomic operations promise something.
+    private func noteEndOfPromises(in checker: inout AtomicChecker) {
+        // One lost or restored disk is tolerated. A clone and a removed node vote beside those that have replaced them.
+        if world.directory.hasClones || injector.hasRemovedRunningMember || injector.disksLost > 1 {
+            checker.end = min(checker.end, world.now)
+        }
+        checker.endOfPlainWrites = min(checker.endOfPlainWrites, firstLoss, firstLapse)
+        if injector.options[.clock] > 0 { (checker.tolerance, checker.endOfPlainWrites) = (nil, 0) }
+        if world.options.earlierReleases > 0 { checker.endOfPlainWrites = 0 }
+    }
+
+    /// Sometimes cuts the first owner of a key off from some nodes, which then choose another coordinator. Both
+    /// coordinators still reach the last owner.
+    private func provokeDuel(_ atomic: AtomicClients) {
+        guard !injector.isOver, !injector.isResting, injector.options[.partition] + injector.options[.clogging] > 0,
+            atomic.generator.chance(1, in: 3 * UInt64(workload.slowdown)), let ring = world.mergedRing
+        else { return }
+        let key = atomic.workload.keys[Int(atomic.generator.below(UInt64(atomic.workload.keys.count)))]
+        let owners = ring.ownerIDs(of: ring.partition(of: ring.tokenSpace.token(of: key.key)))
+            .compactMap { world.directory.hostOfNode[$0] }
+        guard owners.count > 2 else { return }
+        let others = world.hosts.indices.filter {
+            $0 == owners[1] || !owners.contains($0) && atomic.generator.chance(1, in: 2)
+        }
+        let isInbound = atomic.generator.chance(1, in: 2)
+        let pairs = others.map { isInbound ? World.pair($0, owners[0]) : World.pair(owners[0], $0) }
+        let time = atomic.generator.logUniform(300 * FaultInjector.millisecond...12 * FaultInjector.second)
+        world.report(
+            "packets \(isInbound ? "to" : "from") host \(owners[0]) are blocked for hosts \(others) for "
+                + "\(Duration.nanoseconds(time))")
+        world.network.block(pairs)
+        world.after(time, .remedy(.unblock(pairs)))
+    }
+
+    /// Gives each key a last operation, which deletes all but the counters, and checks the calls so far.
+    func finishAtomicKeys() throws(Violation) {
+        guard let atomic else { return }
+        try checkAtomicCalls()
+        guard !world.hosts.contains(where: { $0.node != nil && $0.isEarlierRelease }) else { return }
+        for (index, key) in atomic.workload.keys.enumerated() {
+            let change: AtomicOperation.Change = key.model == .counter ? .increment(1) : .delete
+            let operation = AtomicOperation(change, returnsOldValue: change == .delete)
+            if try insist(on: .atomic(operation), for: index, atomic), change == .delete {
+                atomic.deleted.append(index)
+            }
+        }
+    }
+
+    /// Reads each key from all of its owners, which repairs their copies.
+    func auditAtomicKeys() throws(Violation) {
+        guard let atomic else { return }
+        for index in atomic.workload.keys.indices { try insist(on: .strictRead(.all), for: index, atomic) }
+    }
+
+    /// Checks that the deleted keys have left no record. Call it when all tombstones are reaped.
+    func checkAtomicKeysAreGone() throws(Violation) {
+        guard let atomic, let ring = world.mergedRing else { return }
+        for key in atomic.deleted.map({ atomic.workload.keys[$0] })
+        where key.isLastWriteFinal && atomic.checker.end == .max {
+            let token = ring.tokenSpace.token(of: key.key).value
+            for host in world.hosts where (try? host.node?.reader.intact(token: token, key: key.key)) != nil {
+                throw key.violation(.tombstonesAreReaped, "host \(host.index) has a record of a deleted key", calls: [])
+            }
+        }
+    }
+
+    /// Judges all calls so far.
+    func checkAtomicCalls() throws(Violation) {
+        guard let atomic else { return }
+        // A store with a short queue refuses requests in a burst, and short generations interrupt them.
+        let isHealthy =
+            injector.options.kinds.isEmpty && world.options.earlierReleases == 0 && world.options.storeLimits == nil
+            && (!options.isReaping || world.options.hasLongGenerations)
+        for key in atomic.workload.keys {
+            try endRun(if: atomic.checker.check(key) ?? (isHealthy ? atomic.checker.checkSuccess(key) : nil))
+        }
+    }
+
+    /// Sends a request to one node after another. Returns whether it was done, as it must be unless the key is lost.
+    @discardableResult
+    private func insist(on kind: AtomicCall.Kind, for index: Int, _ atomic: AtomicClients) throws(Violation) -> Bool {
+        for attempt in 0...max(world.running.count, 4) {
+            let node = world.running[(index + attempt) % world.running.count]
+            let request = atomic.workload.send(kind, for: index, to: node, in: atomic)
+            try run(for: AtomicWorkload.timeout + FaultInjector.second) { _ in atomic.workload.isIdle }
+            if atomic.workload.call(request).call.outcome == .done { return true }
+        }
+        let key = atomic.workload.keys[index]
+        guard isLost(key.key) else {
+            throw key.violation(.goodput, "a key takes no request after the faults", calls: [key.calls.count - 1])
+        }
+        return false
+    }
+}
