@@ -308,7 +308,7 @@ let package = Package(
             "ClusterSimulator", in: "Verification",
             [
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
-                "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
+                "Consensus", "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
                 "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "Backup", "ProcessOutput", deque,
             ]),
         tests(

@@ -32,6 +32,15 @@ import Testing
         #expect(output.contains(here), "this process has \(here), the other one \(output)")
     }
 
+    @Test func `atomic operations are sent only if the options ask for them, and are counted`() {
+        var options = RunOptions(seed: 2)
+        (options.seconds, options.faults, options.isAtomic) = (5, [], true)
+        let outcome = Simulation(options).run()
+        #expect(outcome.violation == nil, "\(outcome.report)")
+        #expect(outcome.marks.description.contains("  atomicDone: ") && options.arguments.contains("--atomic true"))
+        #expect(!Self.outcomes[0].marks.description.contains("atomic"))
+    }
+
     @Test func `nothing fails if there are no faults`() {
         let outcome = Self.run(1, faults: [])
         #expect(outcome.violation == nil, "\(outcome.report)")

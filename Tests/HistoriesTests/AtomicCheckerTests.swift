@@ -94,6 +94,14 @@ import Testing
         #expect(Self.broken((put, 0...1, Self.unknown), (Self.read, 4...4, Self.found(3, "c")), in: .mixed) == nil)
     }
 
+    @Test func `a delete that finds nothing may write only beside plain writes`() {
+        let take: Call = (.atomic(AtomicOperation(.delete, returnsOldValue: true)), 2...3, Self.written(2))
+        #expect(Self.broken(take) == .atomicsAreLinearizable)
+        #expect(Self.broken((.plainWrite(nil), 0...1, Self.written(1)), take, in: .mixed) == nil)
+        let put: Call = (.plainWrite(ByteBuffer(string: "a")), 0...1, Self.written(1))
+        #expect(Self.broken(put, take, in: .mixed) == .atomicsAreLinearizable)
+    }
+
     @Test func `responses after the end are not judged`() {
         let key = Self.key([(Self.increment, 0...3, Self.written(1, "7")), (Self.read, 1...1, Self.found(1, "1"))])
         var checker = AtomicChecker()

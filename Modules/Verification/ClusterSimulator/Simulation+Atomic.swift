@@ -1,4 +1,5 @@
 import Causality
+import Consensus
 import Coordinator
 import Hashing
 import Histories
@@ -6,6 +7,7 @@ import NodeCore
 import Ring
 import StateMachines
 import Storage
+import WireFormat
 
 /// The clients of atomic operations, in runs with ``RunOptions/isAtomic``, and their way into the world.
 final class AtomicClients: ClusterUnderTest {
@@ -19,14 +21,21 @@ final class AtomicClients: ClusterUnderTest {
     var generator: SeededGenerator
     /// The keys whose last operation was a delete.
     var deleted: [Int] = []
+    /// A duel begins in one of this many seconds.
+    let duelRarity: UInt64
+    private var votes = VoteChecker()
     private let world: World
 
     init(_ options: RunOptions, in world: World) {
         self.world = world
         generator = SeededGenerator(seed: options.seed ^ 0xa70_41c)
+        duelRarity = 1 << generator.below(3)
+        // With few keys, their operations meet more often.
+        let all = AtomicKey.Model.allCases + [.lock, .mixed]
+        let models = [all, all, [.mixed, .mixed], [.lock, .log, .swap]][Int(generator.below(4))]
         let omissions = options.omissions
         workload = AtomicWorkload(
-            clients: 3 + Int(generator.below(6)), models: AtomicKey.Model.allCases + [.lock, .log],
+            clients: 3 + Int(generator.below(6)), models: models,
             deletesPlainly: !options.isReaping || world.options.hasLongGenerations, seed: generator.next()
         ) { client, turn in omissions.contains(turn, of: .client(AtomicClients.firstClient + client)) }
     }
@@ -49,6 +58,22 @@ final class AtomicClients: ClusterUnderTest {
     /// The turns of each client.
     var parts: [(source: Omissions.Source, count: Int)] {
         workload.turns.enumerated().map { (.client(Self.firstClient + $0), $1) }
+    }
+
+    /// Checks the message of a proposer, if an event brings one.
+    func checkVote(in event: WorldEvent) -> Violation? {
+        guard checker.end == .max, case .frame(.node(.asked(let frame, _, _)), _, _, _, _) = event,
+            frame.kind == .consensus
+        else { return nil }
+        var payload = frame.payload
+        return (try? Exchange(decoding: &payload)).flatMap { votes.check($0) }
+    }
+
+    /// Checks a record that a host reaps, if its key is one of theirs.
+    func checkReaping(of object: Object, _ key: ByteBuffer, at host: SimulatedHost) -> Violation? {
+        guard checker.end == .max, Self.owns(key), let generation = host.node?.reader.generation else { return nil }
+        let wall = UInt64(World.firstWall + now / 1_000_000 + ClusterClock.tolerance)
+        return votes.checkReaping(of: object, key, in: generation, at: checker.tolerance == nil ? .max : wall)
     }
 
     /// Whether a key is one of theirs.
@@ -77,6 +102,7 @@ extension Simulation {
             try checkSilence(
                 of: world.hosts[call.node], call.life, since: call.began, key: atomic.workload.keys[key].name)
         case .check:
+            upgradeSomeHost(atomic)
             provokeDuel(atomic)
             return false
         default:
@@ -96,13 +122,22 @@ extension Simulation {
         if world.options.earlierReleases > 0 { checker.endOfPlainWrites = 0 }
     }
 
+    /// Sometimes restarts a node of an earlier release, because all atomic operations are refused until none is left.
+    private func upgradeSomeHost(_ atomic: AtomicClients) {
+        guard !injector.isOver, !injector.options.kinds.isEmpty,
+            let host = world.hosts.first(where: \.isEarlierRelease), atomic.generator.chance(1, in: 3)
+        else { return }
+        world.end(host, by: .kill)
+    }
+
     /// Sometimes cuts the first owner of a key off from some nodes, which then choose another coordinator. Both
     /// coordinators still reach the last owner.
     private func provokeDuel(_ atomic: AtomicClients) {
         guard !injector.isOver, !injector.isResting, injector.options[.partition] + injector.options[.clogging] > 0,
-            atomic.generator.chance(1, in: 3 * UInt64(workload.slowdown)), let ring = world.mergedRing
+            atomic.generator.chance(1, in: atomic.duelRarity * UInt64(workload.slowdown)), let ring = world.mergedRing
         else { return }
-        let key = atomic.workload.keys[Int(atomic.generator.below(UInt64(atomic.workload.keys.count)))]
+        let current = atomic.workload.current
+        let key = atomic.workload.keys[current[Int(atomic.generator.below(UInt64(current.count)))]]
         let owners = ring.ownerIDs(of: ring.partition(of: ring.tokenSpace.token(of: key.key)))
             .compactMap { world.directory.hostOfNode[$0] }
         guard owners.count > 2 else { return }
@@ -111,7 +146,7 @@ extension Simulation {
         }
         let isInbound = atomic.generator.chance(1, in: 2)
         let pairs = others.map { isInbound ? World.pair($0, owners[0]) : World.pair(owners[0], $0) }
-        let time = atomic.generator.logUniform(300 * FaultInjector.millisecond...12 * FaultInjector.second)
+        let time = atomic.generator.logUniform(100 * FaultInjector.millisecond...8 * FaultInjector.second)
         world.report(
             "packets \(isInbound ? "to" : "from") host \(owners[0]) are blocked for hosts \(others) for "
                 + "\(Duration.nanoseconds(time))")

@@ -62,6 +62,7 @@ extension Simulation {
 
     /// Handles the next event of the schedule: of the world, a client, a fault or the regular checks.
     private func handle(_ event: consuming WorldEvent) throws(Violation) {
+        if let atomic { try endRun(if: atomic.checkVote(in: event)) }
         let event = world.consume(event)
         if atomic != nil, try handleAtomic(event) { return }
         switch event {

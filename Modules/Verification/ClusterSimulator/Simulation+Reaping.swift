@@ -15,6 +15,7 @@ extension Simulation {
     func checkRemovals() throws(Violation) {
         defer { world.evidence.removals.removeAll(keepingCapacity: true) }
         for (host, name, object, reason) in world.evidence.removals {
+            if reason == .reaped { try endRun(if: atomic?.checkReaping(of: object, name, at: host)) }
             guard let index = workload.history.keys.firstIndex(where: { $0.key == name }) else { continue }
             let key = workload.history.keys[index]
             if reason == .reaped {

@@ -10,7 +10,7 @@ extension Invariant {
         .evictionsAreSafe, .digestsAreRight, .repairConverges, .gaugeIsExact, .reapedStaysGone,
         .onlyTombstonesAreReaped, .tombstonesAreReaped, .quarantineHasACause, .quarantineKeepsValues,
         .listingsAreComplete, .handoversAreComplete, .damageIsNotAbsence, .intactIsServed, .damageHealsOrIsNamed,
-        .backupsKeepWrites, .restoresReviveNothing,
+        .backupsKeepWrites, .restoresReviveNothing, .votesAreUnique, .ballotsOutliveReaping,
     ]
 
     /// All rules that the simulator checks.
@@ -109,5 +109,9 @@ extension Invariant {
         "a backup has each write and delete that was acknowledged before it, and its values can be read once restored")
     package static let restoresReviveNothing = Invariant(
         "restoresReviveNothing", "a restore into the cluster of the backup brings no deleted key back")
+    package static let votesAreUnique = Invariant(
+        "votesAreUnique", "no place in the order of a key's votes has two writes, and no dot in a vote has two values")
+    package static let ballotsOutliveReaping = Invariant(
+        "ballotsOutliveReaping", "the ballots that follow the reaping of a key are not below that of its record")
     package static let starts = Invariant("starts", "a node starts on a disk that works")
 }

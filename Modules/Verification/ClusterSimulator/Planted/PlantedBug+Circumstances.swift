@@ -81,14 +81,15 @@ extension PlantedBug {
         case .absentWitnessVouches: Circumstances(faults: [.restoredBackup, .massRestart, .partition], seconds: 120)
         case .pageOutrunsAMember, .listingSkipsTombstones: Circumstances(faults: [.partition, .kill], isListing: true)
         case .voteReplacesAtOnce, .ballotIgnoresGeneration, .refusalIsNotVoted, .retryRunsAgain, .lostVoteKeepsEpoch,
-            .atomicWriteIsStampedAnew, .leaderIgnoresPlainWrites, .unsettledReadIsAnswered, .reapingConfirmsOnce,
-            .hidingVoteIsReaped:
+            .atomicWriteIsStampedAnew, .leaderIgnoresPlainWrites, .unsettledReadIsAnswered:
             Circumstances(faults: [.partition, .clogging, .disconnection], isAtomic: true)
+        case .reapingConfirmsOnce, .hidingVoteIsReaped:
+            Circumstances(faults: [.kill, .clogging, .replay], nodes: 3, isAtomic: true)
         case .promiseStaysBehind, .atomicQuorumIgnoresHolders:
             Circumstances(faults: [.weight, .join, .partition, .clogging], isAtomic: true)
         case .expiryIsNotVoted: Circumstances(faults: [.clock, .clogging, .slowDisk], isAtomic: true)
         case .restartedReplicaIsTrusted, .viewOmitsBoots:
-            Circumstances(faults: [.restoredBackup, .partition, .clogging], isAtomic: true)
+            Circumstances(faults: [.restoredBackup, .partition, .clogging], nodes: 3, seconds: 120, isAtomic: true)
         default: nil
         }
     }

@@ -40,12 +40,16 @@ struct AtomicStep {
     /// - Parameters:
     ///   - end: Responses from this time on count as missing.
     ///   - tolerance: By how many nanoseconds a value may expire early or late; `nil` for any.
-    init?(_ call: AtomicCall, until end: Int64, tolerance: Int64?) {
+    ///   - isMixed: Whether the key gets plain writes. Then a tombstone can be later than a value, and a delete removes
+    ///     that although it has found nothing.
+    init?(_ call: AtomicCall, until end: Int64, tolerance: Int64?, isMixed: Bool = false) {
         guard call.began < end, call.kind != .sloppyRead, call.outcome != .notApplied else { return nil }
         (operation, began, ended) = (call.operation, call.began, call.ended)
         (basis, isPlain) = (call.basis, call.isPlainWrite)
+        let mayFindNothing = isMixed && call.operation.change == .delete && call.operation.returnsOldValue
         let report: Report =
             switch call.ended < end ? call.response : nil {
+            case .written where mayFindNothing && call.returned == nil: .found(nil)
             case .written: .wrote(returning: call.returned)
             case .found, .absent: .found(call.returned)
             case .failed(.preconditionFailed): .refused

@@ -18,7 +18,7 @@ package struct AtomicWorkload {
     /// Whether clients send no new requests.
     package var isStopped = false
     /// The indices of the keys in use.
-    private var current: [Int]
+    package private(set) var current: [Int]
     private var clients: [AtomicClient]
     /// Where the call of each request is.
     private var requests: [(key: Int, call: Int)] = []

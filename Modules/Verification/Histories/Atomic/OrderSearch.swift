@@ -40,10 +40,13 @@ struct OrderSearch {
     /// All beginnings of the values that some call compares; `nil` if each value matters, because it is a number.
     private var prefixes: Set<ByteBuffer>? = []
 
-    /// Creates a search among calls in the order of their beginnings. See ``AtomicStep/init(_:until:tolerance:)``.
+    /// Creates a search among calls in the order of their beginnings.
+    ///
+    /// The other parameters are those of ``AtomicStep/init(_:until:tolerance:isMixed:)``.
     init(_ calls: [AtomicCall], until end: Int64 = .max, tolerance: Int64?) {
+        let isMixed = calls.contains(where: \.isPlainWrite)
         for (number, call) in calls.enumerated() {
-            guard let step = AtomicStep(call, until: end, tolerance: tolerance) else { continue }
+            guard let step = AtomicStep(call, until: end, tolerance: tolerance, isMixed: isMixed) else { continue }
             if case .increment = step.operation.change { prefixes = nil }
             for value in step.comparedValues { notePrefixes(of: value) }
             // A coordinator that was stale writes a second time. Twice in a row is the same as once.
