@@ -89,7 +89,7 @@ extension PlantedBug {
             Circumstances(faults: [.weight, .join, .partition, .clogging], isAtomic: true)
         case .expiryIsNotVoted: Circumstances(faults: [.clock, .clogging, .slowDisk], isAtomic: true)
         case .restartedReplicaIsTrusted, .viewOmitsBoots:
-            Circumstances(faults: [.restoredBackup, .partition, .clogging], nodes: 3, seconds: 120, isAtomic: true)
+            Circumstances(faults: [.restoredBackup, .partition, .clogging, .halfOpen], seconds: 120, isAtomic: true)
         default: nil
         }
     }
@@ -114,7 +114,7 @@ extension PlantedBug {
             .partitionIsClaimedTooEarly, .transferSkipsAKey, .lostAreNotLookedFor, .weightUndoesDeparture,
             .cursorIsAheadOfDisk, .commitIgnoresRisks, .forgettingVacatesSeats, .stopsBeforeOthersKnow,
             .largeDifferenceIsSkipped, .listingSkipsToTheLaterEnd, .straysDoNotDelayReaping, .roundIgnoresMembership,
-            .absentWitnessVouches, .cloneFollowsGenerations:
+            .absentWitnessVouches, .cloneFollowsGenerations, .restartedReplicaIsTrusted:
             true
         default: false
         }
