@@ -103,8 +103,7 @@ struct ReapRound: Sendable {
         case .advance(let next, let goal):
             guard let lowest = review(replies, atLeast: next) else { return }
             guard lowest >= goal else { return phase = .advance(next: lowest.advanced(by: 1), goal: goal) }
-            proceedWithConfirmed(
-                to: PlantedBug.reapingConfirmsOnce.isPlanted ? .drop : .confirmAgain(isFirstBatch: true))
+            proceedWithConfirmed(to: .confirmAgain(isFirstBatch: true))
         case .drop:
             guard require(replies, { $0.answer == .dropped }) else { return }
             reapedCount += batch.count

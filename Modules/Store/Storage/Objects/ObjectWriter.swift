@@ -1,5 +1,4 @@
 import Causality
-import PlantedBugs
 import StateMachines
 import Synchronization
 
@@ -83,7 +82,7 @@ struct ObjectWriter {
             _ = clock.observe(sibling.timestamp, wall: wall)
         }
         var object = copy.object ?? Object()
-        object.merge(PlantedBug.promiseStaysBehind.isPlanted ? incoming.withoutPromise : incoming)
+        object.merge(incoming)
         guard let epoch = epochs.epoch(after: copy, merging: incoming, into: object) else { return .refused(.busy) }
         if !copy.isKnown { countRebuiltCopy() }
         batch.put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence, isNew: copy.isNew)

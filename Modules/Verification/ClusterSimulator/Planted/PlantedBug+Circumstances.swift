@@ -83,12 +83,10 @@ extension PlantedBug {
         case .voteReplacesAtOnce, .ballotIgnoresGeneration, .refusalIsNotVoted, .retryRunsAgain, .lostVoteKeepsEpoch,
             .atomicWriteIsStampedAnew, .leaderIgnoresPlainWrites, .unsettledReadIsAnswered:
             Circumstances(faults: [.partition, .clogging, .disconnection], isAtomic: true)
-        case .reapingConfirmsOnce, .hidingVoteIsReaped:
-            Circumstances(faults: [.kill, .clogging, .replay], nodes: 3, isAtomic: true)
-        case .promiseStaysBehind, .atomicQuorumIgnoresHolders:
+        case .atomicQuorumIgnoresHolders:
             Circumstances(faults: [.weight, .join, .partition, .clogging], isAtomic: true)
         case .expiryIsNotVoted: Circumstances(faults: [.clock, .clogging, .slowDisk], isAtomic: true)
-        case .restartedReplicaIsTrusted, .viewOmitsBoots:
+        case .restartedReplicaIsTrusted:
             Circumstances(faults: [.restoredBackup, .partition, .clogging, .halfOpen], seconds: 120, isAtomic: true)
         default: nil
         }
