@@ -95,15 +95,15 @@ struct ReapRound: Sendable {
             phase = confirmed.isEmpty ? .over : .measure
         case .confirmAgain:
             guard confirm(replies) else { return }
-            guard pending.isEmpty else { return phase = .confirmAgain(isFirstBatch: false) }
-            proceedWithConfirmed(to: .drop)
+            phase = .confirmAgain(isFirstBatch: false)
+            if pending.isEmpty { proceedWithConfirmed(to: .drop) }
         case .measure:
             guard let lowest = review(replies) else { return }
             phase = .advance(next: lowest.advanced(by: 1), goal: highest.advanced(by: Self.distance))
         case .advance(let next, let goal):
             guard let lowest = review(replies, atLeast: next) else { return }
-            guard lowest >= goal else { return phase = .advance(next: lowest.advanced(by: 1), goal: goal) }
-            proceedWithConfirmed(to: .confirmAgain(isFirstBatch: true))
+            phase = .advance(next: lowest.advanced(by: 1), goal: goal)
+            if lowest >= goal { proceedWithConfirmed(to: .confirmAgain(isFirstBatch: true)) }
         case .drop:
             guard require(replies, { $0.answer == .dropped }) else { return }
             reapedCount += batch.count

@@ -94,7 +94,8 @@ public struct Reaper: TransferMachine, Sendable {
             (isServingRequest, isRequested) = (isRequested, false)
             roundCount += 1
             let isFull = roundCount.isMultiple(of: Self.fullRoundRarity) && !isServingRequest
-            list(isFull ? view.owned : view.owned.filtered { view.owners(of: $0).first == view.own }, into: &effects)
+            let ownedFirst = view.owned.filtered { view.owners(of: $0).first == view.own }
+            list(isFull ? view.owned : ownedFirst, into: &effects)
         } else if case .waiting = phase, isDue, let round {
             let deadline = now.advanced(by: configuration.requestTimeout)
             phase = .asking(Inquiry(round.requests, under: round.view.epoch, until: deadline, &tickets, into: &effects))

@@ -85,7 +85,7 @@ extension InboundTransfer {
     /// Handles the listing of what this node has already. If that is more than a page, there is no bulk copy.
     private static func begin(_ bulk: inout BulkCopy, afterListing answer: StorageAnswer) {
         bulk.listing = nil
-        guard case .scanned(let entries, nil) = answer else { return }
+        guard case .scanned(let entries, next: nil) = answer else { return }
         bulk.lanes = [BulkCopy.Lane(step: .begin(storedCount: entries.count))]
     }
 

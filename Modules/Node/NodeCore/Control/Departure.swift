@@ -66,7 +66,8 @@ struct Departure {
     func isKnown(in ring: HashRing) -> Bool {
         if PlantedBug.stopsBeforeOthersKnow.isPlanted { return true }
         let staying = ring.members.filter(\.effectiveState.isPlaced)
-        return staying.count { witnesses.contains($0.id) } > min(staying.count, ring.configuration.replicas) / 2
+        let writeQuorum = min(staying.count, ring.configuration.replicas) / 2 + 1
+        return staying.count { witnesses.contains($0.id) } >= writeQuorum
     }
 
     /// Returns whether the node has to ask members if they know. They answer before they have stored the news, and do

@@ -23,6 +23,8 @@ enum LocalWrite {
         }
     }
 
+    var hasDot: Bool { made != nil }
+
     /// Why the last commit of the object has failed.
     var failure: StorageFailure? {
         switch self {

@@ -96,7 +96,7 @@ extension RequestShard {
         guard let work = puts[call.slot], call.position == work.own else { return }
         switch operation {
         case .written(let object, let dot):
-            guard work.local.made == nil else {
+            guard !work.local.hasDot else {
                 // The write was restarted under another view, and the local copy has reported like any other.
                 puts.change(call.slot) { $0.plain.note(object) }
                 return
@@ -111,23 +111,36 @@ extension RequestShard {
                 let step = puts.change(call.slot) { $0.coordination.acknowledge(work.own, isDurable: isDurable) }
                 apply(step, of: call.slot, at: now, into: &effects)
             }
-        case .refused(let refusal) where work.put.isSecond && work.local.made == nil:
+        case .refused(let refusal):
+            putRefused(call, work, refusal, at: now, into: &effects)
+        case .accepted, .partitionDirtied:
+            break
+        }
+    }
+
+    /// Handles the local store's rejection of a write.
+    private mutating func putRefused(
+        _ call: CallID, _ work: PutWork, _ refusal: StoreRefusal, at now: Instant,
+        into effects: inout Effects<ShardEffect>
+    ) {
+        switch refusal {
+        case _ where work.put.isSecond && !work.local.hasDot:
             puts.remove(call.slot)
             let failure = Self.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)
             fail(failure, work.put, at: now, into: &effects)
-        case .refused(.tooLate) where work.put.isFromPeer:
+        case .tooLate where work.put.isFromPeer:
             puts.remove(call.slot)
             effects.emit(.answerPeer(.tooLate(time(at: now)), to: work.put.caller))
-        case .refused(.storage(.damaged)) where work.local.made == nil:
+        case .storage(.damaged) where !work.local.hasDot:
             // The local copy is damaged, so read those of the other replicas first.
             let read = GetRequest(key: work.put.request.key, options: RequestOptions())
             let deadline = min(work.put.deadline, now.advanced(byNanoseconds: 2 * configuration.fallbackDelay))
             beginGet(read, for: .write(call.slot), began: now, deadline: deadline, at: now, into: &effects)
-        case .refused where work.local.made != nil:
+        case _ where work.local.hasDot:
             // The write was restarted under another view (`restartPut`), and the other replicas may have it already.
             puts.change(call.slot) { $0.local.rejectMerge() }
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)
-        case .refused(let refusal):
+        default:
             puts.remove(call.slot)
             let failure = Self.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)
             if refusal.isLocal, !work.put.isFromPeer {
@@ -138,8 +151,6 @@ extension RequestShard {
             } else {
                 fail(failure, work.put, at: now, into: &effects)
             }
-        case .accepted, .partitionDirtied:
-            break
         }
     }
 
