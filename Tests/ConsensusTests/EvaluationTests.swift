@@ -86,8 +86,8 @@ import Testing
 
     @Test func `the old value is returned whether or not the operation writes`() {
         var evaluation = evaluation(of: [])
-        let add = AtomicOperation(set("a"), if: .absent, returnsOldValue: true)
-        let take = AtomicOperation(.delete, returnsOldValue: true)
+        let add = AtomicOperation(set("a"), if: .absent, returning: .oldValue)
+        let take = AtomicOperation(.delete, returning: .oldValue)
         #expect(
             [add, add, take, take].map { describe(evaluation.apply($0)) } == ["wrote", "found a", "wrote a", "absent"])
     }

@@ -95,7 +95,7 @@ import Testing
     }
 
     @Test func `a delete that finds nothing may write only beside plain writes`() {
-        let take: Call = (.atomic(AtomicOperation(.delete, returnsOldValue: true)), 2...3, Self.written(2))
+        let take: Call = (.atomic(AtomicOperation(.delete, returning: .oldValue)), 2...3, Self.written(2))
         #expect(Self.broken(take) == .atomicsAreLinearizable)
         #expect(Self.broken((.plainWrite(nil), 0...1, Self.written(1)), take, in: .mixed) == nil)
         let put: Call = (.plainWrite(ByteBuffer(string: "a")), 0...1, Self.written(1))

@@ -88,7 +88,7 @@ final class AtomicCluster: ClusterUnderTest {
             counter += 1
             let sibling = Sibling(counter, bytes, expiry: expiry)
             writes[request.key, default: []].append(sibling)
-            let returned = put.atomic?.returnsOldValue == true ? old?.bytes : value
+            let returned = put.atomic?.returned == .oldValue ? old?.bytes : value
             return .written(dot: sibling.dot, object: returned.map { Object(Sibling(counter, $0)) })
         }
         guard let operation = put.atomic else {
@@ -101,19 +101,20 @@ final class AtomicCluster: ClusterUnderTest {
             case .present: old != nil
             case .equals(let bytes): old?.bytes == bytes
             case .unchanged(let context): old.map { context.contains($0.dot) } ?? context.isEmpty
+            case .expires: false
             }
         let text = old?.bytes.map { String(buffer: $0) }
         switch isMet || makes(.ignoresCondition) ? operation.change : .none {
         case .set(let bytes, _, let expiry): return write(bytes, until: expiry?.time(from: wall) ?? 0)
-        case .delete where old != nil: return write(nil)
+        case .delete where old != nil: return write(nil, returning: ByteBuffer(string: "1"))
         case .expire(let expiry) where old != nil: return write(old?.bytes, until: expiry.time(from: wall))
-        case .increment(let amount):
+        case .increment(let amount, _):
             let sum = ByteBuffer(string: "\((text.flatMap { Int64($0) } ?? 0) + amount)")
             return write(sum, returning: sum)
         case .append(let suffix):
             let bytes = ByteBuffer(string: (text ?? "") + String(buffer: suffix))
             return write(bytes, returning: ByteBuffer(string: "\(bytes.readableBytes)"))
-        default: return operation.returnsOldValue ? found : .failed(.preconditionFailed)
+        default: return operation.returned == .oldValue ? found : .failed(.preconditionFailed)
         }
     }
 }

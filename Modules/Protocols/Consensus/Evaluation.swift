@@ -25,8 +25,9 @@ struct Evaluation {
     }
 
     /// Replaces expired values by a tombstone, so that a proposer with a slower clock does not find them again.
-    mutating func buryExpiredValues() {
-        if object.hasOnlyExpiredValues(at: wall) { _ = write(.tombstone, expiry: 0) }
+    /// A reader may have found them expired at a later time than the proposer's.
+    mutating func buryExpiredValues(readerTime: UInt64 = 0) {
+        if object.hasOnlyExpiredValues(at: max(wall, readerTime)) { _ = write(.tombstone, expiry: 0) }
     }
 
     /// Applies an operation, and returns its response.
@@ -38,15 +39,18 @@ struct Evaluation {
             let isMet = holds(operation.condition, for: old)
             if isMet, operation.change == .none { return object.isEmpty ? .absent : .found(object.ended(at: wall)) }
             guard isMet, let result = try result(of: operation.change, on: old) else {
-                guard operation.returnsOldValue else { throw .preconditionFailed }
+                guard operation.returned == .oldValue else { throw .preconditionFailed }
                 return old.map { .found(returning($0.content, of: $0.dot)) } ?? .absent
             }
             try checkLimits(of: result.content)
             let dot = write(result.content, expiry: result.expiry)
-            if operation.returnsOldValue {
-                return .written(dot: dot, object: old.map { returning($0.content, of: $0.dot) })
-            }
-            return .written(dot: dot, object: result.number.map { returning(Self.decimal($0), of: dot) })
+            let returned =
+                switch operation.returned {
+                case .result: result.number.map { returning(Self.decimal($0), of: dot) }
+                case .oldValue: old.map { returning($0.content, of: $0.dot) }
+                case .object: object as Object?
+                }
+            return .written(dot: dot, object: returned)
         } catch {
             return .failed(error)
         }
@@ -64,13 +68,14 @@ struct Evaluation {
         case .present: old != nil
         case .equals(let bytes): old?.value?.bytes == bytes
         case .unchanged(let context): Precondition.unchanged(since: context).holds(for: object, at: wall)
+        case .expires(let times): old.map { times.contains($0.expiry == 0 ? .max : $0.expiry) } ?? false
         }
     }
 
     /// Returns what a change writes, with the number that it returns, or `nil` if the key stays as it is.
     private func result(
         of change: AtomicOperation.Change, on old: Sibling?
-    ) throws(RequestFailure) -> (content: Sibling.Content, expiry: UInt64, number: Int64?)? {
+    ) throws(RequestFailure) -> (content: Sibling.Content, expiry: UInt64, number: String?)? {
         let (contentType, expiry) = (old?.value?.contentType ?? "", old?.expiry ?? 0)
         switch change {
         case .none:
@@ -79,18 +84,27 @@ struct Evaluation {
             return (.value(bytes, contentType: contentType), next?.time(from: wall) ?? expiry, nil)
         case .delete:
             // This includes values that a later write hides from Redis clients, but not from others.
-            return object.isDeleted(at: wall) ? nil : (.tombstone, 0, nil)
+            return object.isDeleted(at: wall) ? nil : (.tombstone, 0, old == nil ? "0" : "1")
         case .expire(let next):
             guard let old, next != .never || expiry != 0 else { return nil }
             return (old.content, next.time(from: wall), nil)
-        case .increment(let amount):
-            let (sum, overflows) = try Self.integer(in: old?.value?.bytes).addingReportingOverflow(amount)
-            guard !overflows else { throw .invalid("increment or decrement would overflow") }
+        case .increment(let amount, let first):
+            let sum = String(try NumberText.sum(of: old?.value?.bytes, amount))
+            return (Self.decimal(sum, contentType: contentType), old?.expiry ?? first.time(from: wall), sum)
+        case .add(let amount):
+            let sum = try NumberText.sum(of: old?.value?.bytes, real: amount)
             return (Self.decimal(sum, contentType: contentType), expiry, sum)
         case .append(let more):
             var bytes = old?.value?.bytes ?? ByteBuffer()
             bytes.writeImmutableBuffer(more)
-            return (.value(bytes, contentType: contentType), expiry, Int64(bytes.readableBytes))
+            return (.value(bytes, contentType: contentType), expiry, String(bytes.readableBytes))
+        case .overwrite(let part, let offset):
+            let end = Int(offset) + part.readableBytes
+            guard end <= limits.valueBytes else { throw .tooLarge(limit: limits.valueBytes) }
+            var bytes = old?.value?.bytes ?? ByteBuffer()
+            bytes.writeRepeatingByte(0, count: max(end - bytes.readableBytes, 0))
+            bytes.setBuffer(part, at: bytes.readerIndex + Int(offset))
+            return (.value(bytes, contentType: contentType), expiry, String(bytes.readableBytes))
         }
     }
 
@@ -116,18 +130,8 @@ struct Evaluation {
         Object(Sibling(dot: dot, timestamp: timestamp, content: content))
     }
 
-    private static func decimal(_ number: Int64, contentType: String = "") -> Sibling.Content {
-        .value(ByteBuffer(string: String(number)), contentType: contentType)
-    }
-
-    /// Reads only the form that ``decimal(_:contentType:)`` writes, as Redis does: no plus, space or leading zero.
-    private static func integer(in bytes: ByteBuffer?) throws(RequestFailure) -> Int64 {
-        guard let bytes else { return 0 }
-        let text = bytes.readableBytes <= 20 ? String(buffer: bytes) : ""
-        guard let number = Int64(text), String(number) == text else {
-            throw .invalid("value is not an integer or out of range")
-        }
-        return number
+    private static func decimal(_ number: String, contentType: String = "") -> Sibling.Content {
+        .value(ByteBuffer(string: number), contentType: contentType)
     }
 }
 
@@ -135,9 +139,10 @@ extension AtomicOperation {
     /// Whether the operation depends on which of several values it is given.
     fileprivate var needsBytes: Bool {
         if case .equals = condition { return true }
+        if case .expires = condition { return true }
         return switch change {
-        case .none, .delete, .set(_, _, .some): returnsOldValue
-        case .set(_, _, nil), .expire, .increment, .append: true
+        case .none, .delete, .set(_, _, .some): returned == .oldValue
+        case .set(_, _, nil), .expire, .increment, .add, .append, .overwrite: true
         }
     }
 }

@@ -5,9 +5,10 @@ import StateMachines
 ///
 /// | response | means |
 /// |---|---|
-/// | `written` | It has written. The object has the value that it returns, if any. |
-/// | `found`, `absent` | It has written nothing. The object is the key's for a read, and else has the old value. |
+/// | `written` | It has written. The object has what it returns (``Returned``), if anything. |
 /// | `preconditionFailed` | It has written nothing, and was not asked for the old value. |
+/// | `found`, `absent` | It has written nothing. The object has the old value, or is the key's for a read. |
+/// | `found`, `absent`, with a ``Fallback`` | The same, or it has not run, and the object is the key's. |
 /// | another failure | It was not applied, or its outcome is unknown. |
 ///
 /// It is a class so that it takes one word in the writes that are not atomic.
@@ -23,6 +24,8 @@ package final class AtomicOperation: Equatable, Sendable {
         case equals(ByteBuffer)
         /// The key was not written since a reader got this context.
         case unchanged(since: CausalContext)
+        /// The key has a value that expires at one of these times, in milliseconds since 1970. Never is `UInt64.max`.
+        case expires(within: ClosedRange<UInt64>)
     }
 
     /// What becomes of the value. All but a set keep its media type, and its expiry unless they name one.
@@ -31,14 +34,19 @@ package final class AtomicOperation: Equatable, Sendable {
         case none
         /// Another value. Without an expiry, it inherits that of the old one.
         case set(ByteBuffer, contentType: String, Expiry?)
-        /// No value. Writes nothing if there is none.
+        /// No value. Writes nothing if there is none. The result is 1, or 0 if a later delete had hidden all values.
         case delete
         /// The same value with another expiry. Writes nothing if there is none, or if it would stay without an expiry.
         case expire(Expiry)
-        /// The sum with a decimal integer of 64 bits, or with 0 if there is no value. Returns the sum.
-        case increment(Int64)
-        /// The value with these bytes at its end. Returns the new length in decimal.
+        /// The sum with a decimal integer of 64 bits, or with 0 if there is no value. The result is the sum.
+        case increment(Int64, ifNew: Expiry = .never)
+        /// The sum with a number that may have a fraction and an exponent, both as text. The result is the sum.
+        case add(ByteBuffer)
+        /// The value with these bytes at its end. The result is the new length.
         case append(ByteBuffer)
+        /// The value with these bytes from an offset on, and zeros before them if it is shorter. The result is the
+        /// new length.
+        case overwrite(ByteBuffer, at: UInt32)
     }
 
     /// How an operation reads a key that has concurrent values. A write replaces all of them.
@@ -49,23 +57,55 @@ package final class AtomicOperation: Equatable, Sendable {
         case all
     }
 
+    /// What the object of the response has.
+    package enum Returned: UInt8, Sendable {
+        /// The result of the change in decimal, as a value that never expires. Some changes have none.
+        case result
+        /// The value that the operation has found, without its expiry.
+        case oldValue
+        /// The key as the operation has left it.
+        case object
+    }
+
+    /// When an operation gives way to a sloppy read of its key, after which its sender may go on with plain writes. It
+    /// never does if that read finds a vote.
+    package enum Fallback: UInt8, Sendable {
+        case never
+        /// If a member lacks the capability, or if no majority answers within half of the timeout.
+        case withoutMajority
+        /// Whenever the read finds no vote.
+        case withoutVote
+    }
+
     package let change: Change
     package let condition: Condition
     package let siblings: Siblings
-    /// Whether the operation returns the value that it has found.
-    package let returnsOldValue: Bool
+    package let returned: Returned
+    package let fallback: Fallback
+    /// A time at which a reader has found the value expired, in milliseconds since 1970, or 0. The proposer's clock
+    /// may be behind it.
+    package let readerTime: UInt64
 
     package init(
-        _ change: Change, if condition: Condition = .always, siblings: Siblings = .latest, returnsOldValue: Bool = false
+        _ change: Change, if condition: Condition = .always, siblings: Siblings = .latest,
+        returning returned: Returned = .result, fallback: Fallback = .never, readerTime: UInt64 = 0
     ) {
         self.change = change
         self.condition = condition
         self.siblings = siblings
-        self.returnsOldValue = returnsOldValue
+        self.returned = returned
+        self.fallback = fallback
+        self.readerTime = readerTime
+    }
+
+    /// The same operation without its fallback.
+    package var insisting: AtomicOperation {
+        AtomicOperation(change, if: condition, siblings: siblings, returning: returned, readerTime: readerTime)
     }
 
     package static func == (left: AtomicOperation, right: AtomicOperation) -> Bool {
         left.change == right.change && left.condition == right.condition && left.siblings == right.siblings
-            && left.returnsOldValue == right.returnsOldValue
+            && left.returned == right.returned && left.fallback == right.fallback
+            && left.readerTime == right.readerTime
     }
 }

@@ -161,7 +161,7 @@ extension Simulation {
         guard !world.hosts.contains(where: { $0.node != nil && $0.isEarlierRelease }) else { return }
         for (index, key) in atomic.workload.keys.enumerated() {
             let change: AtomicOperation.Change = key.model == .counter ? .increment(1) : .delete
-            let operation = AtomicOperation(change, returnsOldValue: change == .delete)
+            let operation = AtomicOperation(change, returning: change == .delete ? .oldValue : .result)
             if try insist(on: .atomic(operation), for: index, atomic), change == .delete {
                 atomic.deleted.append(index)
             }

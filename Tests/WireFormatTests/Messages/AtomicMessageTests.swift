@@ -20,12 +20,16 @@ import WireFormat
     @Test func `operations`() throws {
         let operations: [(AtomicOperation, String)] = [
             (AtomicOperation(.none), "00 00 00"),
-            (AtomicOperation(.delete, if: .equals(Self.value), returnsOldValue: true), "02 03 0176 02"),
+            (AtomicOperation(.delete, if: .equals(Self.value), returning: .oldValue), "02 03 0176 02"),
             (AtomicOperation(.set(Self.value, contentType: "t", nil), if: .present), "00 02 01 03 0174 0176"),
             (AtomicOperation(.set(Self.value, contentType: "", .never), if: .absent), "00 01 01 00 00 0176"),
             (AtomicOperation(.expire(.at(milliseconds: 9))), "00 00 03 01 0000000000000009"),
             (AtomicOperation(.expire(.after(milliseconds: 9))), "00 00 03 02 0000000000000009"),
-            (AtomicOperation(.increment(-1), siblings: .all), "01 00 04 ffffffffffffffff"),
+            (AtomicOperation(.increment(-1), siblings: .all), "01 00 04 00 ffffffffffffffff"),
+            (AtomicOperation(.add(Self.value), returning: .object, fallback: .withoutVote), "14 00 06 0176"),
+            (AtomicOperation(.overwrite(Self.value, at: 2), fallback: .withoutMajority), "08 00 07 00000002 0176"),
+            (AtomicOperation(.none, readerTime: 9), "20 0000000000000009 00 00"),
+            (AtomicOperation(.delete, if: .expires(within: 1...2)), "00 05 0000000000000001 0000000000000002 02"),
             (AtomicOperation(.append(Self.value), if: .unchanged(since: CausalContext())), "00 04 00 05 0176"),
         ]
         for (operation, golden) in operations {

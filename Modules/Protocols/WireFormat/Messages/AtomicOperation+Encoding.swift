@@ -4,18 +4,21 @@ import StateMachines
 
 // An atomic operation. Bytes and media types have a length prefix.
 //
-//     flags        bit 0: each sibling counts; 1: return the old value
-//     condition    1 byte: 0 always, 1 absent, 2 present, 3 equals and the bytes, 4 unchanged and a context
+//     flags        bit 0: each sibling counts; 1–2: return the result, the old value, the object;
+//                  3–4: fall back never, without a majority, without a vote; 5: the reader's time follows in 8 bytes
+//     condition    1 byte: 0 always, 1 absent, 2 present, 3 equals and the bytes, 4 unchanged and a context,
+//                  5 expires within, and both bounds in 8 bytes
 //     change       1 byte: 0 none, 1 set with expiry, media type and bytes, 2 delete, 3 expire with expiry,
-//                  4 increment with 8 bytes, 5 append with bytes
+//                  4 increment with expiry and 8 bytes, 5 append with bytes, 6 add with bytes,
+//                  7 overwrite with the offset in 4 bytes, and bytes
 //
 // An expiry is 1 byte: 0 never, 1 at, 2 after, 3 that of the old value. 1 and 2 have milliseconds in 8 bytes, not 0.
 
 extension AtomicOperation {
     var encodedByteLimit: Int {
-        var count = 12
+        var count = 44
         switch condition {
-        case .always, .absent, .present: break
+        case .always, .absent, .present, .expires: break
         case .equals(let bytes): count += ByteBuffer.prefixedByteLimit(bytes.readableBytes)
         case .unchanged(let context): count += context.encodedByteLimit
         }
@@ -23,13 +26,16 @@ extension AtomicOperation {
         case .none, .delete, .expire, .increment: break
         case .set(let bytes, let type, _):
             count += ByteBuffer.prefixedByteLimit(bytes.readableBytes) + ByteBuffer.prefixedByteLimit(type.utf8.count)
-        case .append(let bytes): count += ByteBuffer.prefixedByteLimit(bytes.readableBytes)
+        case .append(let bytes), .add(let bytes), .overwrite(let bytes, _):
+            count += ByteBuffer.prefixedByteLimit(bytes.readableBytes)
         }
         return count
     }
 
     func encode(into writer: inout FieldWriter) {
-        writer.writeByte((siblings == .all ? 1 : 0) | (returnsOldValue ? 2 : 0))
+        let choices = returned.rawValue << 1 | fallback.rawValue << 3
+        writer.writeByte((siblings == .all ? 1 : 0) | choices | (readerTime == 0 ? 0 : 32))
+        if readerTime != 0 { writer.writeInteger(readerTime) }
         switch condition {
         case .always: writer.writeByte(0)
         case .absent: writer.writeByte(1)
@@ -40,6 +46,10 @@ extension AtomicOperation {
         case .unchanged(let context):
             writer.writeByte(4)
             context.encode(into: &writer)
+        case .expires(let times):
+            writer.writeByte(5)
+            writer.writeInteger(times.lowerBound)
+            writer.writeInteger(times.upperBound)
         }
         switch change {
         case .none: writer.writeByte(0)
@@ -52,22 +62,33 @@ extension AtomicOperation {
         case .expire(let expiry):
             writer.writeByte(3)
             writer.writeExpiry(expiry)
-        case .increment(let amount):
+        case .increment(let amount, let expiry):
             writer.writeByte(4)
+            writer.writeExpiry(expiry)
             writer.writeInteger(amount)
         case .append(let bytes):
             writer.writeByte(5)
+            writer.writePrefixed(bytes)
+        case .add(let bytes):
+            writer.writeByte(6)
+            writer.writePrefixed(bytes)
+        case .overwrite(let bytes, let offset):
+            writer.writeByte(7)
+            writer.writeInteger(offset)
             writer.writePrefixed(bytes)
         }
     }
 
     convenience init(decoding reader: inout FieldReader) throws(DecodingFailure) {
         let flags = try reader.decodeInteger(as: UInt8.self, "atomic operation")
-        guard flags < 4 else { throw .invalid("atomic operation") }
+        guard flags < 64, let returned = Returned(rawValue: flags >> 1 & 3),
+            let fallback = Fallback(rawValue: flags >> 3 & 3)
+        else { throw .invalid("atomic operation") }
+        let readerTime = flags & 32 == 0 ? 0 : try reader.decodeTime("time of the reader")
         let condition = try reader.decodeCondition()
         self.init(
             try reader.decodeChange(), if: condition, siblings: flags & 1 != 0 ? .all : .latest,
-            returnsOldValue: flags & 2 != 0)
+            returning: returned, fallback: fallback, readerTime: readerTime)
     }
 }
 
@@ -98,6 +119,10 @@ extension FieldReader {
         case 2: return .present
         case 3: return .equals(try decodePrefixed(limit: .max, "expected value"))
         case 4: return .unchanged(since: try CausalContext(decoding: &self, limits: .client))
+        case 5:
+            let (first, last): (UInt64, UInt64) = (try decodeInteger("condition"), try decodeInteger("condition"))
+            guard first <= last else { throw .invalid("condition") }
+            return .expires(within: first...last)
         default: throw .invalid("condition")
         }
     }
@@ -113,8 +138,14 @@ extension FieldReader {
         case 3:
             guard let expiry = try decodeExpiry() else { throw .invalid("expiry") }
             return .expire(expiry)
-        case 4: return .increment(try decodeInteger("increment"))
+        case 4:
+            guard let expiry = try decodeExpiry() else { throw .invalid("expiry") }
+            return .increment(try decodeInteger("increment"), ifNew: expiry)
         case 5: return .append(try decodePrefixed(limit: .max, "value"))
+        case 6: return .add(try decodePrefixed(limit: .max, "increment"))
+        case 7:
+            let offset = try decodeInteger(as: UInt32.self, "offset")
+            return .overwrite(try decodePrefixed(limit: .max, "value"), at: offset)
         default: throw .invalid("change")
         }
     }

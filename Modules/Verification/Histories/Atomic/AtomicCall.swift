@@ -51,7 +51,7 @@ package struct AtomicCall: Sendable {
     var operation: AtomicOperation {
         switch kind {
         case .atomic(let operation): operation
-        case .strictRead, .sloppyRead: AtomicOperation(.none, returnsOldValue: true)
+        case .strictRead, .sloppyRead: AtomicOperation(.none, returning: .oldValue)
         case .plainWrite(let value): AtomicOperation(value.map { .set($0, contentType: "", .never) } ?? .delete)
         }
     }
@@ -100,8 +100,10 @@ extension AtomicCall: CustomStringConvertible {
                 "sets \(Self.text(value))" + (expiry.flatMap { $0 == .never ? nil : " to expire \($0)" } ?? "")
             case .delete: "deletes"
             case .expire(let expiry): "lets it expire \(expiry)"
-            case .increment(let amount): "adds \(amount)"
+            case .increment(let amount, _): "adds \(amount)"
             case .append(let bytes): "appends \(Self.text(bytes))"
+            case .add(let amount): "adds \(Self.text(amount))"
+            case .overwrite(let bytes, let offset): "writes \(Self.text(bytes)) at \(offset)"
             }
         return switch operation.condition {
         case .always: change
@@ -109,6 +111,7 @@ extension AtomicCall: CustomStringConvertible {
         case .present: "\(change) if present"
         case .equals(let value): "\(change) if it is \(Self.text(value))"
         case .unchanged: "\(change) if unchanged since it was \(Self.text(basis))"
+        case .expires(let times): "\(change) if it expires within \(times)"
         }
     }
 

@@ -27,7 +27,8 @@ struct AtomicClient {
         )
             -> AtomicCall
         {
-            AtomicCall(kind: .atomic(AtomicOperation(change, if: condition, returnsOldValue: old)), began: now)
+            AtomicCall(
+                kind: .atomic(AtomicOperation(change, if: condition, returning: old ? .oldValue : .result)), began: now)
         }
         let life = Expiry.after(milliseconds: UInt64(generator.logUniform(20...3_000)))
         let asksForOld = !generator.chance(1, in: 4)

@@ -46,7 +46,7 @@ struct AtomicStep {
         guard call.began < end, call.kind != .sloppyRead, call.outcome != .notApplied else { return nil }
         (operation, began, ended) = (call.operation, call.began, call.ended)
         (basis, isPlain) = (call.basis, call.isPlainWrite)
-        let mayFindNothing = isMixed && call.operation.change == .delete && call.operation.returnsOldValue
+        let mayFindNothing = isMixed && call.operation.change == .delete && call.operation.returned == .oldValue
         let report: Report =
             switch call.ended < end ? call.response : nil {
             case .written where mayFindNothing && call.returned == nil: .found(nil)
@@ -80,7 +80,7 @@ struct AtomicStep {
         var values = [basis]
         if case .equals(let value) = operation.condition { values.append(value) }
         if case .found(let value) = report { values.append(value) }
-        if case .wrote(let value) = report, operation.returnsOldValue { values.append(value) }
+        if case .wrote(let value) = report, operation.returned == .oldValue { values.append(value) }
         return values.compactMap(\.self)
     }
 
@@ -113,23 +113,25 @@ struct AtomicStep {
         case .present: old != nil
         case .equals(let bytes): old?.bytes == bytes
         case .unchanged: old?.bytes == basis
+        case .expires: preconditionFailure("no workload sends \(operation.condition)")
         }
     }
 
     /// Returns the new value and what the client gets, or `nil` if the change writes nothing.
     private func write(over old: Value?) -> (value: Value?, returned: ByteBuffer?)? {
-        let found = operation.returnsOldValue ? old?.bytes : nil
+        let found = operation.returned == .oldValue ? old?.bytes : nil
         switch operation.change {
         case .none:
             return nil
         case .set(let bytes, _, let given):
             return (Value(bytes: bytes, expiry: given == nil ? old?.expiry : given == .never ? nil : expiry), found)
         case .delete:
-            return old != nil || isPlain ? (nil, found) : nil
+            let result = isPlain || operation.returned == .oldValue ? found : ByteBuffer(string: "1")
+            return old != nil || isPlain ? (nil, result) : nil
         case .expire(let given):
             guard let old, given != .never || old.expiry != nil else { return nil }
             return (Value(bytes: old.bytes, expiry: given == .never ? nil : expiry), found)
-        case .increment(let amount):
+        case .increment(let amount, _):
             guard let number = Int64(old.map { String(buffer: $0.bytes) } ?? "0") else { return nil }
             let (sum, overflow) = number.addingReportingOverflow(amount)
             let bytes = ByteBuffer(string: String(sum))
@@ -138,6 +140,8 @@ struct AtomicStep {
             var bytes = old?.bytes ?? ByteBuffer()
             bytes.writeImmutableBuffer(suffix)
             return (Value(bytes: bytes, expiry: old?.expiry), ByteBuffer(string: String(bytes.readableBytes)))
+        case .add, .overwrite:
+            preconditionFailure("no workload sends \(operation.change)")
         }
     }
 }
