@@ -104,7 +104,7 @@ import Testing
     @Test(arguments: [(999, true), (1000, true), (1001, false)])
     func `an expired value is replaced by a tombstone`(expiry: UInt64, isExpired: Bool) {
         var evaluation = evaluation(of: ["lock"], expiry: expiry)
-        evaluation.buryExpiredValues()
+        _ = evaluation.apply(AtomicOperation(.none))
         #expect(evaluation.hasWritten == isExpired && evaluation.object.isDeleted(at: 0) == isExpired)
     }
 }

@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import PlantedBugs
 import StateMachines
 
 /// Runs the operations of a batch, one after the other, on what clients see of a key.
@@ -26,12 +27,13 @@ struct Evaluation {
 
     /// Replaces expired values by a tombstone, so that a proposer with a slower clock does not find them again.
     /// A reader may have found them expired at a later time than the proposer's.
-    mutating func buryExpiredValues(readerTime: UInt64 = 0) {
+    private mutating func buryExpiredValues(readerTime: UInt64) {
         if object.hasOnlyExpiredValues(at: max(wall, readerTime)) { _ = write(.tombstone, expiry: 0) }
     }
 
     /// Applies an operation, and returns its response.
     mutating func apply(_ operation: AtomicOperation) -> Response {
+        if !PlantedBug.expiryIsNotVoted.isPlanted { buryExpiredValues(readerTime: operation.readerTime) }
         let values = operation.siblings == .all ? object.liveSiblings(at: wall) : lastValue
         do throws(RequestFailure) {
             if operation.needsBytes, values.count > 1 { throw Self.hasSiblings }

@@ -61,9 +61,6 @@ package struct Proposal: Sendable {
             var evaluation = Evaluation(
                 of: copy, as: store.actor, timestamp: timestamp(after: copy, wall: store.wall), wall: store.wall,
                 limits: store.limits)
-            if !PlantedBug.expiryIsNotVoted.isPlanted {
-                evaluation.buryExpiredValues(readerTime: entries.reduce(0) { max($0, $1.operation.readerTime) })
-            }
             let responses = entries.map { entry in
                 entry.latest.flatMap { store.now <= $0 ? evaluation.apply(entry.operation) : nil }
             }

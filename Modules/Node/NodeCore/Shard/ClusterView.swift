@@ -69,12 +69,14 @@ public final class ClusterView: Sendable {
     /// Why no atomic operation can begin, or `nil` if one can.
     var refusalOfAtomicOperations: RequestFailure? {
         guard !hasAtomicOperations else { return nil }
-        return Capabilities.atomicOperations.refusal(by: ring.members).map { .invalid("atomic operations: \($0)") }
+        return Capabilities.atomicOperations.refusal(by: ring.members).map { .invalid(atomicRefusal + $0) }
     }
 
     /// Returns whether this node's copies of a partition may lack votes that it has cast.
-    func isCatchingUp(_ partition: PartitionID) -> Bool {
-        standing.doubts(partition) && hasAtomicOperations
+    ///
+    /// - Parameter forgettings: The store's count, from after the copies were read.
+    func isCatchingUp(_ partition: PartitionID, forgettings: UInt64 = 0) -> Bool {
+        (standing.doubts(partition) || forgettings > standing.forgettings) && hasAtomicOperations
     }
 
     /// Returns whether a member understands leases.
@@ -119,5 +121,14 @@ extension ClusterView {
             }
             return 2 * owners > replicas.ownerCount && 2 * holders > replicas.holderCount
         }
+    }
+}
+
+private let atomicRefusal = "atomic operations: "
+
+extension RequestFailure {
+    /// Whether this is a ``ClusterView/refusalOfAtomicOperations``, which a coordinator with another view may have sent.
+    var refusesAtomicOperations: Bool {
+        if case .invalid(let reason) = self { reason.utf8.starts(with: atomicRefusal.utf8) } else { false }
     }
 }

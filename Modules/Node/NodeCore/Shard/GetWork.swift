@@ -6,6 +6,8 @@ import StateMachines
 /// The recipient of a read's result.
 enum ReadRecipient {
     case caller(Caller)
+    /// The sender of an atomic operation, which runs instead if the read finds a vote.
+    case callerUnlessVoted(Caller, AtomicOperation)
     /// A write that this node coordinates, and that needs the other replicas' copies because the local one is damaged
     /// or lost.
     case write(SlotID)

@@ -5,10 +5,10 @@ import PlantedBugs
 
 /// What a read needs in order to be in one order with atomic operations.
 ///
-/// It returns a key with a register only if a quorum has voted for it. Otherwise it becomes an atomic operation.
+/// It returns an atomic write only if a quorum has voted for it. Otherwise it becomes an atomic operation.
 struct RegisterWatch {
-    /// Whether the read is one that has to be in that order: strict, and of a majority.
-    let isActive: Bool
+    /// Whether the read is one that has to be in that order: strict and of a majority, or strict for registers.
+    private let isActive: Bool
     /// The replicas whose copies are not evidence of a vote (`ReplicaResponse.unvouched`).
     private var unvouched: PositionSet = []
     /// Their copies, while other holders may answer in their place. One that has forgotten a register would otherwise
@@ -17,10 +17,11 @@ struct RegisterWatch {
     private var mayDefer: Bool
 
     init(of request: GetRequest, needing requirement: QuorumRequirement, in map: ReplicaMap) {
-        isActive =
-            request.followsRegisters && !PlantedBug.unsettledReadIsAnswered.isPlanted
-            && requirement.holders >= QuorumRequirement.read(.quorum, primaries: nil, map: map).holders
-        mayDefer = isActive && (map.holders - map.reachable).isEmpty
+        let follows = request.followsRegisters && !PlantedBug.unsettledReadIsAnswered.isPlanted
+        let isOfMajority =
+            follows && requirement.holders >= QuorumRequirement.read(.quorum, primaries: nil, map: map).holders
+        isActive = isOfMajority || follows && request.isStrictForRegisters
+        mayDefer = isOfMajority && (map.holders - map.reachable).isEmpty
     }
 
     /// Notes a copy that is not evidence. Returns whether it is deferred.
@@ -41,13 +42,18 @@ struct RegisterWatch {
         return deferred
     }
 
-    /// Returns whether the result of a read cannot be returned at a time in milliseconds since 1970.
-    func needsProposer(for coordination: GetCoordination, in map: ReplicaMap, at wall: UInt64) -> Bool {
-        guard isActive, let result = coordination.result ?? coordination.merged, result.hasRegister else {
-            return false
-        }
+    /// Returns whether a result with an atomic write cannot be returned at a time in milliseconds since 1970.
+    func needsProposer(for result: Object, of coordination: GetCoordination, _ map: ReplicaMap, at wall: UInt64) -> Bool
+    {
+        guard isActive else { return false }
         if result.hasOnlyExpiredValues(at: wall), !PlantedBug.expiryIsNotVoted.isPlanted { return true }
         let voters = coordination.replicas(having: result) - unvouched
         return !result.hasVoted || !Round(map: map, own: nil).isQuorum(voters)
     }
+}
+
+extension Object {
+    /// Whether the copy has a vote with a write. A chosen write is in every later vote, so if the merged copies of a
+    /// quorum have none, none is chosen. Promises and failed conditions therefore cost a key no availability.
+    var hasAtomicWrite: Bool { hasRegister && vote.sibling != nil }
 }

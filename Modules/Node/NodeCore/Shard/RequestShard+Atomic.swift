@@ -41,6 +41,13 @@ extension RequestShard {
         }
     }
 
+    /// Takes the store's `forgettings`, from after a read and before its ``ShardEvent/loaded(_:_:)``.
+    package mutating func note(forgettings count: UInt64) {
+        guard count > forgettings else { return }
+        forgettings = count
+        atomicEffects.append(.storeHasForgotten(count))
+    }
+
     /// Passes an event to the proposers.
     mutating func propose(
         at now: Instant, into effects: inout Effects<ShardEffect>,

@@ -14,7 +14,7 @@ extension RequestShard {
     ) {
         // `contact` sets the alarm.
         guard let slot = forwards.insert(ForwardWork(put: put, plan: plan, current: chosen), alarm: nil) else {
-            failClient(.busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), put.caller, into: &effects)
+            fail(.busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), put, at: now, into: &effects)
             return
         }
         contact(slot, at: now, into: &effects)
@@ -23,8 +23,7 @@ extension RequestShard {
     /// Looks for another coordinator, after the local store has rejected a write without any effect.
     mutating func coordinateElsewhere(_ work: ForwardWork, at now: Instant, into effects: inout Effects<ShardEffect>) {
         guard let slot = forwards.insert(work, alarm: work.put.deadline) else {
-            failClient(
-                .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), work.put.caller, into: &effects)
+            fail(.busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), work.put, at: now, into: &effects)
             return
         }
         forwardFailed(slot, work.current, mayBeApplied: false, at: now, into: &effects)
@@ -56,7 +55,7 @@ extension RequestShard {
         }
         guard let next = choice else {
             forwards.remove(slot)
-            failClient(work.refusal ?? unavailable(work.put.request, work.plan), work.put.caller, into: &effects)
+            fail(work.refusal ?? unavailable(work.put.request, work.plan), work.put, at: now, into: &effects)
             return
         }
         guard work.plan.node(at: next) != view.own else {

@@ -56,7 +56,7 @@ extension RequestShard {
         case .coordinated(let response, _):
             forwards.remove(call.slot)
             load.countRequest(at: now, into: &effects)
-            effects.emit(.reply(response, to: work.put.caller))
+            reply(response, to: work.put, at: now, into: &effects)
         case .differentView:
             effects.emit(.observe(.disagreed))
             effects.emit(.exchangeNeeded(with: node))
@@ -117,7 +117,7 @@ extension RequestShard {
                 break
             case .sent(let delivery):
                 guard let leaseEnd = delivery.leaseEnd, now < min(leaseEnd, work.put.deadline) else {
-                    failAsUnknown(slot, work, into: &effects)
+                    failAsUnknown(slot, work, at: now, into: &effects)
                     return
                 }
                 let end = min(leaseEnd, work.put.deadline)
@@ -125,7 +125,7 @@ extension RequestShard {
                 forwards.setAlarm(end, of: slot)
                 return
             case .lost(_, let end):
-                if end <= now { failAsUnknown(slot, work, into: &effects) }
+                if end <= now { failAsUnknown(slot, work, at: now, into: &effects) }
                 return
             }
         }
@@ -135,14 +135,14 @@ extension RequestShard {
 
     /// Fails a write that its coordinator may have applied.
     private mutating func failAsUnknown(
-        _ slot: SlotID, _ work: ForwardWork, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, _ work: ForwardWork, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         forwards.remove(slot)
-        failClient(
+        fail(
             .unavailable(
                 required: requiredCount(of: work.put.request, work.plan), available: 0,
                 missing: work.plan.members(at: PositionSet(work.current)), outcome: .unknown),
-            work.put.caller, into: &effects)
+            work.put, at: now, into: &effects)
     }
 
     /// Handles the alarm of a forwarded write: its deadline, or a coordinator that has not replied.
@@ -150,12 +150,12 @@ extension RequestShard {
         guard let work = forwards[slot] else { return }
         guard now < work.put.deadline else {
             forwards.remove(slot)
-            failClient(
+            fail(
                 .timeout(
                     required: requiredCount(of: work.put.request, work.plan), available: 0,
                     missing: work.plan.members(at: PositionSet(work.current)),
                     outcome: work.delivery == nil || work.put.isRead ? .notApplied : .unknown),
-                work.put.caller, into: &effects)
+                work.put, at: now, into: &effects)
             return
         }
         switch work.state {

@@ -48,6 +48,7 @@ extension RequestShard {
         switch response {
         case .copy(let object):
             replicaSentCopy(call, object, at: now, into: &effects)
+        // These two are how `ReplicaResponse.unvouched` travels: the copy of a replica that is catching up.
         case .coordinated(.found(let object), _):
             replicaSentUnvouchedCopy(call, object, at: now, into: &effects)
         case .coordinated(.absent, _):
@@ -123,7 +124,8 @@ extension RequestShard {
     mutating func ownStoreSentCopy(
         _ call: CallID, _ object: Object?, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        if gets.change(call.slot, { $0.plan.view.isCatchingUp($0.plan.partition) }) == true {
+        let forgettings = forgettings
+        if gets.change(call.slot, { $0.plan.view.isCatchingUp($0.plan.partition, forgettings: forgettings) }) == true {
             replicaSentUnvouchedCopy(call, object, at: now, into: &effects)
         } else {
             replicaSentCopy(call, object, at: now, into: &effects)
@@ -228,7 +230,7 @@ extension RequestShard {
         _ failure: RequestFailure, _ recipient: ReadRecipient, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         switch recipient {
-        case .caller(let caller):
+        case .caller(let caller), .callerUnlessVoted(let caller, _):
             failClient(failure, caller, into: &effects)
         case .write(let slot):
             if let work = puts.remove(slot) { fail(failure, work.put, at: now, into: &effects) }

@@ -14,13 +14,10 @@ extension RequestShard {
     ) {
         // Check first, because copying the entry is expensive.
         guard let step, !step.isEmpty, let work = gets[slot] else { return }
-        if work.registers.isActive, step.hasResult, case .caller(let caller) = work.recipient {
-            let wall = work.request.arrival + UInt64(max(work.began.nanoseconds(to: now), 0) / 1_000_000)
-            if work.registers.needsProposer(for: work.coordination, in: work.plan.map, at: wall) {
-                gets.remove(slot)
-                let read = PutRequest(key: work.request.key, atomic: AtomicOperation(.none))
-                return beginPut(read, from: caller, began: work.began, deadline: work.deadline, at: now, into: &effects)
-            }
+        if step.hasResult, let (caller, operation) = operation(replacing: work, at: now) {
+            gets.remove(slot)
+            let put = PutRequest(key: work.request.key, atomic: operation)
+            return beginPut(put, from: caller, began: work.began, deadline: work.deadline, at: now, into: &effects)
         }
         for position in step.ask {
             let call = CallID(.gets, slot, position: position)
@@ -57,6 +54,24 @@ extension RequestShard {
         }
     }
 
+    /// Returns the atomic operation that a read becomes because of what it has found, if any.
+    private func operation(replacing work: GetWork, at now: Instant) -> (Caller, AtomicOperation)? {
+        guard let result = work.coordination.result ?? work.coordination.merged, result.hasAtomicWrite else {
+            return nil
+        }
+        switch work.recipient {
+        case .callerUnlessVoted(let caller, let operation):
+            return (caller, operation.insisting)
+        case .caller(let caller):
+            let wall = work.request.arrival + UInt64(max(work.began.nanoseconds(to: now), 0) / 1_000_000)
+            let needsProposer = work.registers.needsProposer(
+                for: result, of: work.coordination, work.plan.map, at: wall)
+            return needsProposer ? (caller, AtomicOperation(.none, readerTime: wall)) : nil
+        case .write:
+            return nil
+        }
+    }
+
     /// Passes the result to the client, or to the write that needed the read.
     private mutating func reply(
         _ response: Response, to work: GetWork, at now: Instant, into effects: inout Effects<ShardEffect>
@@ -66,9 +81,9 @@ extension RequestShard {
             retryPut(slot, recovered: work.coordination.merged, failure: failure, at: now, into: &effects)
         case (.write(let slot), _):
             retryPut(slot, recovered: work.coordination.merged, failure: nil, at: now, into: &effects)
-        case (.caller(let caller), .failed(let failure)):
+        case (.caller(let caller), .failed(let failure)), (.callerUnlessVoted(let caller, _), .failed(let failure)):
             failClient(failure, caller, into: &effects)
-        case (.caller(let caller), _):
+        case (.caller(let caller), _), (.callerUnlessVoted(let caller, _), _):
             load.countRequest(at: now, into: &effects)
             effects.emit(.reply(response, to: caller))
         }

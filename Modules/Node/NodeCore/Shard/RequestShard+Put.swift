@@ -16,9 +16,6 @@ extension RequestShard {
         let token = view.ring.tokenSpace.token(of: request.key)
         var plan = ReplicaPlan(view: view, token: token, down: down)
         let isSloppy = request.options.sloppy
-        if request.atomic != nil, let failure = view.refusalOfAtomicOperations {
-            return failClient(failure, caller, into: &effects)
-        }
         if !plan.map.owners.isEmpty,
             let flaw = request.options.flawOfWrite(
                 owners: plan.map.owners.count, isDurable: configuration.isDurable)
@@ -26,14 +23,16 @@ extension RequestShard {
             failClient(flaw, caller, into: &effects)
             return
         }
-        guard let chosen = chooseCoordinator(of: &plan, besides: [], isSloppy: isSloppy, at: now) else {
-            if PlantedBug.tooFewNodesAreWaitedFor.isPlanted { return }
-            failClient(unavailable(request, plan), caller, into: &effects)
-            return
-        }
         let put = ReceivedPut(
             request: request, caller: caller, token: token, began: began, deadline: deadline, latest: deadline,
             isFromPeer: false)
+        if request.atomic != nil, let failure = view.refusalOfAtomicOperations {
+            return fail(failure, put, at: now, into: &effects)
+        }
+        guard let chosen = chooseCoordinator(of: &plan, besides: [], isSloppy: isSloppy, at: now) else {
+            if PlantedBug.tooFewNodesAreWaitedFor.isPlanted { return }
+            return fail(unavailable(request, plan), put, at: now, into: &effects)
+        }
         if plan.node(at: chosen) == view.own {
             coordinate(put, plan, as: chosen, at: now, into: &effects)
         } else {

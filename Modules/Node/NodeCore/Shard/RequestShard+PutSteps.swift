@@ -56,7 +56,7 @@ extension RequestShard {
     }
 
     /// Sends the outcome of a write to its sender: to the client, or to the node that forwarded the write.
-    func reply(
+    mutating func reply(
         _ response: Response, to put: ReceivedPut, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         var response = response
@@ -65,13 +65,15 @@ extension RequestShard {
         }
         if put.isFromPeer {
             effects.emit(.answerPeer(.coordinated(response, at: time(at: now)), to: put.caller))
+        } else if let operation = put.request.atomic, givesWay(operation, after: response) {
+            giveWay(put, operation, at: now, into: &effects)
         } else {
             effects.emit(.reply(response, to: put.caller))
         }
     }
 
     /// Reports the failure of a write to its sender.
-    func fail(
+    mutating func fail(
         _ failure: RequestFailure, _ put: ReceivedPut, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         reply(.failed(failure), to: put, at: now, into: &effects)

@@ -15,6 +15,8 @@ struct ServedWork {
     /// For a read: whether this node is catching up, and whether the reader has its membership, with all boot IDs.
     var isCatchingUp = false
     var hasSameMembership = true
+    /// For a read: the store's count up to which this node has caught up, or is doing so.
+    var forgettings: UInt64 = 0
 }
 
 extension RequestShard {
@@ -86,7 +88,9 @@ extension RequestShard {
     ) {
         guard let work = served.remove(slot) else { return }
         switch result {
-        case .success(let object) where work.isCatchingUp || !work.hasSameMembership && object?.hasRegister == true:
+        case .success(let object)
+        where work.isCatchingUp || forgettings > work.forgettings
+            || !work.hasSameMembership && object?.hasRegister == true:
             effects.emit(.answerPeer(.unvouched(object), to: work.caller))
         case .success(let object): effects.emit(.answerPeer(.copy(object), to: work.caller))
         case .failure(.damaged): effects.emit(.answerPeer(.damaged, to: work.caller))
@@ -144,7 +148,7 @@ extension RequestShard {
 
     private mutating func accept(_ caller: Caller, at now: Instant, into effects: inout Effects<ShardEffect>) -> SlotID?
     {
-        guard let slot = served.insert(ServedWork(caller: caller)) else {
+        guard let slot = served.insert(ServedWork(caller: caller, forgettings: view.standing.forgettings)) else {
             effects.emit(.answerPeer(.busy, to: caller))
             return nil
         }

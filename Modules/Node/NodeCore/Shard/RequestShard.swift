@@ -37,6 +37,8 @@ public struct RequestShard: StateMachine {
     var submitted: SlotTable<SubmittedWork>
     var proposers: Proposers
     var acceptor: Acceptor
+    /// The store's count at its last read. If the view's is lower, the node has yet to begin catching up.
+    var forgettings: UInt64 = 0
     /// The effects of atomic operations. The driver takes them after each event, and after its other effects.
     package internal(set) var atomicEffects: [AtomicEffect] = []
 
@@ -136,6 +138,9 @@ public struct RequestShard: StateMachine {
         case .get(let get):
             beginGet(get, for: .caller(caller), began: now, deadline: deadline, at: now, into: &effects)
         case .put(let put):
+            if let operation = put.atomic, operation.fallback != .never {
+                return begin(put, givingWay: operation, from: caller, deadline: deadline, at: now, into: &effects)
+            }
             beginPut(put, from: caller, began: now, deadline: deadline, at: now, into: &effects)
         }
     }
@@ -276,8 +281,7 @@ public struct RequestShard: StateMachine {
         min(deadline, now.advanced(byNanoseconds: max(configuration.retryDelay, began.nanoseconds(to: now))))
     }
 
-    /// Reports the failure of a request to the client that sent it. For a write that may come from another node, use
-    /// ``fail(_:_:at:into:)``.
+    /// Reports the failure of a request to the client that sent it. A write that has begun uses ``fail(_:_:at:into:)``.
     func failClient(_ failure: RequestFailure, _ caller: Caller, into effects: inout Effects<ShardEffect>) {
         effects.emit(.reply(.failed(failure), to: caller))
     }

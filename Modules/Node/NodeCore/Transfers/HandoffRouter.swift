@@ -1,6 +1,7 @@
 import ReplicaHandoff
 import Ring
 import StateMachines
+import Storage
 
 /// Sorts what arrives in the frames of handoff, and from the store, by the part of the control plane that it is for.
 ///
@@ -104,10 +105,22 @@ struct HandoffRouter {
             if kind == .outbound { background.handoff.preloadStrays(in: answer, into: &effects) }
             background.notify(.stored(ticket, answer), kind, at: now, into: &effects)
         case .request(let caller):
+            if case .pulled(let batch) = answer, isInDoubt(batch, at: now, into: &effects) {
+                return effects.emit(.answerHandoff(.busy, caller))
+            }
             effects.emit(.answerHandoff(HandoffResponse(background.reaping.forPeer(answer)), caller))
         case .listing(let requester):
             listing.endScan(with: KeyScan.reply(ofStore: answer).answer, for: requester, at: now, into: &effects)
         }
+    }
+
+    /// Returns whether the store may have forgotten a vote before it read a batch, and has the node catch up if so.
+    private func isInDoubt(_ batch: PulledBatch, at now: Instant, into effects: inout Effects<ControlEffect>) -> Bool {
+        let (view, forgettings) = (cluster.view, background.machines.store?.forgettings ?? 0)
+        guard forgettings > 0 else { return false }
+        background.storeHasForgotten(forgettings, at: now, into: &effects)
+        let partitions = cluster.publisher.adopted
+        return batch.entries.contains { view.isCatchingUp($0.partition(in: partitions), forgettings: forgettings) }
     }
 
     // MARK: - Pauses

@@ -41,6 +41,7 @@ final class TransferHost {
     private(set) var generations: GenerationKeeper
     /// It compares as anti-entropy does, and gets the events of ``TransferKind/repair``.
     private(set) var catchUp: CatchUp
+    let store: ObjectReader?
     /// How often the store had forgotten a copy when the node began to catch up.
     private var forgettings: UInt64 = 0
     private var effects = Effects<TransferEffect>()
@@ -48,6 +49,7 @@ final class TransferHost {
     init(
         partitionCount: Int, store: ObjectReader?, configuration: ControlConfiguration, generator: inout SeededGenerator
     ) {
+        self.store = store
         inbound = InboundTransfer(
             partitionCount: partitionCount, configuration: configuration.inbound, seed: generator.next())
         hints = HintDelivery(configuration: configuration.hints, seed: generator.next())

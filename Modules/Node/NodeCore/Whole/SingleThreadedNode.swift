@@ -358,6 +358,7 @@ public final class SingleThreadedNode: StateMachine {
     ) {
         switch consume event {
         case .shard(let index, let event):
+            if case .loaded = event { shards[index].note(forgettings: store.reader.forgettings) }
             shards[index].receive(event, at: now, into: &shardEffects)
             executeShardEffects(index, into: &effects)
         case .atomic(let index, let event):

@@ -77,7 +77,8 @@ extension ShardRunner {
     /// Sends a response to a client: in this process, or over an RPC connection.
     private func reply(_ response: Response, to caller: Caller) {
         // Not `now`, which has not advanced if the request was served from memory.
-        if let request = pendingRequests.finish(caller, with: response, at: Clock.now()) {
+        let request = pendingRequests.finish(caller, with: response, at: Clock.now())
+        if let request {
             observers.observe(.request(request))
             if let read = SiblingRead(response, at: commonTime) { observers.observe(.siblings(read)) }
         }
@@ -87,7 +88,7 @@ extension ShardRunner {
         case .connection(let id, let requestID):
             guard let connection = inbound[id] else { return }
             let isUnflushed = connection.reply(kind: .request, requestID: requestID) {
-                withoutExpiredValues(response).encode(into: &$0, isExtended: $1)
+                withoutExpiredValues(response, age: request?.nanoseconds ?? 0).encode(into: &$0, isExtended: $1)
             }
             if isUnflushed {
                 unflushed.append(connection)
@@ -95,11 +96,16 @@ extension ShardRunner {
         }
     }
 
-    /// Removes expired values by the common time, so that the result does not depend on the client's clock.
-    private func withoutExpiredValues(_ response: Response) -> Response {
-        switch response {
-        case .found(let object): .found(object.ended(at: storage.time.milliseconds()))
-        case .written(let dot, let object?): .written(dot: dot, object: object.ended(at: storage.time.milliseconds()))
+    /// Removes expired values by the common time, so that the result does not depend on the client's clock. The time is
+    /// that of the request's arrival, `age` nanoseconds ago: a lock that has expired since may still be renewed.
+    private func withoutExpiredValues(_ response: Response, age: Int64) -> Response {
+        func arrival() -> UInt64 {
+            let now = storage.time.milliseconds()
+            return now - min(now, UInt64(max(age, 0) + 999_999) / 1_000_000)
+        }
+        return switch response {
+        case .found(let object): .found(object.ended(at: arrival()))
+        case .written(let dot, let object?): .written(dot: dot, object: object.ended(at: arrival()))
         case .written, .absent, .failed: response
         }
     }
@@ -109,12 +115,15 @@ extension ShardRunner {
         do throws(StorageFailure) {
             switch try storage.reader.readIfCached(token: token, key: key) {
             case .found(let object):
+                machine.note(forgettings: storage.reader.forgettings)
                 pendingEvents.emit(.loaded(call, .success(object)))
             case .absent:
+                machine.note(forgettings: storage.reader.forgettings)
                 pendingEvents.emit(.loaded(call, .success(nil)))
             case .wouldBlock:
                 storage.read(token: token, key: key) { result in
                     self.eventLoop.execute {
+                        self.machine.note(forgettings: self.storage.reader.forgettings)
                         self.handle(.loaded(call, result))
                         self.finishBatch()
                     }

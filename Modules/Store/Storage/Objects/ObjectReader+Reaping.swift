@@ -38,9 +38,6 @@ extension ObjectReader {
     /// Whether the index has all records of the log. Otherwise, one that is missing now may be back after a restart.
     public var isComplete: Bool { !mayLackRecords && !hasUnreadLog }
 
-    /// Whether the store has ever had an object with a register.
-    package var hasRegisters: Bool { shared.hasRegisters.load(ordering: .acquiring) }
-
     /// The number of objects in quarantine.
     public var quarantinedCount: Int { engine.usage(of: .quarantine, tokens: 0...UInt64.max).records }
 

@@ -62,8 +62,6 @@ public final class ObjectStore {
     private var generation: StoreGeneration
     /// The last record of a probe. With it, the next probe does not have to read from a disk that may fail.
     private var probeSequence: UInt64?
-    /// How often copies were replaced by a revalidation, or lost records given up.
-    private var replacements: UInt64 = 0
 
     /// Opens the store of a node, on an open engine and with the identity of its data directory.
     ///
@@ -188,7 +186,7 @@ public final class ObjectStore {
         do throws(StoreRefusal) {
             let (outcome, copy, hash) = try writer.changeRegister(
                 token: token, key: key, merging: incoming, isOfClient: isOfClient, wall: wall, into: &batch, change)
-            let forgettings = reader.isComplete ? UInt64(writer.rebuiltCopies) + replacements : nil
+            let forgettings = reader.isComplete ? reader.forgettings : nil
             return .success(RegisterChange(outcome: outcome, copy: copy, hash: hash, forgettings: forgettings))
         } catch {
             return .failure(error)
@@ -208,7 +206,7 @@ public final class ObjectStore {
             // One record that cannot be read must not end every round.
             try? remover.dropIfUnchanged(token: token, hash: hash, reaping: (generation.reapCheck, wall), in: &batch)
         case .replace(let token, let hash, let others):
-            replacements += 1
+            reader.countForgetting()
             return try remover.replace(token: token, hash: hash, by: others, epochs: &writer.epochs, in: &batch)
         case .quarantine(let token, let key, let object):
             try Quarantine(reader: reader).add(object, token: token, key: key, to: &batch)
@@ -376,7 +374,7 @@ public final class ObjectStore {
 
     /// Notes that the missing records have been recovered or given up.
     public func forgetLoss() throws(StorageFailure) {
-        replacements += 1
+        reader.countForgetting()
         try engine.forgetLoss()
     }
 

@@ -123,6 +123,7 @@ struct ObjectWriter {
 
     private mutating func countRebuiltCopy() {
         rebuiltCopies += 1
+        reader.countForgetting()
         reader.shared.incidents.add(1, ordering: .releasing)
     }
 }

@@ -14,6 +14,8 @@ final class SharedStoreState: Sendable {
     let incidents = Atomic<UInt64>(0)
     /// See ``ObjectReader/hasRegisters``.
     let hasRegisters = Atomic(false)
+    /// See ``ObjectReader/forgettings``.
+    let forgettings = Atomic<UInt64>(0)
     /// See ``ObjectReader/unprovenReaps``.
     let unprovenReaps = Atomic<UInt64>(0)
     /// The time up to which values have certainly expired, in seconds since 1970, or 0 if it is not known.

@@ -1,0 +1,49 @@
+import Causality
+import Coordinator
+import Ring
+import StateMachines
+
+/// Atomic operations that give way to plain writes (``AtomicOperation/Fallback``).
+///
+/// ```
+///   withoutMajority ──► attempt ── no majority, and not applied ──► sloppy read ── no vote ──► the read's response
+///   withoutVote ────────────────────────────────────────────────────────┘  └── a vote ──► the operation, insisting
+/// ```
+extension RequestShard {
+    mutating func begin(
+        _ put: PutRequest, givingWay operation: AtomicOperation, from caller: Caller, deadline: Instant,
+        at now: Instant, into effects: inout Effects<ShardEffect>
+    ) {
+        if operation.fallback == .withoutMajority {
+            // The other half is for the read, and for the sender's plain write.
+            let half = now.advanced(byNanoseconds: now.nanoseconds(to: deadline) / 2)
+            beginPut(put, from: caller, began: now, deadline: half, at: now, into: &effects)
+        } else {
+            let recipient = ReadRecipient.callerUnlessVoted(caller, operation)
+            beginGet(GetRequest(key: put.key), for: recipient, began: now, deadline: deadline, at: now, into: &effects)
+        }
+    }
+
+    /// Returns whether an attempt with this response is followed by the read.
+    func givesWay(_ operation: AtomicOperation, after response: Response) -> Bool {
+        guard operation.fallback == .withoutMajority, case .failed(let failure) = response else { return false }
+        return switch failure {
+        case .unavailable(_, _, _, .notApplied), .timeout(_, _, _, .notApplied): true
+        default: failure.refusesAtomicOperations
+        }
+    }
+
+    mutating func giveWay(
+        _ put: ReceivedPut, _ operation: AtomicOperation, at now: Instant, into effects: inout Effects<ShardEffect>
+    ) {
+        // The read must not need more replicas than the plain write.
+        let owners = view.ring.replicas(of: view.ring.partition(of: put.token)).ownerCount
+        let (read, write) = (configuration.read, configuration.write)
+        let options = RequestOptions(read: write.resolved(owners: owners) < read.resolved(owners: owners) ? write : nil)
+        beginGet(
+            GetRequest(key: put.request.key, options: options), for: .callerUnlessVoted(put.caller, operation),
+            began: now,
+            deadline: put.deadline.advanced(byNanoseconds: put.began.nanoseconds(to: put.deadline)), at: now,
+            into: &effects)
+    }
+}

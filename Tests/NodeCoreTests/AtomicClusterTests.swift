@@ -1,0 +1,113 @@
+import Causality
+import Coordinator
+import NodeCore
+import StateMachines
+import Testing
+
+@testable import ClusterSimulator
+
+/// Atomic operations on three whole nodes: when they give way to plain writes, and which copies count for reads.
+@Suite struct AtomicClusterTests {
+    /// How a node loses the two others.
+    enum Loss: CaseIterable {
+        /// It does not know yet, and their messages just fail to arrive.
+        case silent
+        case known
+    }
+
+    private let cluster: VirtualCluster
+    private let key = ByteBuffer(string: "k")
+    /// The owners of the key. The first one coordinates.
+    private let owners: [Int]
+
+    init() throws {
+        cluster = try VirtualCluster.resting(3, seed: 1)
+        owners = try cluster.owners(of: "k")
+    }
+
+    private func set(_ value: String, _ fallback: AtomicOperation.Fallback = .never, at owner: Int = 0) throws
+        -> Response
+    {
+        let operation = AtomicOperation(.set(ByteBuffer(string: value), contentType: "", .never), fallback: fallback)
+        return try cluster.ask(.put(PutRequest(key: key, atomic: operation)), of: owners[owner])
+    }
+
+    /// Reads as the Redis port does.
+    private func read(at owner: Int = 0) throws -> Response {
+        var get = GetRequest(key: key, options: RequestOptions(read: .one))
+        get.isStrictForRegisters = true
+        return try cluster.ask(.get(get), of: owners[owner])
+    }
+
+    private func isolate(_ owner: Int, _ loss: Loss) {
+        cluster.partition([owners[owner]], from: owners.filter { $0 != owners[owner] })
+        if loss == .known { cluster.run(.seconds(30)) }
+    }
+
+    @Test(arguments: 0..<3)
+    func `with a majority, an operation gives way only if it asks for a vote and the key has none`(owner: Int) throws {
+        _ = try cluster.put("k", "plain", of: 0)
+        #expect(try set("a", .withoutVote, at: owner).values == ["plain"])
+        #expect(try set("b", .withoutMajority, at: owner).dot != nil)
+        #expect(try set("c", .withoutVote, at: owner).dot != nil)
+        #expect(try read(at: owner).values == ["c"])
+    }
+
+    @Test(arguments: Loss.allCases, [0, 2])
+    func `without a majority, a key without a vote stays as available as for plain requests`(loss: Loss, owner: Int)
+        throws
+    {
+        _ = try cluster.put("k", "plain", of: 0, RequestOptions(write: .all))
+        isolate(owner, loss)
+        #expect(try set("a", at: owner).failure?.outcome == .notApplied)
+        #expect(try read(at: owner).values == ["plain"])
+    }
+
+    @Test(arguments: Loss.allCases, [false, true])
+    func `without a majority of the owners, an operation gives way unless the key has a vote`(loss: Loss, hasVote: Bool)
+        throws
+    {
+        let cluster = try VirtualCluster.resting(5, seed: 2)
+        let owners = try cluster.owners(of: "k")
+        func increment(_ fallback: AtomicOperation.Fallback) throws -> Response {
+            let operation = AtomicOperation(.increment(1), fallback: fallback)
+            return try cluster.ask(.put(PutRequest(key: key, atomic: operation)), of: owners[0])
+        }
+        _ = try cluster.put("k", "1", of: 0, RequestOptions(write: .all))
+        if hasVote { #expect(try increment(.never).dot != nil) }
+        cluster.run(.seconds(2))
+        cluster.partition(Array(owners[1...]), from: (0..<5).filter { !owners[1...].contains($0) })
+        if loss == .known { cluster.run(.seconds(30)) }
+        let response = try increment(.withoutMajority)
+        #expect(hasVote ? response.failure?.outcome == .notApplied : response.values == ["1"], "\(response)")
+    }
+
+    @Test func `a read that is strict for registers does not return a vote without a majority`() throws {
+        #expect(try set("a").dot != nil)
+        isolate(0, .known)
+        #expect(try read().failure?.outcome == .notApplied)
+    }
+
+    @Test func `a copy that was rebuilt from a stale one does not make a quorum with it`() throws {
+        #expect(try set("the older value").dot != nil)
+        cluster.run(.seconds(2))
+        isolate(2, .known)
+        #expect(try set("the newer value").dot != nil)
+        cluster.crash(owners[1])
+        try DamagedStoreTests.damage("the newer value", on: cluster.hosts[owners[0]].fileSystem)
+        cluster.heal()
+        let isRebuilt = try (0..<200).contains { _ in
+            cluster.run(.milliseconds(100))
+            _ = try cluster.get("k", of: owners[0], RequestOptions(read: .one, timeout: 100_000_000))
+            return cluster.hosts[owners[0]].node?.rebuiltCopies == 1
+        }
+        try #require(isRebuilt)
+        for reader in [owners[2], owners[0]] {
+            let response = try cluster.get("k", of: reader, RequestOptions(sloppy: false, timeout: 1_000_000_000))
+            #expect(response.failure != nil, "\(response)")
+        }
+        try cluster.start(owners[1])
+        cluster.rest()
+        #expect(try read().values == ["the newer value"])
+    }
+}
