@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: building
+# runs: release
 # The adapters pass their tests, and a program gets them by their folder, or by the repository's URL with a trait.
 # Without the trait, Hummingbird is not fetched. Compiling Hummingbird takes a minute, and our modules with it two.
 set -uo pipefail

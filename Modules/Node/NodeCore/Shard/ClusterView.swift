@@ -127,7 +127,7 @@ extension ClusterView {
 private let atomicRefusal = "atomic operations: "
 
 extension RequestFailure {
-    /// Whether this is a ``ClusterView/refusalOfAtomicOperations``, which a coordinator with another view may have sent.
+    /// Whether this is a ``ClusterView/refusalOfAtomicOperations``, perhaps of a coordinator with another view.
     var refusesAtomicOperations: Bool {
         if case .invalid(let reason) = self { reason.utf8.starts(with: atomicRefusal.utf8) } else { false }
     }

@@ -288,6 +288,8 @@ final class World {
 
     /// Encodes and decodes a request, as on its way from a client to a node.
     private static func recoded(_ request: Request) -> Request {
+        // Only interfaces in the node's own process send these.
+        if case .get(let get) = request, get.isStrictForRegisters { return request }
         var bytes = ByteBuffer()
         request.encode(into: &bytes)
         do {
