@@ -46,40 +46,38 @@ extension InboundTransfer {
         guard let ticket = event.ticket, let index = sources.firstIndex(where: { $0.bulk?.awaits(ticket) ?? false }),
             var bulk = sources[index].bulk
         else { return false }
-        defer {
-            sources[index].bulk = bulk.isOver ? nil : bulk
-            // It may have ended early, or left out large records. The sizes are only estimates.
-            let leastFractionToCount = 0.75
-            if bulk.isOver, bulk.fractionMerged >= leastFractionToCount { copied.formUnion(bulk.partitions) }
-        }
-        guard let lane = bulk.lane(waitingFor: ticket) else {
-            guard case .stored(_, let answer) = event else { return true }
+        if let lane = bulk.lane(waitingFor: ticket) {
+            handle(response: event, to: lane, of: &bulk, from: index, at: now, into: &effects)
+        } else if case .stored(_, let answer) = event {
             if let merge = bulk.merges.firstIndex(where: { $0.ticket == ticket }) {
                 finish(merge: merge, of: &bulk, with: answer, from: index, at: now)
             } else {
                 Self.begin(&bulk, afterListing: answer)
             }
-            return true
         }
-        switch event {
-        case .answered(_, .bulk(let response), let byteCount):
-            guard bulk.advance(lane, with: response, byteLimit: configuration.batchBytes) else {
-                bulk.giveUp()
-                return true
-            }
-            guard case .batch(let entries, _) = response, entries.count > 0 else { return true }
-            let merge = tickets.next()
-            bulk.merges.append((merge, byteCount))
-            throttle.charge(byteCount, at: now)
-            effects.emit(.store(.mergeBulk(entries, of: bulk.partitions), merge))
-        case .answered(_, .differentView, _):
-            effects.emit(.exchangeNeeded(with: sources[index].node))
-            fallthrough
-        default:
-            bulk.lanes[lane].request = nil
-            bulk.fail(at: now, configuration.backoff, using: &generator)
-        }
+        sources[index].bulk = bulk.isOver ? nil : bulk
+        // It may have ended early, or left out large records. The sizes are only estimates.
+        let leastFractionToCount = 0.75
+        if bulk.isOver, bulk.fractionMerged >= leastFractionToCount { copied.formUnion(bulk.partitions) }
         return true
+    }
+
+    /// Handles the holder's response to the request of a lane, or its loss.
+    private mutating func handle(
+        response event: TransferEvent, to lane: Int, of bulk: inout BulkCopy, from index: Int, at now: Instant,
+        into effects: inout Effects<TransferEffect>
+    ) {
+        guard case .answered(_, .bulk(let response), let byteCount) = event else {
+            if case .answered(_, .differentView, _) = event { effects.emit(.exchangeNeeded(with: sources[index].node)) }
+            bulk.lanes[lane].request = nil
+            return bulk.fail(at: now, configuration.backoff, using: &generator)
+        }
+        guard bulk.advance(lane, with: response, byteLimit: configuration.batchBytes) else { return bulk.giveUp() }
+        guard case .batch(let entries, _) = response, entries.count > 0 else { return }
+        let merge = tickets.next()
+        bulk.merges.append((merge, byteCount))
+        throttle.charge(byteCount, at: now)
+        effects.emit(.store(.mergeBulk(entries, of: bulk.partitions), merge))
     }
 
     /// Handles the listing of what this node has already. If that is more than a page, there is no bulk copy.

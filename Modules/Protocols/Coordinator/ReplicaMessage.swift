@@ -21,8 +21,8 @@ public enum ReplicaRequest: Equatable, Sendable {
 /// Requests carry it so that a replica with a different view can say so, rather than answer for a partition that it
 /// does not hold yet or no longer holds.
 public struct PlacementView: Hashable, Sendable {
-    /// The epoch of the sender's ring. Nodes ignore it, and compare only the fingerprints. It is sent because earlier
-    /// releases expect the field, and shows in recorded messages which node was behind.
+    /// The epoch of the sender's ring. Only the fingerprints decide whether two nodes agree. But a copy with a register
+    /// is not evidence of a vote for a reader with another epoch.
     public var epoch: RingEpoch
     /// The fingerprint of the sender's view of this partition.
     public var fingerprint: UInt64
@@ -62,7 +62,7 @@ public enum ReplicaResponse: Equatable, Sendable {
     case time(NodeTime)
     /// The two nodes disagree about the owners or holders of this partition, or their generations do not overlap; the
     /// sender should exchange memberships and try again. Nothing was done. The epoch is that of the replying node's
-    /// ring; like ``PlacementView/epoch``, it is ignored.
+    /// ring, and only shows in recorded messages which node was behind.
     case differentView(RingEpoch)
     /// The node is overloaded; nothing was done.
     case busy
@@ -72,13 +72,28 @@ public enum ReplicaResponse: Equatable, Sendable {
     case failed
 }
 
+// Two further replies. The cases are frozen, so each travels as one that does not otherwise answer its request.
 extension ReplicaResponse {
     /// Returns the reply to a write without a context whose object was stored, but lacked the context of `unseen`.
     package static func storedReporting(_ unseen: Object) -> ReplicaResponse { .copy(unseen) }
+
+    /// What a reply to a write reports, if it is ``storedReporting(_:)``.
+    package var reportedUnseen: Object? {
+        if case .copy(let unseen) = self { unseen } else { nil }
+    }
 
     /// Returns the answer to a read with a copy that is not evidence of a vote: the replica is catching up, or the copy
     /// has a register, and the two nodes have different memberships.
     package static func unvouched(_ copy: Object?) -> ReplicaResponse {
         .coordinated(copy.map(Response.found) ?? .absent, at: nil)
+    }
+
+    /// The copy in an answer to a read, if that is ``unvouched(_:)``.
+    package var unvouchedCopy: Object?? {
+        switch self {
+        case .coordinated(.found(let object), _): object
+        case .coordinated(.absent, _): .some(nil)
+        default: nil
+        }
     }
 }

@@ -25,7 +25,7 @@ public enum Request: Equatable, Sendable {
     }
 
     /// Returns the request with a time to live replaced by a fixed expiry, so that it does not depend on which node
-    /// coordinates the write.
+    /// coordinates the write. A strict read keeps the time, by which it judges whether an atomic write has expired.
     ///
     /// - Parameter wall: The time when the node received the request, in milliseconds since 1970.
     public func withFixedExpiry(receivedAt wall: @autoclosure () -> UInt64) -> Request {

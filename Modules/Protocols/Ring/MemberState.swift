@@ -2,9 +2,10 @@ import PlantedBugs
 
 /// The state of a member in its lifecycle.
 ///
-/// `joining → up → leaving → left`: the member itself makes each of these steps. Only an operator can set `removed`,
-/// and only an operator ends `waiting`. Whether a member can be *reached* is not part of the membership, because
-/// failures never move ownership (Dynamo, section 4.8.1).
+/// `joining → up → leaving → left`: the member itself steps to `up` and to `left`. It is `leaving` by an operator's
+/// directive in its record (``Member/effectiveState``). Only an operator can set `removed`, and only an operator ends
+/// `waiting`. Whether a member can be *reached* is not part of the membership, because failures never move ownership
+/// (Dynamo, section 4.8.1).
 public enum MemberState: UInt8, Sendable, CaseIterable {
     /// The member owns partitions and is still fetching them.
     case joining

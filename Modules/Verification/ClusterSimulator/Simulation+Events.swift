@@ -29,35 +29,45 @@ extension Simulation {
             }
             world.now = max(world.now, next.time)
             try handle(next.event)
-            try endRun(if: world.evidence.violation)
-            if !world.evidence.removals.isEmpty { try checkRemovals() }
-            if !world.evidence.handoverEvents.isEmpty { try endRun(if: checkHandovers()) }
-            if quarantine.isWaiting { try endRun(if: quarantine.check(workload.history, in: world)) }
-            if world.evidence.hasRingChanged {
-                noteFormerMembers()
-                injector.retireRemovedNodes(in: world)
-                injector.cancelTooLate(in: world)
-            }
-            if firstLoss == .max, injector.hasLoss {
-                firstLoss = world.now
-            }
-            if firstLapse == .max, injector.hasLapse {
-                firstLapse = world.now
-            }
-            if !world.ended.isEmpty {
-                // However a process has ended, it is restarted here.
-                for (host, life) in world.ended {
-                    world.after(FaultInjector.millisecond, .clientsLost(host: Int32(host), life: life))
-                    injector.scheduleRestart(of: world.hosts[host], in: world)
-                }
-                world.ended.removeAll(keepingCapacity: true)
-            }
-            if world.evidence.hasRingChanged {
-                world.evidence.hasRingChanged = false
-                try endRun(if: checkMovedPartitions())
-            }
-            try endRun(if: world.evidence.lateWrites.check(workload.history))
+            try checkEvidence()
+            followEvent()
+            try checkConsequences()
         }
+    }
+
+    /// Judges what the nodes have done during an event.
+    private func checkEvidence() throws(Violation) {
+        try endRun(if: world.evidence.violation)
+        if !world.evidence.removals.isEmpty { try checkRemovals() }
+        if !world.evidence.handoverEvents.isEmpty { try endRun(if: checkHandovers()) }
+        if quarantine.isWaiting { try endRun(if: quarantine.check(workload.history, in: world)) }
+    }
+
+    /// Lets the operator react to an event, and notes from when on the rules allow for lost data.
+    private func followEvent() {
+        if world.evidence.hasRingChanged {
+            noteFormerMembers()
+            injector.retireRemovedNodes(in: world)
+            injector.cancelTooLate(in: world)
+        }
+        if firstLoss == .max, injector.hasLoss { firstLoss = world.now }
+        if firstLapse == .max, injector.hasLapse { firstLapse = world.now }
+        guard !world.ended.isEmpty else { return }
+        // However a process has ended, it is restarted here.
+        for (host, life) in world.ended {
+            world.after(FaultInjector.millisecond, .clientsLost(host: Int32(host), life: life))
+            injector.scheduleRestart(of: world.hosts[host], in: world)
+        }
+        world.ended.removeAll(keepingCapacity: true)
+    }
+
+    /// Checks the rules that depend on what ``followEvent()`` has noted.
+    private func checkConsequences() throws(Violation) {
+        if world.evidence.hasRingChanged {
+            world.evidence.hasRingChanged = false
+            try endRun(if: checkMovedPartitions())
+        }
+        try endRun(if: world.evidence.lateWrites.check(workload.history))
     }
 
     /// Handles the next event of the schedule: of the world, a client, a fault or the regular checks.

@@ -97,6 +97,7 @@ public final class Simulation {
             try startCluster()
             try injectFaults()
             try comeToRest()
+            try readEverything()
             try checkFinalState()
             try divergeAndRepair()
             try reapAll()
@@ -115,10 +116,12 @@ public final class Simulation {
                 violation?.story += summary
             }
         }
-        if violation == nil, options.isReaping, injector.options[.rot] > 0 || injector.options[.unreadable] > 0 {
+        let damagesDisks = injector.options[.rot] > 0 || injector.options[.unreadable] > 0
+        let drillsBackups = !options.areFaultsFixed && options.seed % 4 == 3
+        if violation == nil, options.isReaping, damagesDisks {
             violation = DamageDrill(seed: options.seed, tracer: options.tracer).run()
         }
-        if violation == nil, options.isReaping, !options.areFaultsFixed, options.seed % 4 == 3 {
+        if violation == nil, options.isReaping, drillsBackups {
             violation = BackupDrill(seed: options.seed, tracer: options.tracer).run()
         }
         var marks = world.marks
@@ -202,6 +205,10 @@ public final class Simulation {
             throw Violation(.comesToRest, "the cluster does not come to rest after the faults")
         }
         try endRun(if: checkDelivery())
+    }
+
+    /// Reads every key, once anti-entropy has had its time.
+    private func readEverything() throws(Violation) {
         try finishAtomicKeys()
         try awaitRepair()
         try audit()

@@ -101,7 +101,9 @@ package struct RestoreSession: Sendable {
             // If the ring has changed, a quorum of the former one would leave out the new owners.
             let isOutdated = deadline == nil && responses.contains(.notOwner)
             guard !isOutdated, batch.handle(responses, in: ring) else { return retry(at: now) }
-            guard isSameCluster || batch.mode == mode else { return .refuse(.undecided) }
+            // A batch changes its mode if the owners reject its generation.
+            let hasClusterReaped = batch.mode != mode
+            guard isSameCluster || !hasClusterReaped else { return .refuse(.undecided) }
             work = .restoring(batch)
             return nextStep()
         }

@@ -45,14 +45,10 @@ extension RequestShard {
     mutating func replicaAnsweredGet(
         _ call: CallID, _ response: ReplicaResponse, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
+        if let copy = response.unvouchedCopy { return replicaSentUnvouchedCopy(call, copy, at: now, into: &effects) }
         switch response {
         case .copy(let object):
             replicaSentCopy(call, object, at: now, into: &effects)
-        // These two are how `ReplicaResponse.unvouched` travels: the copy of a replica that is catching up.
-        case .coordinated(.found(let object), _):
-            replicaSentUnvouchedCopy(call, object, at: now, into: &effects)
-        case .coordinated(.absent, _):
-            replicaSentUnvouchedCopy(call, nil, at: now, into: &effects)
         case .differentView:
             releaseDeferredCopies(of: call.slot, at: now, into: &effects)
             guard let work = gets[call.slot] else { return }

@@ -16,8 +16,7 @@ extension RequestShard {
             let key = work.put.request.key
             for position in step.send {
                 var placement = work.plan.placement
-                // Releases without leases do not skip unknown fields either.
-                placement.asksForUnseen = work.needsReports && work.plan.understandsLeases(at: position)
+                placement.asksForUnseen = work.needsReports && work.plan.skipsUnknownFields(at: position)
                 let request = ReplicaRequest.store(
                     key: key, object: object, purpose: .write(placement), generation: work.generation)
                 effects.emit(
