@@ -172,6 +172,19 @@ private final class Starter {
         #expect(try node.isCaughtUp && node.promised() == 3)
     }
 
+    @Test func `a key that the holder cannot read delays only its partition, and only as long as the setting says`()
+        throws
+    {
+        let node = try Starter()
+        node.promise(3, at: 1)
+        node.omitsObjects = true
+        node.show()
+        node.run(for: .seconds(5))
+        #expect(node.machine.doubted.count == 1)
+        node.run(for: .seconds(6))
+        #expect(node.isCaughtUp)
+    }
+
     @Test func `a merge that fails is repeated`() throws {
         let node = try Starter()
         node.promise(3, at: 1)

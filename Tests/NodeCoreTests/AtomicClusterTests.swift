@@ -82,6 +82,22 @@ import Testing
         #expect(hasVote ? response.failure?.outcome == .notApplied : response.values == ["1"], "\(response)")
     }
 
+    @Test(arguments: Loss.allCases)
+    func `with one holder, a condition on a new key gives way, but nobody reads the key as absent`(loss: Loss) throws {
+        let cluster = try VirtualCluster.resting(5, seed: 2)
+        let owners = try cluster.owners(of: "k")
+        func set(if condition: AtomicOperation.Condition) throws -> Response {
+            let operation = AtomicOperation(
+                .set(key, contentType: "", .never), if: condition, fallback: .withoutMajority)
+            return try cluster.ask(.put(PutRequest(key: key, atomic: operation)), of: owners[0])
+        }
+        cluster.partition(Array(owners[1...]), from: (0..<5).filter { !owners[1...].contains($0) })
+        if loss == .known { cluster.run(.seconds(30)) }
+        #expect(try set(if: .absent) == .absent)
+        #expect(try cluster.get("k", of: owners[0]).failure != nil)
+        #expect(try set(if: .always).failure?.outcome == .notApplied)
+    }
+
     @Test func `a read that is strict for registers does not return a vote without a majority`() throws {
         #expect(try set("a").dot != nil)
         isolate(0, .known)

@@ -170,14 +170,17 @@ package struct CatchUp: Sendable {
         guard let view else { return }
         let holder = holders[index]
         if case .comparing(var comparison) = holder.phase {
-            let repairedBefore = comparison.repairedCount
             comparison.receive(result, at: now, into: &effects)
             holders[index].phase = .comparing(comparison)
-            if comparison.repairedCount > repairedBefore { holders[index].lostTime = .zero }
             guard case .ended(let isComplete) = comparison.phase else { return }
-            // A key that was being written may have been left out.
-            guard isComplete, comparison.divergence.count == 0 else { return fail(index, at: now) }
-            holders[index].note(merged: comparison.partitions, at: now)
+            guard isComplete else {
+                if comparison.repairedCount > 0 { holders[index].lostTime = .zero }
+                return fail(index, at: now)
+            }
+            // A key that is being written may have been left out, or one that the holder will never be able to read.
+            let merged = comparison.partitions.filtered { !comparison.divergence.contains($0) }
+            if !merged.isEmpty { holders[index].note(merged: merged, at: now) }
+            if comparison.divergence.count > 0 { fail(index, at: now) }
             return review(at: now)
         }
         guard case .surveyed(let survey) = CopyQuery.result(in: result)?.reply.answer else {

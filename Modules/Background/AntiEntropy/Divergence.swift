@@ -11,6 +11,8 @@ struct Divergence: Sendable {
 
     var count: Int { counts.values.reduce(0, +) }
 
+    func contains(_ partition: PartitionID) -> Bool { counts[partition] != nil }
+
     mutating func add(_ found: [UInt64], in space: TokenSpace) {
         tokens += found.prefix(Self.tokenLimit - tokens.count)
         for token in found {

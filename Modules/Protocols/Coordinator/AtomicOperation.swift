@@ -71,7 +71,8 @@ package final class AtomicOperation: Equatable, Sendable {
     /// never does if that read finds a vote.
     package enum Fallback: UInt8, Sendable {
         case never
-        /// If a member lacks the capability, or if no majority answers within half of the timeout.
+        /// If a member lacks the capability, or if no majority answers within half of the timeout. With a condition,
+        /// the response can be `absent` only because too few holders have answered.
         case withoutMajority
         /// Whenever the read finds no vote.
         case withoutVote

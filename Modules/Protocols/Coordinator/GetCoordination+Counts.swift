@@ -44,7 +44,8 @@ extension GetCoordination {
     /// The number of answers that count. Without a value these are only the holders'.
     private var counted: Int {
         if PlantedBug.fallbackSaysAbsent.isPlanted { return countedWithFallbacks }
-        return merged == nil ? (answered & map.holders).count : countedWithFallbacks
+        // A copy may have nothing but a promise.
+        return merged?.context.isEmpty ?? true ? (answered & map.holders).count : countedWithFallbacks
     }
 
     /// The number of answers that count if there is a value. A fallback's value counts like a holder's, and a fallback

@@ -7,7 +7,7 @@ import StateMachines
 enum ReadRecipient {
     case caller(Caller)
     /// The sender of an atomic operation, which runs instead if the read finds a vote.
-    case callerUnlessVoted(Caller, AtomicOperation)
+    case callerUnlessVoted(Caller, AtomicOperation, deadline: Instant)
     /// A write that this node coordinates, and that needs the other replicas' copies because the local one is damaged
     /// or lost.
     case write(SlotID)

@@ -36,10 +36,11 @@ struct RegisterWatch {
         !deferred.isEmpty && (map.holders - coordination.answered - unvouched).isEmpty
     }
 
-    /// Returns the deferred copies, and defers no further ones.
+    /// Returns the deferred copies, and defers no further ones. Those with an atomic write come first, or the others
+    /// could complete a quorum without it.
     mutating func release() -> [(position: Int, copy: Object?)] {
         defer { (deferred, mayDefer) = ([], false) }
-        return deferred
+        return deferred.filter { $0.copy?.hasAtomicWrite == true } + deferred.filter { $0.copy?.hasAtomicWrite != true }
     }
 
     /// Returns whether a result with an atomic write cannot be returned at a time in milliseconds since 1970.

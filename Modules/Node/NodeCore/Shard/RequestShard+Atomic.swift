@@ -42,10 +42,9 @@ extension RequestShard {
     }
 
     /// Takes the store's `forgettings`, from after a read and before its ``ShardEvent/loaded(_:_:)``.
-    package mutating func note(forgettings count: UInt64) {
-        guard count > forgettings else { return }
-        forgettings = count
-        atomicEffects.append(.storeHasForgotten(count))
+    package mutating func note(forgettings count: UInt64?) {
+        if let count, count != forgettings { atomicEffects.append(.storeHasForgotten(count)) }
+        forgettings = count ?? .max
     }
 
     /// Passes an event to the proposers.

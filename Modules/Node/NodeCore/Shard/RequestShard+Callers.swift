@@ -14,7 +14,7 @@ extension RequestShard {
     /// Returns the sender of the request that needs the result of a read.
     func caller(of recipient: ReadRecipient) -> Caller? {
         switch recipient {
-        case .caller(let caller), .callerUnlessVoted(let caller, _): caller
+        case .caller(let caller), .callerUnlessVoted(let caller, _, _): caller
         case .write(let slot): puts[slot]?.put.caller
         }
     }

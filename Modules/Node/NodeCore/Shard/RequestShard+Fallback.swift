@@ -19,8 +19,8 @@ extension RequestShard {
             let half = now.advanced(byNanoseconds: now.nanoseconds(to: deadline) / 2)
             beginPut(put, from: caller, began: now, deadline: half, at: now, into: &effects)
         } else {
-            let recipient = ReadRecipient.callerUnlessVoted(caller, operation)
-            beginGet(GetRequest(key: put.key), for: recipient, began: now, deadline: deadline, at: now, into: &effects)
+            let recipient = ReadRecipient.callerUnlessVoted(caller, operation, deadline: deadline)
+            beginGet(search(put.key), for: recipient, began: now, deadline: deadline, at: now, into: &effects)
         }
     }
 
@@ -28,7 +28,7 @@ extension RequestShard {
     func givesWay(_ operation: AtomicOperation, after response: Response) -> Bool {
         guard operation.fallback == .withoutMajority, case .failed(let failure) = response else { return false }
         return switch failure {
-        case .unavailable(_, _, _, .notApplied), .timeout(_, _, _, .notApplied): true
+        case .unavailable(_, _, _, .notApplied), .timeout(_, _, _, .notApplied), .storage(_, .notApplied): true
         default: failure.refusesAtomicOperations
         }
     }
@@ -39,11 +39,25 @@ extension RequestShard {
         // The read must not need more replicas than the plain write.
         let owners = view.ring.replicas(of: view.ring.partition(of: put.token)).ownerCount
         let (read, write) = (configuration.read, configuration.write)
-        let options = RequestOptions(read: write.resolved(owners: owners) < read.resolved(owners: owners) ? write : nil)
+        let size = write.resolved(owners: owners) < read.resolved(owners: owners) ? write : read
+        let deadline = put.deadline.advanced(byNanoseconds: put.began.nanoseconds(to: put.deadline))
+        let patience = min(now.nanoseconds(to: deadline) / 2, 2 * configuration.fallbackDelay)
         beginGet(
-            GetRequest(key: put.request.key, options: options), for: .callerUnlessVoted(put.caller, operation),
-            began: now,
-            deadline: put.deadline.advanced(byNanoseconds: put.began.nanoseconds(to: put.deadline)), at: now,
-            into: &effects)
+            search(put.request.key, of: size), for: .callerUnlessVoted(put.caller, operation, deadline: deadline),
+            began: now, deadline: operation.givesWayBlindly ? now.advanced(byNanoseconds: patience) : deadline,
+            at: now, into: &effects)
     }
+
+    /// Returns the read that looks for a vote. It prefers the replicas that cannot have forgotten one.
+    private func search(_ key: ByteBuffer, of size: QuorumSize? = nil) -> GetRequest {
+        var request = GetRequest(key: key, options: RequestOptions(read: size))
+        request.isStrictForRegisters = true
+        return request
+    }
+}
+
+extension AtomicOperation {
+    /// Whether the operation gives way even if too few holders answer the read. Its sender does not need the value,
+    /// because the coordinator of the plain write checks the condition.
+    var givesWayBlindly: Bool { fallback == .withoutMajority && condition != .always }
 }

@@ -50,7 +50,10 @@ extension RequestShard {
         case .copy(let object):
             replicaSentCopy(call, object, at: now, into: &effects)
         case .differentView:
-            releaseDeferredCopies(of: call.slot, at: now, into: &effects)
+            // Such a replica is waited for as long as a slow one.
+            if let began = gets[call.slot]?.began, began.nanoseconds(to: now) >= configuration.fallbackDelay {
+                releaseDeferredCopies(of: call.slot, at: now, into: &effects)
+            }
             guard let work = gets[call.slot] else { return }
             effects.emit(.exchangeNeeded(with: work.plan.node(at: call.position)))
             disagreed(call.slot, work, at: now, into: &effects)
@@ -226,7 +229,7 @@ extension RequestShard {
         _ failure: RequestFailure, _ recipient: ReadRecipient, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         switch recipient {
-        case .caller(let caller), .callerUnlessVoted(let caller, _):
+        case .caller(let caller), .callerUnlessVoted(let caller, _, _):
             failClient(failure, caller, into: &effects)
         case .write(let slot):
             if let work = puts.remove(slot) { fail(failure, work.put, at: now, into: &effects) }

@@ -14,10 +14,10 @@ extension RequestShard {
     ) {
         // Check first, because copying the entry is expensive.
         guard let step, !step.isEmpty, let work = gets[slot] else { return }
-        if step.hasResult, let (caller, operation) = operation(replacing: work, at: now) {
+        if work.coordination.merged?.hasRegister == true, let put = operation(replacing: work, before: step, at: now) {
             gets.remove(slot)
-            let put = PutRequest(key: work.request.key, atomic: operation)
-            return beginPut(put, from: caller, began: work.began, deadline: work.deadline, at: now, into: &effects)
+            return beginPut(
+                put.request, from: put.caller, began: work.began, deadline: put.deadline, at: now, into: &effects)
         }
         for position in step.ask {
             let call = CallID(.gets, slot, position: position)
@@ -55,19 +55,25 @@ extension RequestShard {
     }
 
     /// Returns the atomic operation that a read becomes because of what it has found, if any.
-    private func operation(replacing work: GetWork, at now: Instant) -> (Caller, AtomicOperation)? {
+    private func operation(
+        replacing work: GetWork, before step: GetStep, at now: Instant
+    ) -> (request: PutRequest, caller: Caller, deadline: Instant)? {
         guard let result = work.coordination.result ?? work.coordination.merged, result.hasAtomicWrite else {
             return nil
         }
         switch work.recipient {
-        case .callerUnlessVoted(let caller, let operation):
-            return (caller, operation.insisting)
-        case .caller(let caller):
+        case .callerUnlessVoted(let caller, let operation, let deadline) where step.reply != nil:
+            return (PutRequest(key: work.request.key, atomic: operation.insisting), caller, deadline)
+        case .caller(let caller) where step.hasResult:
             let wall = work.request.arrival + UInt64(max(work.began.nanoseconds(to: now), 0) / 1_000_000)
-            let needsProposer = work.registers.needsProposer(
-                for: result, of: work.coordination, work.plan.map, at: wall)
-            return needsProposer ? (caller, AtomicOperation(.none, readerTime: wall)) : nil
-        case .write:
+            guard work.registers.needsProposer(for: result, of: work.coordination, work.plan.map, at: wall) else {
+                return nil
+            }
+            return (
+                PutRequest(key: work.request.key, atomic: AtomicOperation(.none, readerTime: wall)), caller,
+                work.deadline
+            )
+        case .caller, .callerUnlessVoted, .write:
             return nil
         }
     }
@@ -81,9 +87,12 @@ extension RequestShard {
             retryPut(slot, recovered: work.coordination.merged, failure: failure, at: now, into: &effects)
         case (.write(let slot), _):
             retryPut(slot, recovered: work.coordination.merged, failure: nil, at: now, into: &effects)
-        case (.caller(let caller), .failed(let failure)), (.callerUnlessVoted(let caller, _), .failed(let failure)):
+        case (.callerUnlessVoted(let caller, let operation, _), .failed)
+        where operation.givesWayBlindly && !work.coordination.answered.isEmpty && work.coordination.damaged.isEmpty:
+            effects.emit(.reply(.absent, to: caller))
+        case (.caller(let caller), .failed(let failure)), (.callerUnlessVoted(let caller, _, _), .failed(let failure)):
             failClient(failure, caller, into: &effects)
-        case (.caller(let caller), _), (.callerUnlessVoted(let caller, _), _):
+        case (.caller(let caller), _), (.callerUnlessVoted(let caller, _, _), _):
             load.countRequest(at: now, into: &effects)
             effects.emit(.reply(response, to: caller))
         }

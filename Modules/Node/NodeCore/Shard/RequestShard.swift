@@ -37,7 +37,7 @@ public struct RequestShard: StateMachine {
     var submitted: SlotTable<SubmittedWork>
     var proposers: Proposers
     var acceptor: Acceptor
-    /// The store's count at its last read. If the view's is lower, the node has yet to begin catching up.
+    /// The store's count at its last read. If the view's is lower, the copy is unvouched.
     var forgettings: UInt64 = 0
     /// The effects of atomic operations. The driver takes them after each event, and after its other effects.
     package internal(set) var atomicEffects: [AtomicEffect] = []

@@ -111,8 +111,9 @@ struct ObjectWriter {
             return (outcome, object, batch.hash(of: object, key: key))
         }
         let byteCount = object.encodedByteLimit
-        let isDelete = object.siblings.allSatisfy { $0.content == .tombstone }
-        let use: SpaceUse = isDelete ? .delete : isOfClient && object.context != before.context ? .write : .copy
+        // A promise may be that of a delete, which a full store has to accept.
+        let addsValue = object.context != before.context && object.siblings.contains { $0.content != .tombstone }
+        let use: SpaceUse = !addsValue ? .delete : isOfClient ? .write : .copy
         guard batch.hasRoom(for: key.readableBytes + byteCount, use) else { throw .storage(.full) }
         for sibling in object.siblings {
             _ = clock.observe(sibling.timestamp, wall: wall)
@@ -123,7 +124,8 @@ struct ObjectWriter {
 
     private mutating func countRebuiltCopy() {
         rebuiltCopies += 1
-        reader.countForgetting()
+        // While records may be missing, every new key is rebuilt, and `forgetLoss` counts once for all of them.
+        if reader.isComplete { reader.countForgetting() }
         reader.shared.incidents.add(1, ordering: .releasing)
     }
 }
