@@ -127,6 +127,60 @@ import WireFormat
         }
     }
 
+    @Test(arguments: [FakeNode.Answer.end, .failure(.timeout(required: 2, available: 1, outcome: .unknown))])
+    func `an atomic operation with an unknown outcome is never repeated`(_ fault: FakeNode.Answer) async throws {
+        func configure(_ configuration: inout ClientConfiguration) {
+            (configuration.readsBeforePlainWrites, configuration.writeRetries) = (true, .afterSilence)
+        }
+        try await withMembers(configure: configure, fault: { if case .put = $0 { fault } else { nil } }) {
+            client, nodes in
+            var steps = 0
+            let failure = await #expect(throws: AtomicFailure.self) {
+                try await client.updateAtomically(key) { _ in
+                    steps += 1
+                    return key
+                }
+            }
+            #expect(failure?.outcome == .unknown && steps == 1)
+            #expect(nodes.flatMap(\.requests).count { if case .put = $0 { true } else { false } } == 1)
+        }
+    }
+
+    @Test func `an atomic operation that was not applied goes to the next replica`() async throws {
+        let refusal = RequestFailure.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied)
+        try await withMembers(fault: { _ in .failure(refusal) }) { client, nodes in
+            try await client.put(key, for: key, if: .absent)
+            #expect(nodes.map(\.requests.count) == [1, 1, 0])
+        }
+    }
+
+    @Test func `an atomic update reads strictly, and is not applied if that fails`() async throws {
+        let node = try await FakeNode.start { _, _ in .bytes(ByteBuffer()) }
+        try await withClient(of: node.endpoint) { client in
+            let failure = await #expect(throws: AtomicFailure.self) {
+                try await client.updateAtomically(key) { _ in key }
+            }
+            #expect(failure?.outcome == .notApplied && failure?.cause.outcome == .unknown)
+        }
+        #expect(node.requests.map(\.options.sloppy) == [false] && node.requests.first?.options.read == .quorum)
+        await node.stop()
+    }
+
+    @Test func `an atomic update that always meets another write ends`() async throws {
+        let node = try await FakeNode.start { _, payload in
+            var payload = payload
+            guard case .put = try? Request(decoding: &payload) else { return .response(.absent) }
+            return .response(.failed(.preconditionFailed))
+        }
+        try await withClient(of: node.endpoint) { client in
+            // On a loaded machine, the time can also end during a request.
+            await #expect(throws: AtomicFailure.self) {
+                try await client.updateAtomically(key, timeout: .milliseconds(200)) { _ in key }
+            }
+        }
+        await node.stop()
+    }
+
     @Test func `another node at a member's address gets no request`() async throws {
         let stranger = try await FakeNode.start(.absent)
         var table = ByteBuffer()

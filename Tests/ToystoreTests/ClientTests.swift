@@ -1,7 +1,6 @@
 import Foundation
 import Hashing
 import NodeRuntime
-import ServiceLifecycle
 import Testing
 import Toystore
 
@@ -59,20 +58,6 @@ struct ClientTests {
             let member = try await client.status().members[0]
             #expect(member.weight == 200 && member.zone == "b")
             await client.close()
-        }
-    }
-
-    /// Runs a test with an embedded node, or with a client of it that runs in a service group.
-    private func withStore(isClient: Bool, _ body: (any KeyValueStore) async throws -> Void) async throws {
-        try await withNodes(1) { nodes in
-            guard isClient else { return try await body(nodes[0]) }
-            let client = try ToystoreClient(addresses: [nodes[0].address])
-            let group = ServiceGroup(services: [client], logger: quiet)
-            async let running: Void = group.run()
-            while client.responsiveMemberCount == 0 { try await Task.sleep(for: .milliseconds(5)) }
-            try await body(client)
-            await group.triggerGracefulShutdown()
-            try await running
         }
     }
 

@@ -1,6 +1,7 @@
 import Foundation
 import Logging
 import NodeRuntime
+import ServiceLifecycle
 import Toystore
 
 let quiet = Logger(label: "toystore.test", factory: { _ in SwiftLogNoOpLogHandler() })
@@ -24,6 +25,20 @@ func withNodes(_ count: Int, _ body: ([ToystoreNode]) async throws -> Void) asyn
         throw error
     }
     for node in nodes { await node.stop() }
+}
+
+/// Runs a test with an embedded node, or with a client of it that runs in a service group.
+func withStore(isClient: Bool, _ body: (any KeyValueStore) async throws -> Void) async throws {
+    try await withNodes(1) { nodes in
+        guard isClient else { return try await body(nodes[0]) }
+        let client = try ToystoreClient(addresses: [nodes[0].address])
+        let group = ServiceGroup(services: [client], logger: quiet)
+        async let running: Void = group.run()
+        while client.responsiveMemberCount == 0 { try await Task.sleep(for: .milliseconds(5)) }
+        try await body(client)
+        await group.triggerGracefulShutdown()
+        try await running
+    }
 }
 
 /// Runs a test with a directory of its own, and deletes it afterwards.

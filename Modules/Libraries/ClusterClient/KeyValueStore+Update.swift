@@ -7,7 +7,8 @@ extension KeyValueStore {
     ///
     /// If another write has come between, the update begins again after a short random pause, until its time is up. So
     /// `merge` may run several times. This is not a transaction: if updates have different coordinators, as during a
-    /// failure, their values become siblings. Nothing is lost, and the next update gets them all.
+    /// failure, their values become siblings. Nothing is lost, and the next update gets them all. If the
+    /// values cannot be merged, use ``updateAtomically(_:contentType:timeToLive:timeout:change:)``.
     ///
     /// If the write's outcome is unknown, the update fails. Another `merge` might see its own result, and a second copy
     /// of the value could undo a later delete.
@@ -33,7 +34,7 @@ extension KeyValueStore {
             options.timeout = Instant.now.nanoseconds(to: deadline)
             return options
         }
-        var longestPause = UpdatePause.first
+        var pause = UpdatePause()
         while true {
             let read = try await get(key, options: remainingOptions())
             let value = try merge(read.distinctValues)
@@ -48,10 +49,9 @@ extension KeyValueStore {
                 }
                 return value
             } catch {
-                let hasTime = Instant.now.duration(to: deadline) > longestPause * 2
+                let hasTime = Instant.now.duration(to: deadline) > pause.longest * 2
                 guard error == .failed(.preconditionFailed), hasTime else { throw error }
-                try? await Task.sleep(for: longestPause * Double.random(in: 0...1))
-                longestPause = min(longestPause * 2, UpdatePause.limit)
+                await pause.wait()
             }
         }
     }
@@ -85,15 +85,20 @@ extension KeyValueStore {
     }
 }
 
-/// The bounds of the pause before an update begins again. It doubles each time.
-private enum UpdatePause {
-    static let first: Duration = .milliseconds(2)
-    static let limit: Duration = .milliseconds(100)
+/// The random pause before an update begins again.
+struct UpdatePause {
+    /// The bound of the next pause. It doubles each time, up to 100 ms.
+    private(set) var longest: Duration = .milliseconds(2)
+
+    mutating func wait() async {
+        try? await Task.sleep(for: longest * Double.random(in: 0...1))
+        longest = min(longest * 2, .milliseconds(100))
+    }
 }
 
 extension ReadResult {
     /// The values without those that equal a newer one, as the copies of a repeated write do.
-    fileprivate var distinctValues: [StoredValue] {
+    var distinctValues: [StoredValue] {
         var seen: Set<ByteBuffer> = []
         return values.count < 2 ? values : values.filter { seen.insert($0.bytes).inserted }
     }

@@ -26,6 +26,10 @@ public protocol KeyValueStore: Sendable {
     /// Gets one page of keys; ``keys(prefix:options:)-(ByteBuffer,_)`` goes through all of them. It fails if too few
     /// replicas answer, rather than leave out their keys.
     func perform(_ request: ListRequest) async throws(ClientFailure) -> KeyPage
+
+    /// Performs an atomic operation; `increment`, `updateAtomically`, and `put` and `delete` with `if:` call this. By
+    /// default, it refuses. A store that wraps another one passes the request on.
+    func perform(_ request: AtomicRequest) async throws(AtomicFailure) -> AtomicResult
 }
 
 extension KeyValueStore {
@@ -48,6 +52,7 @@ extension KeyValueStore {
     ///   - seen: What the write replaces: everything that W replicas have, or only what a read returned
     ///     (``ReadResult/seen``), so that values written since then stay as siblings.
     ///   - precondition: What must hold at the coordinating owner. Otherwise the write fails with `preconditionFailed`.
+    ///     This is not atomic; the form with `if:` is.
     ///   - timeToLive: How long the value exists, at least a millisecond; `nil` for ever. The clock of
     ///     this host does not matter.
     ///   - options: How many replicas must store the value, and the time limit.
@@ -57,14 +62,10 @@ extension KeyValueStore {
         _ value: ByteBuffer, for key: ByteBuffer, contentType: String = "", seeing seen: WriteContext = .everythingHere,
         precondition: Precondition = .none, timeToLive: Duration? = nil, options: RequestOptions = RequestOptions()
     ) async throws(ClientFailure) -> WriteResult {
-        if let timeToLive, timeToLive < .milliseconds(1) {
-            throw .invalid("the time to live must be at least a millisecond")
-        }
-        return try await perform(
+        try await perform(
             PutRequest(
                 key: key, content: .value(value, contentType: contentType), seeing: seen, precondition: precondition,
-                expiry: timeToLive.map { .after(milliseconds: UInt64(millisecondsOf: $0)) } ?? .never, options: options)
-        )
+                expiry: Expiry(timeToLive: timeToLive), options: options))
     }
 
     /// Deletes a key. Succeeds even if the key does not exist. Parameters and failures are those of a put.
@@ -75,6 +76,16 @@ extension KeyValueStore {
     ) async throws(ClientFailure) -> WriteResult {
         try await perform(
             PutRequest(key: key, content: .tombstone, seeing: seen, precondition: precondition, options: options))
+    }
+}
+
+extension Expiry {
+    /// Creates the expiry of a time to live, which is `nil` for ever. Throws `invalid` if that is too short.
+    package init(timeToLive: Duration?) throws(ClientFailure) {
+        if let timeToLive, timeToLive < .milliseconds(1) {
+            throw .invalid("the time to live must be at least a millisecond")
+        }
+        self = timeToLive.map { .after(milliseconds: UInt64(millisecondsOf: $0)) } ?? .never
     }
 }
 

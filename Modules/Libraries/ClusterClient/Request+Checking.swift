@@ -15,9 +15,7 @@ extension PutRequest {
     package func check() throws(ClientFailure) {
         try key.checkAsKey()
         try options.check()
-        if case .value(_, let contentType) = content, contentType.utf8.count > CausalityLimits.contentTypeBytes {
-            throw .invalid("a content type must have at most \(CausalityLimits.contentTypeBytes) bytes")
-        }
+        if case .value(_, let contentType) = content { try contentType.checkAsContentType() }
     }
 }
 
@@ -34,6 +32,15 @@ extension ByteBuffer {
     package func checkAsKey() throws(ClientFailure) {
         guard (1...RequestLimits.keyBytes).contains(readableBytes) else {
             throw .invalid("a key must have 1 to \(RequestLimits.keyBytes) bytes; this one has \(readableBytes)")
+        }
+    }
+}
+
+extension String {
+    /// Throws `invalid` if this is too long for a content type.
+    func checkAsContentType() throws(ClientFailure) {
+        guard utf8.count <= CausalityLimits.contentTypeBytes else {
+            throw .invalid("a content type must have at most \(CausalityLimits.contentTypeBytes) bytes")
         }
     }
 }

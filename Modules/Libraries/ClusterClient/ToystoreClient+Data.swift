@@ -32,6 +32,48 @@ extension ToystoreClient: KeyValueStore {
         return WriteResult(dot, of: request)
     }
 
+    /// Performs an atomic operation. It is sent again only if it was certainly not applied.
+    public func perform(_ request: AtomicRequest) async throws(AtomicFailure) -> AtomicResult {
+        do throws(ClientFailure) {
+            guard let result = try await perform(request, fallback: .never) else { throw Self.earlierRelease }
+            return result
+        } catch {
+            throw AtomicFailure(error)
+        }
+    }
+
+    /// Performs an atomic operation. Returns `nil` if it has given way to plain writes, without any effect.
+    package func perform(
+        _ request: AtomicRequest, fallback: AtomicOperation.Fallback
+    ) async throws(ClientFailure) -> AtomicResult? {
+        let write = try request.write(fallback: fallback)
+        let answer: Answer
+        do {
+            answer = try await send(
+                .put(write), as: request.change == .delete ? .delete : .put, repetition: .never,
+                by: deadline(after: request.timeout))
+        } catch {
+            guard error == Self.rejectionByEarlierRelease else { throw error }
+            guard fallback != .never else { throw Self.earlierRelease }
+            return nil
+        }
+        switch answer.response {
+        case .found where fallback != .never, .absent where fallback != .never:
+            return nil
+        case let response:
+            guard let result = AtomicResult(response, to: write) else {
+                throw answer.malformed(.invalid("answer to an atomic operation"))
+            }
+            return result
+        }
+    }
+
+    /// What releases up to 0.3 respond to the encoding of an atomic operation.
+    private static let rejectionByEarlierRelease = ClientFailure.failed(
+        .invalid("a message of kind \(FrameKind.request.rawValue) was rejected: put is invalid"))
+    private static let earlierRelease = ClientFailure.failed(
+        .invalid("atomic operations: the node runs an earlier release that lacks them; upgrade all members"))
+
     /// Gets a page of keys. If the connection is lost, the request is sent again, to another node if necessary.
     public func perform(_ request: ListRequest) async throws(ClientFailure) -> KeyPage {
         try request.check()

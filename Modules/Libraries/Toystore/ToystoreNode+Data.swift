@@ -14,8 +14,10 @@ extension ToystoreNode {
         if isAccepting, let object = server.readDirectly(admitted) {
             return ReadResult(object, key: request.key, wall: server.clusterTime(), isFromStore: true)
         }
+        // A later time could hide a value that the node has found live, and whose expiry it has not made final.
+        let wall = server.clusterTime()
         switch try await response(to: admitted) {
-        case .found(let object): return ReadResult(object, key: request.key, wall: server.clusterTime())
+        case .found(let object): return ReadResult(object, key: request.key, wall: wall)
         case .absent: return ReadResult(Object(), key: request.key, wall: 0)
         case .failed(let failure): throw .failed(failure)
         case .written: throw .invalid("unexpected response to a read")
@@ -30,6 +32,21 @@ extension ToystoreNode {
         case .written(let dot, _): return WriteResult(dot, of: request)
         case .failed(let failure): throw .failed(failure)
         case .found, .absent: throw .failed(.storage("unexpected response to a write", outcome: .unknown))
+        }
+    }
+
+    /// Performs an atomic operation, whichever nodes have the key. It is tried once.
+    public func perform(_ request: AtomicRequest) async throws(AtomicFailure) -> AtomicResult {
+        do throws(ClientFailure) {
+            let write = try request.write()
+            let response = try await response(to: admit(.put(write)))
+            if case .failed(let failure) = response { throw .failed(failure) }
+            guard let result = AtomicResult(response, to: write) else {
+                throw .failed(.storage("unexpected response to an atomic operation", outcome: .unknown))
+            }
+            return result
+        } catch {
+            throw AtomicFailure(error)
         }
     }
 
