@@ -50,6 +50,24 @@ extension ClientFailure {
             "Check the node's log and disk."
         }
     }
+
+    typealias Verdict = (status: ExitStatus, advice: String)
+
+    var verdict: Verdict { (status, advice) }
+
+    /// The verdict of a command that is atomic or fails.
+    var atomicVerdict: Verdict {
+        switch self {
+        case _ where outcome == .unknown:
+            (.unknown, "Read the key with --strict before you repeat the command.")
+        case .failed(.invalid(let reason)) where reason.hasPrefix("atomic operations:"):
+            (.cannotServe, "Run toystore status to see the members.")
+        case .failed(.unavailable):
+            (.cannotServe, "Run toystore status to see which members are missing.")
+        default:
+            verdict
+        }
+    }
 }
 
 extension ToystoreClient {

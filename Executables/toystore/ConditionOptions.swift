@@ -3,7 +3,7 @@ import Causality
 
 /// The condition under which a write or a delete takes effect.
 struct ConditionOptions: ParsableArguments {
-    /// What must hold at the owner that coordinates the write.
+    /// What the key must be like.
     enum Condition: EnumerableFlag {
         case ifAbsent, ifPresent, ifUnchanged
 
@@ -18,11 +18,17 @@ struct ConditionOptions: ParsableArguments {
 
     /// What the help says about conditions.
     static let discussion = """
-        If a condition does not hold, nothing changes, and the exit status is 1. Only one owner checks it, so it is not \
-        a lock: two concurrent writes can both pass, and become siblings.
+        If a condition does not hold, nothing changes, and the exit status is 1. The write is atomic: of concurrent \
+        ones with --if-absent, one passes. It is not if a member runs an earlier release, if no majority of the key's \
+        owners answers, with another quorum than a majority, or with --if-present and --context. Then only one owner \
+        checks the condition, and the command says so. --atomic refuses such a write.
         """
 
+    /// What a command says after a write whose condition was not checked atomically.
+    static let notAtomic = "toystore: the write was not atomic: one owner checked the condition. See --atomic.\n"
+
     @Flag var condition: Condition?
+    @Flag(help: "Write atomically, or not at all.") var atomic = false
 
     /// Returns the condition for a writer that has seen this.
     func precondition(seeing seen: WriteContext) throws(CommandFailure) -> Precondition {

@@ -1,7 +1,4 @@
 import ArgumentParser
-import Causality
-import ClusterClient
-import StateMachines
 
 /// Deletes a key.
 struct Delete: Verb {
@@ -26,8 +23,8 @@ struct Delete: Verb {
 
     func validate() throws {
         guard (key == nil) != (prefix == nil) else { throw ValidationError("Give either a key or --prefix.") }
-        guard prefix == nil || write.context == nil && conditions.condition == nil else {
-            throw ValidationError("A context or a condition needs a key, not --prefix.")
+        guard prefix == nil || write.context == nil && conditions.condition == nil && !conditions.atomic else {
+            throw ValidationError("A context, a condition or --atomic needs a key, not --prefix.")
         }
     }
 
@@ -37,19 +34,8 @@ struct Delete: Verb {
             let deletion = PrefixDeletion(prefix: key, isConfirmed: yes, options: write.options, cluster: cluster)
             return try await deletion.run(on: console)
         }
-        let seen = try write.seeing(key.bytes)
-        let precondition = try conditions.precondition(seeing: seen)
-        let written: WriteResult
-        do throws(CommandFailure) {
-            written = try await cluster.withClient(on: console, to: "delete \(key.quoted)", writes: true) {
-                (client) async throws(ClientFailure) in
-                try await client.delete(key.bytes, seeing: seen, precondition: precondition, options: write.options)
-            }
-        } catch {
-            throw conditions.explaining(error, of: key)
-        }
-        if cluster.json {
-            try console.write(WriteReport(key: key, context: written.context.text).json, effect: " The key is deleted.")
-        }
+        let report = try await KeyWrite(of: key, conditions, write).perform(nil, in: cluster, on: console)
+        if report.atomic == false { console.remark(ConditionOptions.notAtomic) }
+        if cluster.json { try console.write(report.json, effect: " The key is deleted.") }
     }
 }

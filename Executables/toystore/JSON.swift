@@ -41,10 +41,13 @@ struct WriteReport: Encodable {
     /// Instead of `key`, if the key is not text.
     let keyBase64: String?
     let context: String
+    /// Whether the write was atomic; `nil` if it had neither a condition nor --atomic.
+    let atomic: Bool?
 
-    init(key: Key, context: String) {
+    init(key: Key, context: String, atomic: Bool?) {
         self.key = key.text
         keyBase64 = key.base64
         self.context = context
+        self.atomic = atomic
     }
 }

@@ -22,9 +22,10 @@ struct ConnectionOptions: ParsableArguments {
 
     /// Runs `body` with a client of the cluster. `purpose` completes the error message “cannot …”. If `writes` is set
     /// and certainly nothing was written, the message says so. `unanswered` is what to do if a request was sent and not
-    /// answered, if that is not about a key.
+    /// answered, if that is not about a key. `verdict` returns the exit status and the advice of a failure.
     func withClient<Result>(
         on console: Console, to purpose: String, writes: Bool = false, unanswered: String? = nil,
+        verdict: (ClientFailure) -> ClientFailure.Verdict = { $0.verdict },
         _ body: (ToystoreClient) async throws(ClientFailure) -> Result
     ) async throws(CommandFailure) -> Result {
         let nodes = try endpoints(on: console)
@@ -42,9 +43,9 @@ struct ConnectionOptions: ParsableArguments {
             return try result.get()
         } catch {
             let effect = writes && error.outcome == .notApplied ? " Nothing was written." : ""
-            var advice = error.advice
+            var (status, advice) = verdict(error)
             if case .noAnswer = error, let unanswered { advice = unanswered }
-            throw CommandFailure(error.status, "cannot \(purpose): \(error).\(effect) \(advice)")
+            throw CommandFailure(status, "cannot \(purpose): \(error).\(effect) \(advice)")
         }
     }
 

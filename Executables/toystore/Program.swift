@@ -11,6 +11,8 @@ enum ExitStatus: Int32 {
     case cannotServe = 3
     /// Not all of the output could be written.
     case notWritten = 4
+    /// An increment or a write with --atomic may have taken effect.
+    case unknown = 5
     /// The reader of the output has ended; nothing is reported.
     case readerEnded = 141
 }
@@ -119,6 +121,7 @@ enum Program {
         let taken = options.indices.first { index in
             let word = options[index]
             return word.hasPrefix("-") && !["-", "-h", "-q"].contains(word) && !word.hasPrefix("--")
+                && !(options.first == "increment" && Int64(word) != nil)
                 && !(index > 0 && options[index - 1].hasPrefix("--"))
         }
         guard let taken, options.count == arguments.count else { return "" }

@@ -1,6 +1,4 @@
 import ArgumentParser
-import Causality
-import ClusterClient
 import StateMachines
 import WireFormat
 
@@ -38,26 +36,16 @@ struct Put: Verb {
 
     func run(on console: Console) async throws(CommandFailure) {
         let key = try keyOptions.decoded()
-        let seen = try write.seeing(key.bytes)
-        let precondition = try conditions.precondition(seeing: seen)
+        let write = try KeyWrite(of: key, conditions, write)
         let bytes = try content(on: console)
-        let written: WriteResult
-        do throws(CommandFailure) {
-            written = try await cluster.withClient(on: console, to: "write \(key.quoted)", writes: true) {
-                (client) async throws(ClientFailure) in
-                try await client.put(
-                    bytes, for: key.bytes, contentType: contentType, seeing: seen, precondition: precondition,
-                    timeToLive: ttl, options: write.options)
-            }
-        } catch {
-            throw conditions.explaining(error, of: key)
-        }
+        let report = try await write.perform(bytes, contentType: contentType, timeToLive: ttl, in: cluster, on: console)
         guard cluster.json || !quiet else { return }
+        if report.atomic == false { console.remark(ConditionOptions.notAtomic) }
         let expiry = ttl.map { ", expires in \(Quantity.seconds($0 / .seconds(1)))" } ?? ""
-        let sentence = "stored \(key.quoted): \(Quantity.bytes(UInt64(bytes.readableBytes)))\(expiry)\n"
-        try console.write(
-            cluster.json ? WriteReport(key: key, context: written.context.text).json : sentence,
-            effect: " The value is stored.")
+        // Scripts read this sentence, so it changes only for people.
+        let manner = report.atomic == true && console.isTerminal ? " atomically" : ""
+        let sentence = "stored \(key.quoted)\(manner): \(Quantity.bytes(UInt64(bytes.readableBytes)))\(expiry)\n"
+        try console.write(cluster.json ? report.json : sentence, effect: " The value is stored.")
     }
 
     private func content(on console: Console) throws(CommandFailure) -> ByteBuffer {

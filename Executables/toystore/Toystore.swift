@@ -21,6 +21,7 @@ struct Toystore: ParsableCommand {
               2  wrong usage
               3  the cluster cannot serve the request, or cannot be reached
               4  not all of the output could be written
+              5  an increment or a write with --atomic may or may not have taken effect
             SIGINT and SIGTERM end a command; a shell then reports 130 or 143.
 
             EXAMPLES:
@@ -31,6 +32,7 @@ struct Toystore: ParsableCommand {
               toystore put session/7 - --ttl 15m < session.json
               toystore get cart --all | jq .
               toystore put owner/7 ann --if-absent
+              toystore increment visits
               toystore get --key-encoding percent %FF%00%2A
               toystore status --node 10.0.0.1 --node 10.0.0.2
               toystore top --sort latency
@@ -41,7 +43,8 @@ struct Toystore: ParsableCommand {
         version: Release.version,
         groupedSubcommands: [
             CommandGroup(
-                name: "Data", subcommands: [Get.self, Put.self, Delete.self, Keys.self, Export.self, Import.self]),
+                name: "Data",
+                subcommands: [Get.self, Put.self, Delete.self, Increment.self, Keys.self, Export.self, Import.self]),
             CommandGroup(
                 name: "Inspection", subcommands: [Status.self, Top.self, Ring.self, Locate.self, Explain.self]),
             CommandGroup(

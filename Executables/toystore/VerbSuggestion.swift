@@ -5,6 +5,7 @@ enum VerbSuggestion {
         (["set", "mset", "write", "store", "add", "insert", "create", "update"], "put KEY VALUE"),
         (["setex", "psetex", "expire", "lease"], "put KEY VALUE --ttl DURATION"),
         (["setnx"], "put KEY VALUE --if-absent"),
+        (["incr", "incrby", "decr", "decrby", "decrement"], "increment KEY AMOUNT"),
         (["mget", "read", "cat", "show", "fetch", "exists"], "get KEY"),
         (["ttl", "pttl"], "get KEY --json"),
         (["del", "rm", "unlink", "erase"], "delete KEY"),

@@ -131,6 +131,8 @@ final class StoringNode: Sendable {
                 return faults.byNumber[faults.count]
             }
             if let fault, !fault.isApplied { return .failed(fault.failure) }
+            // Atomic operations give way to plain writes.
+            guard put.atomic == nil else { return .absent }
             guard objects.withLock({ put.precondition.holds(for: $0[put.key] ?? Object(), at: 0) }) else {
                 return .failed(.preconditionFailed)
             }
