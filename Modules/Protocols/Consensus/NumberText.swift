@@ -35,11 +35,12 @@ enum NumberText {
     }
 
     private static func real(in bytes: ByteBuffer) throws(RequestFailure) -> Real {
-        let text = bytes.readableBytes < realLimit ? String(buffer: bytes) : ""
-        // A number that is too large is not a way to write infinity.
-        guard let number = Real(text), !number.isNaN, number.isFinite || text.lowercased().contains("i") else {
-            throw .invalid("value is not a valid float")
-        }
+        let text = bytes.readableBytes < realLimit ? String(buffer: bytes).lowercased() : ""
+        let exponentMark: Character = text.contains("x") ? "p" : "e"
+        // Swift stops at a null byte, and rounds a number that is too large or too small to infinity or zero.
+        guard let number = Real(text), !number.isNaN, !text.utf8.contains(0), number.isFinite || text.contains("i"),
+            !number.isZero || text.prefix(while: { $0 != exponentMark }).allSatisfy({ "+-.0x".contains($0) })
+        else { throw .invalid("value is not a valid float") }
         return number
     }
 
