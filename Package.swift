@@ -260,7 +260,7 @@ let package = Package(
             "NodeRedisAPI",
             [
                 "StateMachines", "Causality", "Coordinator", "NodeCore", "ConnectionAdmission", nioCore, nioEmbedded,
-                "RequestTracing", tracing, inMemoryTracing, "NodeGate",
+                "RequestTracing", tracing, inMemoryTracing, "NodeGate", "Consensus",
             ], excluding: ["Cases"]),
         module("ProcessOutput", in: "Foundation", [deque, logging]),
         tests("ProcessOutput", [logging]),

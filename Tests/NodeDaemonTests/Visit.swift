@@ -70,7 +70,8 @@ extension Visit {
     private static let overRedis: [Visit] = [
         redis("GET k", [operation(.get)]),
         redis("SET k 1", [operation(.put)]),
-        redis("DEL k", [operation(.get), operation(.delete)]),
+        redis("DEL k", [operation(.delete), operation(.delete)]),
+        redis("INCR k", [operation(.put)]),
         redis("MGET a k", [operation(.get, of: "a"), operation(.get)]),
         redis("SCAN 0 MATCH k*", [listing]),
         redis("DBSIZE", [.init(.status)]),

@@ -30,10 +30,10 @@ import Testing
         #expect(connection.send("TOY.SIBLINGS a") == "*2|\(sibling("new"))\(sibling("old"))")
     }
 
-    @Test func `an expiry applies to a value that was written after its read`() throws {
+    @Test func `a plain expiry applies to a value that was written after its read`() throws {
         let connection = try TestConnection(to: node)
         node.put("a", "old")
-        node.isHolding = true
+        (node.hasMajority, node.isHolding) = (false, true)
         connection.send("EXPIRE a 10")
         connection.release()
         node.put("a", "new")
@@ -43,10 +43,10 @@ import Testing
     }
 
     @Test(arguments: ["GETSET a x", "GETDEL a", "SET a x KEEPTTL", "DEL a"])
-    func `a command never destroys a write that it has not read`(command: String) throws {
+    func `a fallback never destroys a write that it has not read`(command: String) throws {
         let connection = try TestConnection(to: node)
         node.put("a", "old")
-        node.isHolding = true
+        (node.hasMajority, node.isHolding) = (false, true)
         connection.send(command)
         var reply = ""
         for attempt in 0...KeyOperation.conditionalAttempts {
@@ -60,10 +60,10 @@ import Testing
     }
 
     @Test(arguments: ["EXPIRE a 10", "GETEX a EX 10"])
-    func `a change of the expiry fails rather than bring back an older value`(command: String) throws {
+    func `a plain change of the expiry fails rather than bring back an older value`(command: String) throws {
         let connection = try TestConnection(to: node)
         node.put("a", "old")
-        node.isHolding = true
+        (node.hasMajority, node.isHolding) = (false, true)
         connection.send(command)
         var reply = ""
         for attempt in 1...KeyOperation.expiryAttempts {
@@ -155,7 +155,8 @@ import Testing
         let keys = ["a", "b"].map { ByteBuffer(string: String(repeating: $0, count: keyBytes / 2)) }
         node.listResponse = .success(KeyPage(keys: keys))
         let api = RedisAPI(service: node, connections: ConnectionBudget(limit: 1)) { 0 }
-        let command = try Scan.command("SCAN 0 \(options)".split(separator: " ").map { ByteBuffer(substring: $0) })
+        let arguments = "SCAN 0 \(options)".split(separator: " ").map { ByteBuffer(substring: $0) }
+        let command = try Scan.command(arguments, options: RequestOptions())
         let query: Command.Query? = if case .query(let query) = command { query } else { nil }
         let scan = try #require(query)
         // The fake node lists on the caller's task.

@@ -5,6 +5,8 @@ import NodeCore
 import StateMachines
 import Tracing
 
+@testable import Consensus
+
 /// A node that keeps objects in a dictionary, and can hold requests back.
 // Unchecked, because a test uses its node on one thread.
 final class FakeNode: NodeService, @unchecked Sendable {
@@ -12,6 +14,8 @@ final class FakeNode: NodeService, @unchecked Sendable {
     var objects: [ByteBuffer: Object] = [:]
     var failures: [ByteBuffer: RequestFailure] = [:]
     var wall: UInt64 = 1_763_800_000_000
+    /// Whether atomic operations can run.
+    var hasMajority = true
     /// Whether requests wait for ``release(at:)``.
     var isHolding = false
     private(set) var held: [(request: Request, completion: @Sendable (Response) -> Void)] = []
@@ -25,6 +29,8 @@ final class FakeNode: NodeService, @unchecked Sendable {
     /// The trace context of each request.
     private(set) var contexts: [ServiceContext?] = []
     private var writes: UInt16 = 0
+    private var keysWithVotes: Set<ByteBuffer> = []
+    private let actor = ActorID(node: NodeID(high: 1, low: 2), epoch: 1)
 
     var heldKeys: [String] { held.map { String(buffer: $0.request.key) } }
 
@@ -50,16 +56,34 @@ final class FakeNode: NodeService, @unchecked Sendable {
 
     private func answer(_ request: Request) -> Response {
         if let failure = failures[request.key] { return .failed(failure) }
-        guard case .put(let put) = request else { return objects[request.key].map { .found($0) } ?? .absent }
+        guard case .put(let put) = request else { return read(request.key) }
+        writes += 1
+        let timestamp = HybridTimestamp(milliseconds: wall, counter: writes)
+        if let operation = put.atomic { return apply(operation, to: put.key, at: timestamp) }
         var object = objects[put.key] ?? Object()
         guard put.precondition.holds(for: object, at: wall) else { return .failed(.preconditionFailed) }
-        writes += 1
         let dot = object.write(
-            put.content, expiry: put.expiry.time(from: wall),
-            timestamp: HybridTimestamp(milliseconds: wall, counter: writes), seeing: put.seeing,
-            as: ActorID(node: NodeID(high: 1, low: 2), epoch: 1))
+            put.content, expiry: put.expiry.time(from: wall), timestamp: timestamp, seeing: put.seeing, as: actor)
         objects[put.key] = object
         return .written(dot: dot, object: nil)
+    }
+
+    private func read(_ key: ByteBuffer) -> Response {
+        objects[key].map { .found($0) } ?? .absent
+    }
+
+    private func apply(_ operation: AtomicOperation, to key: ByteBuffer, at timestamp: HybridTimestamp) -> Response {
+        let givesWay = operation.fallback == .withoutVote || operation.fallback == .withoutMajority && !hasMajority
+        if givesWay, !keysWithVotes.contains(key) { return read(key) }
+        guard hasMajority else {
+            return .failed(.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied))
+        }
+        var evaluation = Evaluation(
+            of: objects[key] ?? Object(), as: actor, timestamp: timestamp, wall: wall, limits: SiblingLimits())
+        let response = evaluation.apply(operation)
+        objects[key] = evaluation.object
+        keysWithVotes.insert(key)
+        return response
     }
 
     func list(_ request: ListRequest, completion: @escaping @Sendable (ListResponse) -> Void) {

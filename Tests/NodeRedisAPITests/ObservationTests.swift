@@ -31,8 +31,8 @@ import Tracing
 
     @Test func `a sampled command for keys has a span without its arguments, in which the node serves it`() throws {
         node.failures[ByteBuffer(string: "busy")] = .invalid("secret")
-        try traced().send("set secret secret", "PING", "GET busy", "GETDEL secret", "secret")
-        #expect(summaries == ["SET answered", "GET ERR", "GETDEL answered"])
+        try traced().send("set secret secret", "PING", "GET busy", "DEL secret", "secret")
+        #expect(summaries == ["SET answered", "GET ERR", "DEL answered"])
         #expect(!"\(spans.finishedSpans.map(\.attributes))".contains("secret"))
         let ids = spans.finishedSpans.map(\.spanID)
         #expect(node.contexts.map { $0?.inMemorySpanContext?.spanID } == ids + ids.suffix(1))
@@ -67,7 +67,7 @@ import Tracing
                 observations.withLock { $0.append(observation) }
             }
         }
-        try connect().send("SET a 1", "INCR a", "*1", "*1")
+        try connect().send("SET a 1", "INCRBY a x", "*1", "*1")
         try connect().send(text: "*1\r\n$100000\r\n" + String(repeating: "x", count: 70_000))
         try connect().wait(.hours(2))
         let budget = ConnectionBudget(limit: 1)

@@ -40,6 +40,7 @@ import Testing
                 hedging: "on"
                 timeout: "5s"
                 max-value-size: "1MiB"
+                redis-strict: "off"
                 allow-origin: []
                 allow-host: []
                 # event-loops: the cores that the process may use
@@ -91,6 +92,7 @@ import Testing
                 hedging: "off"
                 timeout: "250ms"
                 max-value-size: "512KiB"
+                redis-strict: "on"
                 allow-origin:
                   - "https://a.example"
                 allow-host:

@@ -105,6 +105,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("hedging", "off", "on") { !$0.server.isHedging },
         Sample("timeout", "250ms", "1m") { $0.server.timeout == .milliseconds(250) },
         Sample("max-value-size", "512KiB", "7MiB") { $0.server.valueByteLimit == 524_288 },
+        Sample("redis-strict", "on", "off") { $0.isRedisStrict },
         Sample("allow-origin", "https://a.example", "http://localhost:3000") {
             $0.allowedOrigins == ["https://a.example"]
         },

@@ -102,6 +102,8 @@ let goldenHelp = """
       --timeout <duration>    The time limit of requests that do not set their own, such as 500ms or
                               5s. (default: 5s)
       --max-value-size <size> The maximum size of a value, such as 4096, 512KiB or 1MiB. (default: 1MiB)
+      --redis-strict <on|off> Whether every write of a Redis client is atomic, and every read strict.
+                              (default: off)
       --allow-origin <url>    An origin whose web pages may use the node, such as https://example.org;
                               may be repeated.
       --allow-host <name>     Another host name by which HTTP requests may address the node; may be

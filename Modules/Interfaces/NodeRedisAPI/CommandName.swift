@@ -1,7 +1,8 @@
 /// The commands that a node serves.
 enum CommandName: String, CaseIterable {
     case get, set, setex, psetex, getset, getdel, getex, mget, mset, strlen
-    case del, unlink, exists, type
+    case setnx, getrange, setrange, append, incr, decr, incrby, decrby, incrbyfloat
+    case del, unlink, delifeq, exists, type
     case ttl, pttl, expiretime, pexpiretime, expire, pexpire, expireat, pexpireat, persist
     case siblings = "toy.siblings"
     case scan, dbsize, info
@@ -12,9 +13,9 @@ enum CommandName: String, CaseIterable {
         switch self {
         case .dbsize, .reset, .readonly, .readwrite: 1
         case .get, .getdel, .strlen, .type, .ttl, .pttl, .expiretime, .pexpiretime, .persist, .siblings: 2
-        case .echo, .select: 2
-        case .getset: 3
-        case .setex, .psetex: 4
+        case .incr, .decr, .echo, .select: 2
+        case .getset, .setnx, .append, .incrby, .decrby, .incrbyfloat, .delifeq: 3
+        case .setex, .psetex, .getrange, .setrange: 4
         case .info, .ping, .hello, .quit, .command: -1
         case .getex, .mget, .del, .unlink, .exists, .scan, .auth, .client, .cluster: -2
         case .set, .mset, .expire, .pexpire, .expireat, .pexpireat: -3
@@ -24,7 +25,9 @@ enum CommandName: String, CaseIterable {
     /// Whether the command reads or writes keys, in the terms of `COMMAND`; `nil` if its arguments have no key.
     private var access: String? {
         switch self {
-        case .get, .mget, .strlen, .exists, .type, .ttl, .pttl, .expiretime, .pexpiretime, .siblings: "readonly"
+        case .get, .mget, .getrange, .strlen, .exists, .type, .siblings: "readonly"
+        case .ttl, .pttl, .expiretime, .pexpiretime: "readonly"
+        case .setnx, .setrange, .append, .incr, .decr, .incrby, .decrby, .incrbyfloat, .delifeq: "write"
         case .set, .setex, .psetex, .getset, .getdel, .getex, .mset, .del, .unlink: "write"
         case .expire, .pexpire, .expireat, .pexpireat, .persist: "write"
         case .scan, .dbsize, .info, .ping, .echo, .hello, .auth, .select, .quit, .reset, .client, .command, .cluster:

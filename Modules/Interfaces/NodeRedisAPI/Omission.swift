@@ -1,19 +1,18 @@
 /// A group of commands that Redis has, and that are left out here for the same reason.
 enum Omission: CaseIterable {
-    case conditions, updates, transactions, scripts, collections, messaging, wholeKeyspace, administration
+    case severalKeys, bits, transactions, scripts, collections, messaging, wholeKeyspace, administration
 
     /// Why the commands are left out, and what to do instead.
     var reason: String {
         switch self {
-        case .conditions:
-            "Toystore has no leader, so two clients could both pass the condition. Keep locks in a store with consensus"
-        case .updates:
-            "Toystore has no leader, so concurrent updates would overwrite each other. "
-                + "Merge siblings through HTTP or the Swift client"
+        case .severalKeys:
+            "Toystore changes only one key atomically. Send a command for each key"
+        case .bits:
+            "Toystore has no commands for bits. Use GETRANGE and SETRANGE"
         case .transactions:
             "Toystore has no transactions. Send a pipeline without MULTI (in redis-py: transaction=False)"
         case .scripts:
-            "Toystore cannot run several commands atomically. Send the commands themselves"
+            "Toystore runs no scripts. Count with INCR, and lock with SET NX, SET IFEQ and DELIFEQ"
         case .collections:
             "Toystore stores only strings. Encode the collection as one value, or use a key for each element"
         case .messaging:
@@ -27,8 +26,8 @@ enum Omission: CaseIterable {
 
     private var commands: String {
         switch self {
-        case .conditions: "setnx msetnx renamenx"
-        case .updates: "incr incrby incrbyfloat decr decrby append setrange setbit bitfield bitop rename"
+        case .severalKeys: "msetnx rename renamenx"
+        case .bits: "setbit bitfield bitop"
         case .transactions: "multi exec discard watch unwatch"
         case .scripts: "eval evalsha eval_ro evalsha_ro script function fcall fcall_ro"
         case .collections:

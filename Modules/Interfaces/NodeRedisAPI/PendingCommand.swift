@@ -53,7 +53,7 @@ final class PendingCommand {
     /// Records the result of an operation, and makes the reply if it was the last one.
     func finishOperation(at index: Int, with result: Reply) {
         finishedCount += 1
-        if case .put = operations[index].request, !result.invitesRetry { mayHaveWritten = true }
+        if operations[index].mayHaveWritten { mayHaveWritten = true }
         switch (result, combination) {
         case (.error(let text), _): error = error ?? text
         case (.integer(let count), .sum): sum += count

@@ -81,16 +81,16 @@ struct Pipeline {
         return nil
     }
 
-    /// Handles the response to a step's request, at a time in milliseconds since 1970. Returns the step that has the
-    /// next request for the same key.
-    mutating func receive(_ response: Response, for step: Step, at now: UInt64) -> Step? {
+    /// Handles the response to a step's request, which was sent at a time in milliseconds since 1970. Returns the step
+    /// that has the next request for the same key.
+    mutating func receive(_ response: Response, for step: Step, sentAt sent: UInt64, now: () -> UInt64) -> Step? {
         let command = step.command
         if case .found(let object) = response {
             // The values are in memory even if the reply does not have them.
             let byteCount = object.siblings.reduce(0) { $0 + ($1.value?.readableBytes ?? 0) }
             expectedValueBytes = max(expectedValueBytes, byteCount)
         }
-        guard let result = command.operations[step.index].receive(response, at: now) else { return step }
+        guard let result = command.operations[step.index].receive(response, sentAt: sent, now: now) else { return step }
         replyBytes -= command.replyBytes
         command.finishOperation(at: step.index, with: result)
         replyBytes += command.replyBytes

@@ -24,6 +24,8 @@ public struct RedisAPIConfiguration: Sendable {
     /// The address that clients of Redis Cluster are told to use, behind a port mapping or a proxy. Without it, they
     /// get the address of their connection, and those of the other members.
     public var advertised: Endpoint?
+    /// Whether every write is an atomic operation without a fallback, and every read is strict.
+    package var isStrict = false
     /// Logs why a connection was ended, if its client may not show that.
     package var warn: @Sendable (String) -> Void = { _ in }
     /// Adds handlers in front of the protocol to each connection.

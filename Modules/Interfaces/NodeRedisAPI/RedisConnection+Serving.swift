@@ -11,25 +11,27 @@ extension RedisConnection {
     /// that leave large replies unread do not make the reads of all others fail.
     private static let smallValueBytes = 4 << 10
 
+    /// A request that the node is serving.
+    private struct Call {
+        let step: Pipeline.Step
+        let isProbe: Bool
+        /// A time before the node got it, in milliseconds since 1970.
+        let sent: UInt64
+    }
+
     /// Passes a request or a question through the gate to the node, which may answer on any thread.
     func begin(_ work: Pipeline.Work, on eventLoop: any EventLoop) {
-        let client = RequestContext(via: .redis)
         switch work {
         case .serve(let step):
-            let bound = NIOLoopBound((connection: self, step: step), eventLoop: eventLoop)
-            step.inSpan {
-                api.gate.serve(step.request, in: client) { response in
-                    if eventLoop.inEventLoop {
-                        let (connection, step) = bound.value
-                        connection.receive(response, for: step)
-                    } else {
-                        eventLoop.execute { bound.value.connection.receive(response, for: bound.value.step) }
-                    }
-                }
+            // Once an operation has written, its reply cannot be rejected. So a read shows first whether that fits.
+            var isProbe = false
+            if !api.connections.unreadAnswers.haveRoom, case .put(let put) = step.request {
+                isProbe = put.atomic?.returned == .oldValue
             }
+            send(step, isProbe: isProbe, on: eventLoop)
         case .ask(let query):
             let bound = NIOLoopBound(self, eventLoop: eventLoop)
-            api.answer(query, at: session.endpoint, in: client) { reply in
+            api.answer(query, at: session.endpoint, in: RequestContext(via: .redis)) { reply in
                 eventLoop.execute {
                     bound.value.pipeline.finishQuery(with: reply)
                     bound.value.advanceSoon()
@@ -38,10 +40,29 @@ extension RedisConnection {
         }
     }
 
-    private func receive(_ response: Response, for step: Pipeline.Step) {
+    /// Sends the request of a step, or as a probe, a read of its key.
+    private func send(_ step: Pipeline.Step, isProbe: Bool, on eventLoop: any EventLoop) {
+        let request = isProbe ? .get(GetRequest(key: step.request.key)) : step.request
+        let call = Call(step: step, isProbe: isProbe, sent: api.wallClock())
+        let bound = NIOLoopBound((connection: self, call: call), eventLoop: eventLoop)
+        step.inSpan {
+            api.gate.serve(request, in: RequestContext(via: .redis)) { response in
+                if eventLoop.inEventLoop {
+                    let (connection, call) = bound.value
+                    connection.receive(response, to: call)
+                } else {
+                    eventLoop.execute { bound.value.connection.receive(response, to: bound.value.call) }
+                }
+            }
+        }
+    }
+
+    private func receive(_ response: Response, to call: Call) {
         guard let context else { return }
-        let response = hasRoom(for: response) ? response : .failed(.busy(retryAfterMilliseconds: 1000))
-        if let next = pipeline.receive(response, for: step, at: api.wallClock()) {
+        let fits = hasRoom(for: response)
+        if fits, call.isProbe { return send(call.step, isProbe: false, on: context.eventLoop) }
+        let response = fits ? response : .failed(.busy(retryAfterMilliseconds: 1000))
+        if let next = pipeline.receive(response, for: call.step, sentAt: call.sent, now: api.wallClock) {
             begin(.serve(next), on: context.eventLoop)
         }
         advanceSoon()

@@ -59,7 +59,7 @@ final class RedisConnection: ChannelDuplexHandler {
             endpoint: Endpoint(
                 host: host.contains(".") ? String(host.trimmingPrefix("::ffff:")) : host,
                 port: channel.localAddress?.port ?? 0),
-            valueByteLimit: api.gate.valueByteLimit, wallClock: api.wallClock)
+            valueByteLimit: api.gate.valueByteLimit, isStrict: api.configuration.isStrict, wallClock: api.wallClock)
     }
 
     /// Calls ``advance()`` once, after the other work of this turn of the event loop.

@@ -42,6 +42,19 @@ enum Reply: Equatable, Sendable {
             }
     }
 
+    /// Creates the error for a failed atomic operation, which begins with its outcome unless Redis has a text for it.
+    init(ofAtomicOperation failure: RequestFailure) {
+        self =
+            switch failure {
+            case _ where failure.outcome == .unknown: .error("ERR outcome unknown: \(failure)")
+            case .busy: .error("TRYAGAIN not applied: \(failure)")
+            case .unavailable, .timeout: .error("CLUSTERDOWN not applied: \(failure)")
+            case .tooLarge(let limit): .error("ERR string exceeds maximum allowed size (\(limit) bytes)")
+            case .invalid(let reason): .error("ERR \(reason)")
+            default: .error("ERR not applied: \(failure)")
+            }
+    }
+
     /// Whether this is an error after which clients send the command again.
     var invitesRetry: Bool {
         guard case .error(let text) = self else { return false }

@@ -18,8 +18,9 @@ struct Scan: Sendable {
     private var continuations = 0
 
     /// `SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]`
-    static func command(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
-        var scan = Scan(request: ListRequest(cursor: try token(ofCursor: arguments[1]), limit: standardCount))
+    static func command(_ arguments: [ByteBuffer], options: RequestOptions) throws(CommandError) -> Command {
+        let cursor = try token(ofCursor: arguments[1])
+        var scan = Scan(request: ListRequest(cursor: cursor, limit: standardCount, options: options))
         scan.request.cursorShift = cursorShift
         var wantsStrings = true
         var rest = arguments.dropFirst(2)

@@ -1,4 +1,5 @@
 import Causality
+import Coordinator
 import NIOCore
 import StateMachines
 
@@ -9,6 +10,8 @@ struct Session {
     /// The address and port that the client has connected to.
     let endpoint: Endpoint
     let valueByteLimit: Int
+    /// Whether every write is atomic, and every read strict.
+    let isStrict: Bool
     /// Returns the time in milliseconds since 1970.
     let wallClock: @Sendable () -> UInt64
 
@@ -60,30 +63,46 @@ struct Session {
 
     private mutating func command(_ name: CommandName, _ arguments: [ByteBuffer]) throws(CommandError) -> Command {
         switch name {
-        case .get: try one(arguments, returning: .value)
+        case .get: try read(.value, of: arguments[1])
+        case .getrange: try read(.range(integer(arguments[2]), integer(arguments[3])), of: arguments[1])
+        case .mget: try read(.value, ofEach: arguments, as: .array)
+        case .strlen: try read(.length, of: arguments[1])
+        case .exists: try read(.exists, ofEach: arguments, as: .sum)
+        case .type: try read(.type, of: arguments[1])
+        case .ttl: try read(.timeToLive(.seconds), of: arguments[1])
+        case .pttl: try read(.timeToLive(.milliseconds), of: arguments[1])
+        case .expiretime: try read(.expiryTime(.seconds), of: arguments[1])
+        case .pexpiretime: try read(.expiryTime(.milliseconds), of: arguments[1])
+        case .siblings: try read(.siblings, of: arguments[1])
+
         case .set: try set(arguments)
         case .setex: try set(arguments, as: name, expiring: .ex)
         case .psetex: try set(arguments, as: name, expiring: .px)
-        case .getset: try one(arguments, .set(value(arguments[2]), .never), returning: .value)
-        case .getdel: try one(arguments, .delete, returning: .value)
-        case .getex: try getAndExpire(arguments)
-        case .mget: try each(arguments, returning: .value, as: .array)
         case .mset: try setSeveral(arguments)
-        case .strlen: try one(arguments, returning: .length)
-        case .del, .unlink: try each(arguments, .delete, returning: .exists, as: .sum)
-        case .exists: try each(arguments, returning: .exists, as: .sum)
-        case .type: try one(arguments, returning: .type)
-        case .ttl: try one(arguments, returning: .timeToLive(.seconds))
-        case .pttl: try one(arguments, returning: .timeToLive(.milliseconds))
-        case .expiretime: try one(arguments, returning: .expiryTime(.seconds))
-        case .pexpiretime: try one(arguments, returning: .expiryTime(.milliseconds))
+        case .setnx: try update(arguments[1], replacement(by: arguments[2]), if: .absent, returning: .changed)
+        case .getset:
+            try update(arguments[1], replacement(by: arguments[2]), returning: .oldValue, fallback: .withoutMajority)
+        case .append: try update(arguments[1], .append(value(arguments[2])), returning: .integer)
+        case .setrange: try setRange(arguments)
+
+        case .incr: try update(arguments[1], .increment(1), returning: .integer)
+        case .decr: try update(arguments[1], .increment(-1), returning: .integer)
+        case .incrby: try update(arguments[1], .increment(Int64(integer(arguments[2]))), returning: .integer)
+        case .decrby: try decrement(arguments)
+        case .incrbyfloat: try update(arguments[1], .add(value(arguments[2])), returning: .real)
+
+        case .del, .unlink: try delete(arguments)
+        case .getdel: try update(arguments[1], .delete, returning: .oldValue, fallback: .withoutMajority)
+        case .delifeq: try update(arguments[1], .delete, if: .equals(value(arguments[2])), returning: .changed)
+
+        case .getex: try getAndExpire(arguments)
         case .expire: try expire(arguments, as: name, .ex)
         case .pexpire: try expire(arguments, as: name, .px)
         case .expireat: try expire(arguments, as: name, .exat)
         case .pexpireat: try expire(arguments, as: name, .pxat)
-        case .persist: try one(arguments, .expire(.never), returning: .changed)
-        case .siblings: try one(arguments, returning: .siblings)
-        case .scan: try Scan.command(arguments)
+        case .persist: try update(arguments[1], .expire(.never), returning: .changed, fallback: .withoutMajority)
+
+        case .scan: try Scan.command(arguments, options: readOptions)
         case .dbsize: .query(.size)
         case .info: .query(.info(ServerInfo.Section.named(arguments.dropFirst().map(\.keyword))))
         case .ping: .reply(try ping(arguments))

@@ -34,6 +34,7 @@ struct ClientServers {
     func redis(at endpoint: Endpoint, onListening: @escaping @Sendable (Int) -> Void) -> RedisApplication {
         var settings = RedisAPIConfiguration()
         settings.advertised = configuration.advertisedRedisEndpoint
+        settings.isStrict = configuration.isRedisStrict
         settings.warn = { [logger] in logger.warning("\($0)") }
         settings.prepareChannel = configuration.server.prepareChannel
         let api = RedisAPI(

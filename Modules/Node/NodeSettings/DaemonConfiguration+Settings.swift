@@ -150,6 +150,9 @@ extension DaemonConfiguration: Configurable {
                 "max-value-size", \.server.valueByteLimit, .byteCount(in: 1...7 << 20),
                 "The maximum size of a value, such as 4096, 512KiB or 1MiB."),
             Setting(
+                "redis-strict", \.isRedisStrict, .onOrOff,
+                "Whether every write of a Redis client is atomic, and every read strict."),
+            Setting(
                 "allow-origin", each: \.allowedOrigins, .origin, plural: "origins",
                 "An origin whose web pages may use the node, such as https://example.org; may be repeated."),
             Setting(

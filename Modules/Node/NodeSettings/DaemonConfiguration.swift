@@ -15,6 +15,8 @@ public struct DaemonConfiguration: Sendable {
     public var allowedHosts: [String] = []
     /// The address that clients of Redis Cluster are told to use, or `nil` for those of the members.
     public var advertisedRedisEndpoint: Endpoint?
+    /// Whether every write of a Redis client is atomic, and every read strict.
+    package var isRedisStrict = false
     /// The lowest level of messages that are logged.
     public var logLevel = Logger.Level.info
     /// The format of log lines.

@@ -1,0 +1,134 @@
+import Causality
+import ConnectionAdmission
+import Coordinator
+import NIOCore
+import NodeCore
+import Testing
+
+@testable import NodeRedisAPI
+
+/// Which requests the commands make, and what clients are told if those fail.
+@Suite struct AtomicTests {
+    private let node = FakeNode()
+
+    private func connect(isStrict: Bool = false) throws -> TestConnection {
+        var configuration = RedisAPIConfiguration()
+        configuration.isStrict = isStrict
+        return try TestConnection(to: node, configuration: configuration)
+    }
+
+    /// Describes the first request of each command.
+    private func requests(of commands: [String], isStrict: Bool = false) throws -> [String] {
+        node.isHolding = true
+        return try commands.map { command in
+            try connect(isStrict: isStrict).send(command)
+            switch try #require(node.held.last).request {
+            case .put(let put): return put.atomic.map { "\($0.fallback)" } ?? "plain"
+            case .get(let get) where get.options.sloppy: return get.isStrictForRegisters ? "read" : "sloppy"
+            case .get(let get): return get.options.read == .quorum ? "strict" : "strict without a majority"
+            }
+        }
+    }
+
+    @Test(arguments: [
+        ("read", ["GET a", "MGET a", "EXISTS a", "TTL a", "GETEX a", "GETRANGE a 0 1"]),
+        ("plain", ["SET a 1", "SET a 1 EX 9", "SETEX a 9 1", "PSETEX a 9 1", "MSET a 1"]),
+        ("withoutVote", ["DEL a", "UNLINK a"]),
+        ("withoutMajority", ["GETSET a 1", "GETDEL a", "GETEX a EX 9", "EXPIRE a 9", "PERSIST a"]),
+        ("withoutMajority", ["SET a 1 GET", "SET a 1 KEEPTTL"]),
+        ("never", ["SET a 1 NX", "SET a 1 XX GET", "SET a 1 IFEQ 1 KEEPTTL", "SETNX a 1", "EXPIRE a 9 GT"]),
+        ("never", ["INCR a", "DECRBY a 1", "INCRBYFLOAT a 1", "APPEND a 1", "SETRANGE a 0 1", "DELIFEQ a 1"]),
+    ])
+    func `a command has its kind of request, and no fallback if the node is strict`(
+        kind: String, commands: [String]
+    ) throws {
+        #expect(try requests(of: commands) == commands.map { _ in kind })
+        #expect(try requests(of: commands, isStrict: true) == commands.map { _ in kind == "read" ? "strict" : "never" })
+    }
+
+    @Test func `a scan is strict if the node is`() throws {
+        for isStrict in [false, true] { try connect(isStrict: isStrict).send("SCAN 0") }
+        #expect(node.listRequests.map(\.options.sloppy) == [true, false])
+    }
+
+    @Test func `without a majority, only a key without a register gets plain writes in place of atomic ones`() throws {
+        let connection = try connect()
+        #expect(connection.send("SET a 1 EX 9", "SET b 1", "INCR c") == "+OK|+OK|:1|")
+        node.hasMajority = false
+        #expect(
+            connection.send("SET a 2 KEEPTTL GET", "TTL a", "PERSIST a", "PERSIST a", "GETSET a 3", "GETEX a PX 5")
+                == "$1|1|:9|:1|:0|$1|2|$1|3|")
+        #expect(connection.send("PTTL a", "GETDEL a", "EXPIRE a 9", "EXPIRE b 0", "DEL b") == ":5|$1|3|:0|:1|:0|")
+        for command in ["INCR a", "SET a 1 NX", "GETSET c 1", "EXPIRE c 9", "DEL c", "DEL a c"] {
+            #expect(connection.send(command).hasPrefix("-CLUSTERDOWN not applied: "), "\(command)")
+        }
+    }
+
+    @Test func `a delete is atomic after all if an atomic write follows its read`() throws {
+        let connection = try connect()
+        node.put("a", "1")
+        node.isHolding = true
+        connection.send("DEL a")
+        connection.release()
+        try connect().send("INCR a")
+        connection.release(at: 1)
+        connection.release()
+        let again = try #require(node.held.first?.request)
+        let delete = AtomicOperation(.delete, fallback: .withoutVote)
+        #expect(again == .put(PutRequest(key: ByteBuffer(string: "a"), atomic: delete)))
+        #expect(connection.release() == ":1|" && node.siblings(of: "a").isEmpty)
+    }
+
+    @Test(arguments: [
+        (RequestFailure.busy(retryAfterMilliseconds: 1), "TRYAGAIN not applied"),
+        (.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied), "CLUSTERDOWN not applied"),
+        (.timeout(required: 2, available: 1, outcome: .notApplied), "CLUSTERDOWN not applied"),
+        (.storage("full", outcome: .notApplied), "ERR not applied"),
+        (.unavailable(required: 2, available: 1, missing: [], outcome: .unknown), "ERR outcome unknown"),
+        (.timeout(required: 2, available: 1, outcome: .unknown), "ERR outcome unknown"),
+        (.storage("full", outcome: .unknown), "ERR outcome unknown"),
+    ])
+    func `an error begins with its outcome, and an unknown one has no code that clients retry`(
+        failure: RequestFailure, beginning: String
+    ) throws {
+        node.failures[ByteBuffer(string: "a")] = failure
+        #expect(try connect().send("INCR a") == "-\(beginning): \(failure)|")
+    }
+
+    @Test func `a command with an unknown outcome for one key does not invite a retry because of another`() throws {
+        node.failures[ByteBuffer(string: "a")] = .busy(retryAfterMilliseconds: 1)
+        node.failures[ByteBuffer(string: "b")] = .timeout(required: 2, available: 1, outcome: .unknown)
+        let connection = try connect()
+        node.isHolding = true
+        connection.send("DEL a b")
+        #expect((connection.release() + connection.release()).hasPrefix("-ERR some keys may have been written"))
+    }
+
+    @Test func `a value that expires while the node serves its read is returned, with no time to live`() throws {
+        let connection = try connect()
+        connection.send("SET a 1 PX 10", "SET b 1 PX 10")
+        node.isHolding = true
+        connection.send("GET a", "PTTL b")
+        node.wall += 20
+        #expect(connection.release() + connection.release() == "$1|1|:0|")
+    }
+
+    @Test func `a slow fallback does not renew a value that has expired meanwhile`() throws {
+        let connection = try connect()
+        connection.send("SET a 1 PX 10")
+        (node.hasMajority, node.isHolding) = (false, true)
+        connection.send("EXPIRE a 9")
+        node.wall += 20
+        #expect(connection.release() == ":0|")
+    }
+
+    @Test func `an old value that is small is returned while too many replies are unread`() throws {
+        let connection = try TestConnection(to: node, budget: ConnectionBudget(limit: 1, unreadByteLimit: 0))
+        #expect(connection.send("SET a 1", "SET a 2 XX GET", "GETDEL a", "EXISTS a") == "+OK|$1|1|$1|2|:0|")
+    }
+
+    @Test func `the replies of atomic commands have the types of RESP3`() throws {
+        let replies = try connect().send("HELLO 3", "SET a 1 XX", "SET a 1 NX GET", "INCRBYFLOAT a .5", "SETNX a 1")
+        #expect(replies.hasSuffix("|*0|_|_|$3|1.5|:0|"))
+    }
+}
