@@ -347,7 +347,10 @@ let package = Package(
             ]),
         tests(
             "Teardown",
-            ["StateMachines", "Causality", "Coordinator", "Histories", "ClusterAdministration", subprocess, nioHTTP1]),
+            [
+                "StateMachines", "Causality", "Coordinator", "Consensus", "Histories", "ClusterAdministration",
+                "ClusterClient", subprocess, nioHTTP1,
+            ]),
         // Adapters. Their tests are in Modules/Adapters/Package.swift, which turns the trait on.
         module(
             "ToystoreHummingbird", in: "Adapters/Sources",

@@ -39,6 +39,13 @@ struct RunArguments: ParsableArguments {
         help: "Faults to leave out, by number: kill:3,partition:0-7,pause:5-.", transform: Values.omissions)
     var omit: FaultOmissions?
 
+    @Flag(
+        help: """
+            Add clients that use counters, locks and registers with atomic operations. With an odd seed, the nodes get \
+            --trust-disk-after never.
+            """)
+    var atomic = false
+
     func validate() throws {
         guard RunOptions.nodeCounts.contains(nodes) else {
             throw ValidationError("--nodes: 3 to 12, not \(nodes): the rules assume three copies")
@@ -56,6 +63,7 @@ struct RunArguments: ParsableArguments {
             throw ValidationError("--schedule and --nemeses exclude each other")
         }
         guard node == nil || system == .toystore else { throw ValidationError("--node is for Toystore only") }
+        guard !atomic || system == .toystore else { throw ValidationError("--atomic is for Toystore only") }
         if let obstacle = system.obstacle(node: node) { throw ValidationError(obstacle) }
     }
 
@@ -70,6 +78,7 @@ struct RunArguments: ParsableArguments {
         options.faults = nemeses
         options.schedule = schedule
         options.omissions = omit ?? FaultOmissions()
+        options.isAtomic = atomic
         options.command = (["toystore-teardown"] + command(seed: seed))
             .map { $0.contains(" ") ? "'\($0)'" : $0 }.joined(separator: " ")
         return options
@@ -87,6 +96,7 @@ struct RunArguments: ParsableArguments {
         }
         if let schedule { words += ["--schedule", schedule.rawValue] }
         if let omit { words += ["--omit", omit.description] }
+        if atomic { words += ["--atomic"] }
         return words
     }
 }

@@ -28,7 +28,7 @@ struct RunCommand: AsyncParsableCommand {
 
     func run() async throws {
         let options = arguments.options(seed: seed ?? .random(in: 0..<1 << 53))
-        let system = arguments.system.system(node: arguments.node)
+        let system = arguments.system.system(node: arguments.node, for: options)
         let file = record ?? NSTemporaryDirectory() + "teardown-\(options.seed)-\(UUID().uuidString).record"
         let verdict = try await TeardownRun(of: system, options, record: file).run { line in
             OutputDescriptor.standardError.write(line + "\n")

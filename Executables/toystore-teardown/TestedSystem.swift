@@ -10,9 +10,9 @@ enum TestedSystem: String, CaseIterable, ExpressibleByArgument {
     case redisReplicas = "redis-replicas"
 
     /// Returns the system. `node` is the path of Toystore's program; `nil` for the one in the folder of this program.
-    func system(node: String?) -> any SystemUnderTest {
+    func system(node: String?, for options: RunOptions) -> any SystemUnderTest {
         switch self {
-        case .toystore: ToystoreSystem(program: node)
+        case .toystore: ToystoreSystem(program: node, trustsDisks: options.trustsDisks)
         case .redis: RedisSystem()
         case .redisReplicas: RedisSystem(trustsReplicas: true)
         }

@@ -95,7 +95,7 @@ import Testing
             .fault(kind: .rot, number: 4, isBegin: true, text: "bytes of n1 are flipped"),
             .fault(kind: .move, number: 5, isBegin: false, text: ""),
             .usage(host: 1, residentBytes: 1 << 33, processorNanoseconds: 1 << 50), .phase(.audit),
-            .broken(.stops, what: "n1 has not ended"), .losses(disks: 2, hasLapse: true),
+            .broken(.stops, what: "n1 has not ended"), .losses(disks: 2, hasLapse: true), .diskWentBack(host: 1),
         ]
         for event in events {
             var bytes = ByteBuffer()

@@ -14,7 +14,7 @@ package struct AtomicCall: Sendable {
         case plainWrite(ByteBuffer?)
     }
 
-    package let kind: Kind
+    package internal(set) var kind: Kind
     /// For `unchanged(since:)`: the value that the read with that context has found. No value is written twice.
     var basis: ByteBuffer?
     var client = 0
@@ -24,7 +24,7 @@ package struct AtomicCall: Sendable {
     /// Nanoseconds since the beginning of the run.
     package let began: Int64
     /// When the response arrived, or the client gave up.
-    var ended = Int64.max
+    package internal(set) var ended = Int64.max
     var response: Response?
 
     /// What is known of its effect. An operation whose condition was not met is done.

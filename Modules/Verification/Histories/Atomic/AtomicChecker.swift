@@ -29,9 +29,13 @@ package struct AtomicChecker {
         }
     }
 
+    /// Returns the time from which the responses for a key are not judged.
+    package func end(of key: AtomicKey) -> Int64 {
+        key.model == .mixed ? min(end, endOfPlainWrites, key.firstWeakWrite ?? .max) : end
+    }
+
     private func checkOrder(_ key: AtomicKey) -> Violation? {
-        let end = key.model == .mixed ? min(end, endOfPlainWrites, key.firstWeakWrite ?? .max) : end
-        switch OrderSearch(key.calls, until: end, tolerance: tolerance).run(limit: workLimit) {
+        switch OrderSearch(key.calls, until: end(of: key), tolerance: tolerance).run(limit: workLimit) {
         case .linearizable:
             return nil
         case .unexplained(let call):

@@ -80,6 +80,19 @@ package struct AtomicWorkload {
         return requests.count - 1
     }
 
+    /// Lets the clients go on with a new key of the same model, if they still use this one.
+    package mutating func replace(_ key: Int) {
+        guard let place = current.firstIndex(of: key) else { return }
+        current[place] = keys.count
+        keys.append(AtomicKey(keys[key].model, number: keys.count))
+    }
+
+    /// Judges a strict read like a sloppy one, because a fault has ended what it promises.
+    package mutating func excuse(_ request: Int) {
+        let (key, call) = requests[request]
+        keys[key].calls[call].kind = .sloppyRead
+    }
+
     private mutating func turn(_ client: Int, in cluster: some ClusterUnderTest) {
         guard !isStopped else { return }
         clients[client].turns += 1
@@ -122,11 +135,8 @@ package struct AtomicWorkload {
         keys[key].calls[number].response = response
         waiting -= 1
         let call = keys[key].calls[number]
-        if call.isWeakWrite, let place = current.firstIndex(of: key) {
-            // Little is promised for this key from now on.
-            current[place] = keys.count
-            keys.append(AtomicKey(.mixed, number: keys.count))
-        }
+        // Little is promised for this key from now on.
+        if call.isWeakWrite { replace(key) }
         guard clients.indices.contains(call.client) else { return }
         clients[call.client].learn(from: call, of: key, keys[key].model)
         if case .written = response, keys[key].model == .lock || call.operation.change == .delete,

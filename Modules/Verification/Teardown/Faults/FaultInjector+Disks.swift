@@ -31,6 +31,7 @@ extension FaultInjector {
                 intactCopies[host] = copy
             }
             noteLoss()
+            bed.report(.diskWentBack(host: host))
             let flipped = try data.flipBits(1 + Int(generator.below(8)), using: &generator)
             begin(fault, "\(names([host])): bits flip in \(flipped.joined(separator: ", "))")
         } catch {
@@ -65,6 +66,7 @@ extension FaultInjector {
         noteLoss()
         do {
             try await backup.copy(to: data.path)
+            bed.report(.diskWentBack(host: host))
             try backup.clear()
         } catch {
             await release([host])
@@ -133,6 +135,7 @@ extension FaultInjector {
             guard let copy = intactCopies[host] else { throw error }
             await bed.hold(host, by: .kill)
             try await copy.copy(to: bed.hosts[host].directory)
+            bed.report(.diskWentBack(host: host))
             try await bed.release(host)
         }
     }

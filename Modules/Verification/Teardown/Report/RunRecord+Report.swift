@@ -15,12 +15,16 @@ extension RunRecord {
             system: description.system, seed: description.options.seed, command: description.options.command,
             violation: judge.violation,
             violationTime: judge.violation.flatMap { Self.needsWholeHistory($0.invariant) ? nil : judge.now },
-            isComplete: judge.isAudited, lossTime: judge.lossTime, plan: description.plan)
+            isComplete: judge.isAudited, lossTime: judge.lossTime, plan: description.plan,
+            atomicCalls: judge.atomic?.tally)
         return RunReport(events, judge.workload.history, summary).html
     }
 
     /// Whether a rule is checked after the last event, so that its violation has no time of its own.
     private static func needsWholeHistory(_ invariant: Invariant) -> Bool {
-        [.linearizable, .acknowledgedIsPresent, .survivesLoss].contains(invariant)
+        [
+            .linearizable, .acknowledgedIsPresent, .survivesLoss, .atomicsAreLinearizable, .orderIsDecided,
+            .atomicDotsUnique, .atomicsAreJudged,
+        ].contains(invariant)
     }
 }

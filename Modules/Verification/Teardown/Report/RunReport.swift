@@ -98,7 +98,7 @@ struct RunReport {
             Self.plural(timeline.nodes.count, "node"), Quantity.seconds(timeline.end),
             Self.plural(requests, "request") + " (\(Quantity.decimal(rate, places: rate < 10 ? 1 : 0)) a second)",
             Self.plural(timeline.faults.count, "fault"),
-        ].joined(separator: " · ")
+        ].joined(separator: " · ") + (summary.atomicCalls.map { " · atomic operations: \($0)" } ?? "")
     }
 
     private static func plural(_ count: Int, _ noun: String) -> String {

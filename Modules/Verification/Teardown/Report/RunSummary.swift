@@ -19,4 +19,6 @@ struct RunSummary: Sendable {
     var lossTime: Int64?
     /// The plan of the run. It says which nodes a fault concerns, and so which ones were paused.
     var plan: [PlannedFault]
+    /// How the atomic operations have ended, if the run had any.
+    var atomicCalls: AtomicTally?
 }

@@ -1,6 +1,5 @@
 import Causality
 import Coordinator
-import Histories
 
 /// The progress of the final reads, which ask all owners of each key, one key after another.
 struct Audit {
@@ -34,7 +33,7 @@ struct Audit {
     }
 
     /// Notes the response to a read. Returns `false` if it must be repeated.
-    mutating func note(_ response: Response, to operation: Operation) -> Bool {
+    mutating func note(_ response: Response) -> Bool {
         isReading = false
         switch response {
         case .found(let object): findings[key] = .found(object)

@@ -35,6 +35,8 @@ extension Invariant {
     static let failuresAreTyped = Invariant(
         "failuresAreTyped", "a request fails only for a reason that its client can act on")
     static let memoryBounded = Invariant("memoryBounded", "the memory of a node stays within its bound")
+    static let atomicsAreJudged = Invariant(
+        "atomicsAreJudged", "more than a tenth of the atomic operations are done while their promises hold")
     static let goodput = Invariant(
         "goodput",
         "at least 95 % of the requests succeed from 10 seconds after the faults on, and every key can be read")

@@ -23,13 +23,25 @@ struct GoodputChecker {
             }
         }
         let failed = counted.filter { $0.outcome != .done }
-        guard counted.count >= Self.leastCount, failed.count * 100 > counted.count * 5 else { return nil }
+        return check(counted.count, "requests", failures: failed.map { Story.line(of: $0, history) })
+    }
+
+    /// Returns a violation if fewer than 95 % of the calls for keys with atomic operations were done.
+    func check(_ keys: [AtomicKey]) -> Violation? {
+        let counted = keys.flatMap(\.calls).filter {
+            Self.span.contains($0.began - faultsEnded) && $0.outcome != .pending
+        }
+        return check(
+            counted.count, "atomic operations", failures: counted.filter { $0.outcome != .done }.map { "\($0)" })
+    }
+
+    private func check(_ count: Int, _ noun: String, failures: [String]) -> Violation? {
+        guard count >= Self.leastCount, failures.count * 100 > count * 5 else { return nil }
         var violation = Violation(
             .goodput,
-            "\(counted.count - failed.count) of \(counted.count) requests succeeded from 10 to 20 seconds after the faults ended"
-        )
+            "\(count - failures.count) of \(count) \(noun) succeeded from 10 to 20 seconds after the faults ended")
         violation.story = ["the faults ended at \(Instant(nanoseconds: faultsEnded))"]
-        violation.story += failed.prefix(40).map { "  " + Story.line(of: $0, history) }
+        violation.story += failures.prefix(40).map { "  " + $0 }
         return violation
     }
 }

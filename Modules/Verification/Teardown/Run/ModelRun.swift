@@ -46,6 +46,11 @@ package struct ModelRun {
         response, _, _ in (response, 0)
     }
 
+    /// Returns the response to a request for a key with atomic operations, at a time in nanoseconds.
+    var serveAtomically: (_ request: Request, _ time: Int64) -> Response = { _, _ in
+        .failed(.busy(retryAfterMilliseconds: 0))
+    }
+
     private let description: RunDescription
     private var steps = Heap<Entry>()
     private var stepCount = 0
@@ -111,7 +116,10 @@ package struct ModelRun {
                     }
                 }
             case .arrival(let request, let operation, let node):
-                guard let (response, extra) = respond(response(to: request, at: node), operation, now) else { continue }
+                let correct =
+                    operation < AtomicJudge.firstRequest
+                    ? response(to: request, at: node) : serveAtomically(request, now)
+                guard let (response, extra) = respond(correct, operation, now) else { continue }
                 add(.event(.response(response, operation: operation)), at: now + delay() + extra)
             }
         }

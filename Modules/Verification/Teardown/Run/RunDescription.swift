@@ -29,14 +29,15 @@ public struct RunDescription: Equatable, Sendable {
     }
 }
 
-// The format, 3, then the fields in the order of `encode`. Numbers are varints, and texts have a length prefix.
+// The format, then the fields in the order of `encode`. Numbers are varints, and texts have a length prefix. The format
+// is 3, or 4 if the run has atomic operations.
 extension RunDescription {
-    private static let format = 3
+    private static let (format, atomicFormat) = (3, 4)
     private static let textLimit = 1 << 16
     private static let faultLimit = 1 << 20
 
     func encode(into buffer: inout ByteBuffer) {
-        buffer.writeVarint(UInt64(Self.format))
+        buffer.writeVarint(UInt64(options.isAtomic ? Self.atomicFormat : Self.format))
         buffer.writePrefixed(release)
         buffer.writePrefixed(system)
         buffer.writeVarint(UInt64(max(replicas, 0)))
@@ -56,7 +57,8 @@ extension RunDescription {
     }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        guard try buffer.decodeCount(limit: .max, "format") == Self.format else {
+        let format = try buffer.decodeCount(limit: .max, "format")
+        guard format == Self.format || format == Self.atomicFormat else {
             throw .invalid("format, which is that of another release,")
         }
         release = try buffer.decodePrefixedString(limit: Self.textLimit, "release")
@@ -66,6 +68,7 @@ extension RunDescription {
         self.uses = Set(uses.compactMap { KeyUse(rawValue: String($0)) })
         guard self.uses.count == uses.count, !uses.isEmpty else { throw .invalid("uses") }
         options = RunOptions(seed: try buffer.decodeVarint("seed"))
+        options.isAtomic = format == Self.atomicFormat
         options.nodes = try buffer.decodeCount(limit: 1 << 10, "nodes")
         options.seconds = try buffer.decodeCount(limit: RunOptions.longest, "seconds")
         memoryLimit = try buffer.decodeCount(limit: .max, "memory")

@@ -16,11 +16,12 @@ import WireFormat
 //     9   broken      rule, one byte; text
 //    10   losses      disks, 1 if there was a lapse
 //    11   ending      host
+//    12   went back   host
 
 extension RunEvent {
     private enum Tag: UInt8 {
         case turn = 1
-        case giveUp, response, started, ended, fault, usage, phase, broken, losses, ending
+        case giveUp, response, started, ended, fault, usage, phase, broken, losses, ending, diskWentBack
     }
 
     /// The longest text of an event in bytes.
@@ -54,6 +55,8 @@ extension RunEvent {
             buffer.writePrefixed(String(what.prefix(Self.textLimit / 4)))
         case .losses(let disks, let hasLapse):
             buffer.writeTag(Tag.losses.rawValue, disks, hasLapse ? 1 : 0)
+        case .diskWentBack(let host):
+            buffer.writeTag(Tag.diskWentBack.rawValue, host)
         }
     }
 
@@ -104,6 +107,8 @@ extension RunEvent {
         case .losses:
             let disks = try buffer.decodeNumber("disks")
             self = .losses(disks: disks, hasLapse: try buffer.decodeNumber("lapse") != 0)
+        case .diskWentBack:
+            self = .diskWentBack(host: try buffer.decodeNumber("host"))
         }
         try buffer.decodeEnd("event")
     }

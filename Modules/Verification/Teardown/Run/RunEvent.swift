@@ -25,6 +25,8 @@ enum RunEvent: Sendable {
     /// How many disks have lost acknowledged data so far, and whether a node goes on answering after it has lost such
     /// data (see `Histories`).
     case losses(disks: Int, hasLapse: Bool)
+    /// The files of a node that is down were damaged, or replaced by older ones.
+    case diskWentBack(host: Int)
 }
 
 /// The phases of a run, in this order.

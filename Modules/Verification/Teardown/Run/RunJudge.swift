@@ -10,6 +10,7 @@ import StateMachines
 final class RunJudge {
     private let cluster = EventCluster()
     private(set) var workload: Workload
+    private(set) var atomic: AtomicJudge?
     private var answers = AnswerChecker()
     private var faults: Disturbances
     private var overdue = OverdueResponses()
@@ -41,23 +42,24 @@ final class RunJudge {
         faults = Disturbances(run.plan)
         memoryLimit = run.memoryLimit
         answers.hidesExpiredValues = true
+        if run.options.isAtomic { atomic = AtomicJudge(run.options, in: cluster) }
     }
 
     /// The time of the last event, in nanoseconds since the beginning.
     var now: Int64 { cluster.now }
 
     /// Whether no client waits for a response.
-    var isIdle: Bool { workload.isIdle }
+    var isIdle: Bool { workload.isIdle && atomic?.workload.isIdle != false }
 
     /// Whether every key has been read from all owners.
-    var isAudited: Bool { audit.isDone }
+    var isAudited: Bool { audit.isDone && atomic?.isAudited != false }
 
     /// Whether an event has no effect. Most timers that end the wait for a response come after it, and need no record.
     func isIrrelevant(_ event: RunEvent) -> Bool {
-        guard case .timer(.giveUp(let number)) = event, workload.history.operations.indices.contains(number) else {
-            return false
-        }
-        return workload.history.operations[number].outcome != .pending
+        guard case .timer(.giveUp(let number)) = event else { return false }
+        if let call = atomic?.call(number)?.call { return call.outcome != .pending }
+        return workload.history.operations.indices.contains(number)
+            && workload.history.operations[number].outcome != .pending
     }
 
     /// Handles the next event, and returns what the clients want to be done. Nothing is handled after a violation.
@@ -69,7 +71,8 @@ final class RunJudge {
         let gap = time - cluster.now
         if gap > 2_000_000_000 { overdue.postpone(by: gap) }
         cluster.advance(to: time)
-        if let violation = try check(event) ?? overdue.check(workload.history, cluster, faults) {
+        atomic?.note(event)
+        if let violation = try check(event) ?? overdue.check(cluster, faults) {
             tell(violation)
         }
         return cluster.takeOrders()
@@ -78,7 +81,7 @@ final class RunJudge {
     /// Checks the history as a whole. Call it when every key has been read, or when a record ends earlier.
     func finish() {
         guard violation == nil else { return }
-        if let violation = checkKeys() ?? checkLinearity() {
+        if let violation = checkKeys() ?? checkLinearity() ?? atomic?.check() {
             tell(violation)
         }
     }
@@ -121,6 +124,8 @@ final class RunJudge {
             disksLost = max(disksLost, disks)
             hasLoss = hasLoss || disks > 0
             if hasLapse { noteLapse() }
+        case .diskWentBack:
+            break
         }
         return nil
     }
@@ -129,6 +134,10 @@ final class RunJudge {
 
     private func fire(_ timer: WorkloadTimer) throws(MisplacedEvent) -> Violation? {
         switch timer {
+        case .turn(let client) where atomic != nil && AtomicJudge.has(client: client):
+            return atomic?.turn(of: client, mayLackKeys: disksLost > 0)
+        case .giveUp(let number) where number >= AtomicJudge.firstRequest:
+            return try endAtomicCall(number, with: nil)
         case .turn(let client):
             guard (0..<workload.sessionClients.upperBound).contains(client) else { throw MisplacedEvent() }
             guard client != workload.auditor else { return readNext() }
@@ -137,7 +146,10 @@ final class RunJudge {
             guard workload.history.operations.indices.contains(number) else { throw MisplacedEvent() }
             let operation = workload.history.operations[number]
             guard operation.outcome == .pending else { return nil }
-            overdue.add(number, at: cluster.now)
+            let key = workload.history.keys[operation.key].name
+            overdue.add(
+                .init(operation: number, key: key, node: operation.node, life: operation.life, began: operation.began),
+                at: cluster.now)
             workload.handle(timer, in: cluster)
             if operation.client == workload.auditor { return retryAudit() }
         }
@@ -145,38 +157,50 @@ final class RunJudge {
     }
 
     private func check(_ response: Response, to number: Int) throws(MisplacedEvent) -> Violation? {
-        guard workload.history.operations.indices.contains(number) else { throw MisplacedEvent() }
         overdue.answered(number)
+        guard number < AtomicJudge.firstRequest else { return try endAtomicCall(number, with: response) }
+        guard workload.history.operations.indices.contains(number) else { throw MisplacedEvent() }
         guard workload.handle(response, to: number, in: cluster) else { return nil }
         let operation = workload.history.operations[number]
         answers.isRegular = !hasLoss
         answers.keepsSessions = firstLapse == .max
-        if let violation = checkReason(response, to: operation)
+        let key = workload.history.keys[operation.key].name
+        if let violation = checkReason(response, of: operation.node, for: key, since: operation.began)
             ?? answers.check(response, to: number, in: &workload.history)
         {
             return violation
         }
         guard operation.client == workload.auditor else { return nil }
-        return audit.note(response, to: operation) ? readNext() : retryAudit()
+        return audit.note(response) ? readNext() : retryAudit()
+    }
+
+    /// Handles the response to a client of atomic operations, or the end of its wait.
+    private func endAtomicCall(_ number: Int, with response: Response?) throws(MisplacedEvent) -> Violation? {
+        guard let (call, key) = atomic?.call(number) else { throw MisplacedEvent() }
+        if response == nil, call.outcome == .pending {
+            overdue.add(
+                .init(operation: number, key: key, node: call.node, life: call.life, began: call.began), at: cluster.now
+            )
+        }
+        let violation = atomic?.end(number, with: response, mayLackKeys: disksLost > 0)
+        return response.flatMap { checkReason($0, of: call.node, for: key, since: call.began) } ?? violation
     }
 
     /// Checks that a failure is one that a correct request can meet.
-    private func checkReason(_ response: Response, to operation: Operation) -> Violation? {
+    private func checkReason(_ response: Response, of node: Int, for key: String, since begin: Int64) -> Violation? {
         guard case .failed(let failure) = response else { return nil }
         switch failure {
         case .unavailable, .timeout, .busy, .tooManySiblings, .preconditionFailed: return nil
-        case .storage where mayFailToStore(operation): return nil
+        case .storage where mayFailToStore(at: begin): return nil
         case .storage, .unattainable, .tooLarge, .invalid:
-            return Violation(
-                .failuresAreTyped, "\(name(operation.node)) has refused a correct request: \(failure)",
-                key: workload.history.keys[operation.key].name)
+            return Violation(.failuresAreTyped, "\(name(node)) has refused a correct request: \(failure)", key: key)
         }
     }
 
     /// Whether a node may have refused a request because of its disk. After the faults, it has some time to recover.
-    private func mayFailToStore(_ operation: Operation) -> Bool {
+    private func mayFailToStore(at time: Int64) -> Bool {
         guard hasDiskFault, !hasLoss, let end = phases[.recovery] else { return hasDiskFault }
-        return operation.began < end + GoodputChecker.span.lowerBound
+        return time < end + GoodputChecker.span.lowerBound
     }
 
     private func enter(_ phase: RunPhase) -> Violation? {
@@ -274,13 +298,17 @@ final class RunJudge {
 
     private func checkGoodput() -> Violation? {
         guard let began = phases[.recovery] else { return nil }
-        return GoodputChecker(faultsEnded: began).check(workload.history)
+        let checker = GoodputChecker(faultsEnded: began)
+        return checker.check(workload.history) ?? checker.check(atomic?.workload.keys ?? [])
     }
 
     /// Keeps a violation, and adds what happened before.
     private func tell(_ found: Violation) {
         var told = found
         told.story += Story.lines(leadingTo: found, workload.history, incidents: incidents)
+        if let key = atomic?.workload.keys.first(where: { $0.name == found.key }) {
+            told.story += key.story(of: found, incidents: incidents)
+        }
         if found.key == nil {
             told.story += incidents.suffix(40).map { "  \(Instant(nanoseconds: $0.time)) ── \($0.what)" }
         }

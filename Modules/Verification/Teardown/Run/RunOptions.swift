@@ -19,6 +19,12 @@ public struct RunOptions: Equatable, Sendable {
     public var omissions = FaultOmissions()
     /// The command that makes the same run again, for reports; empty if there is none.
     public var command = ""
+    /// Whether further clients send atomic operations, which only Toystore has.
+    package var isAtomic = false
+
+    /// Whether nodes stop waiting for a holder that is down, as they do by default, and trust their own disks. In runs
+    /// with atomic operations and an odd seed, they never do.
+    package var trustsDisks: Bool { !isAtomic || seed.isMultiple(of: 2) }
 
     /// The possible numbers of nodes: the rules assume three copies.
     public static let nodeCounts = 3...12

@@ -22,6 +22,8 @@ public struct RunVerdict: Sendable {
     public let successes: Int
     /// The seconds from the beginning to the last event.
     public let seconds: Double
+    /// How the atomic operations have ended, if the run had any.
+    let atomicCalls: AtomicTally?
 
     /// The line of a ``report`` after which the story begins.
     static let storyHeading = "what happened before (\(Story.mark): the requests involved):"
@@ -35,6 +37,7 @@ public struct RunVerdict: Sendable {
         requests = judge.workload.history.operations.count
         successes = judge.workload.history.operations.count { $0.outcome == .done }
         seconds = Double(judge.now) / 1e9
+        atomicCalls = judge.atomic?.tally
     }
 
     /// The verdict as text: what was broken, what happened before, the command that makes the same run again, and the
@@ -59,7 +62,8 @@ public struct RunVerdict: Sendable {
         }
         lines.append(
             "seed \(description.options.seed): \(description.system) with \(description.options.nodes) nodes, "
-                + "\(Int(seconds)) seconds, \(requests) requests, \(successes) of them successful")
+                + "\(Int(seconds)) seconds, \(requests) requests, \(successes) of them successful"
+                + (atomicCalls.map { "; atomic operations: \($0)" } ?? ""))
         return lines.joined(separator: "\n")
     }
 }

@@ -72,9 +72,8 @@ final class ToystoreHTTPWriter: Sendable {
 
     /// Whether HTTP can express a write, and the response says what the checkers need.
     static func supports(_ put: PutRequest) -> Bool {
-        guard !put.returnsObject else { return false }
-        // Without a context, a node takes the tag of If-Match as the context.
-        if case .unchanged = put.precondition, put.seeing == .everythingHere { return false }
+        // A condition would make the write an atomic operation, and earlier releases refuse `atomic=false`.
+        guard !put.returnsObject, put.atomic == nil, put.precondition == .none else { return false }
         return switch put.expiry {
         case .never: true
         case .after(let milliseconds): milliseconds % 1000 == 0
@@ -91,18 +90,11 @@ final class ToystoreHTTPWriter: Sendable {
         head.headers.add(name: "Connection", value: "close")
         if case .value(let bytes, let type) = put.content {
             head.headers.add(name: "Content-Length", value: "\(bytes.readableBytes)")
-            head.headers.add(name: "Content-Type", value: type)
+            if !type.isEmpty { head.headers.add(name: "Content-Type", value: type) }
         }
         if case .seen(let context) = put.seeing {
             let token = context.isEmpty ? "none" : ContextToken(context, key: put.key).text
             head.headers.add(name: "X-Toystore-Context", value: token)
-        }
-        switch put.precondition {
-        case .none: break
-        case .absent: head.headers.add(name: "If-None-Match", value: "*")
-        case .present: head.headers.add(name: "If-Match", value: "*")
-        case .unchanged(let context):
-            head.headers.add(name: "If-Match", value: "\"\(ContextToken(context, key: put.key).text)\"")
         }
         return head
     }

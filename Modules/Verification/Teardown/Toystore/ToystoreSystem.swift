@@ -5,9 +5,12 @@ import Glibc
 package struct ToystoreSystem: SystemUnderTest {
     /// The path of `toystore-node`.
     private let program: String
+    private let trustsDisks: Bool
 
     /// Creates the system. `program` is the path of `toystore-node`; `nil` for the one in the folder of this program.
-    package init(program: String?) {
+    /// Without `trustsDisks`, a node that starts waits for all other holders before its votes count.
+    package init(program: String?, trustsDisks: Bool = true) {
+        self.trustsDisks = trustsDisks
         self.program = program ?? OwnProgram.neighbour("toystore-node")
     }
 
@@ -33,6 +36,7 @@ package struct ToystoreSystem: SystemUnderTest {
         for other in hosts where other.index != host.index {
             arguments += ["--seed", "\(other.address):\(other.port)"]
         }
+        if !trustsDisks { arguments += ["--trust-disk-after", "never"] }
         if let member = host.replacedMember { arguments += ["--replace", member] }
         return NodeCommand(program: program, arguments: arguments)
     }
