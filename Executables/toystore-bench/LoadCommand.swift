@@ -46,6 +46,7 @@ struct LoadCommand: AsyncParsableCommand {
         plan.pace =
             load.rate.map { .open(rate: $0, limit: load.inFlight ?? 4096) } ?? .closed(inFlight: load.inFlight ?? 16)
         plan.mix = load.mix
+        plan.write = load.write
         plan.keys = load.keys
         plan.valueByteCount = load.valueSize
         plan.options = Coordinator.RequestOptions(read: load.r, write: load.w)
@@ -111,6 +112,7 @@ struct LoadOptions: ParsableArguments {
     @Option(help: "Open loop: the number of requests to start each second.") var rate: Int?
     @Option(help: ArgumentHelp("put, get, or the shares of puts and gets.", valueName: "put|get|P/G"))
     var mix = OperationMix.even
+    @Option(help: "What the puts are. The atomic operations need --mix put.") var write = LoadPlan.Write.put
     @Option(help: "Size of a value in bytes.") var valueSize = 100
     @Option(help: "Number of keys; all are equally likely.") var keys = 100_000
     @Option(

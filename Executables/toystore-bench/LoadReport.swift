@@ -29,6 +29,11 @@ struct LoadReport: Codable {
     let rate: Int?
     /// Requests that an open loop could not send in time, because too many were in flight.
     let unsent: Int
+    /// Failed writes that may have been applied, and the most of them on one connection.
+    let unknown: Int
+    let mostUnknownOfOneConnection: Int
+    /// The longest time without a successful answer, in microseconds.
+    let longestGap: Double
     /// Gets that found no value.
     let absent: Int
     /// Keys that could not be written before the measurement.
@@ -55,7 +60,7 @@ struct LoadReport: Codable {
         load = Self.describe(plan)
         machine = .current
         seconds = Double(result.window) / 1e9
-        operations = [("put", tally.puts, plan.mix.puts), ("get", tally.gets, plan.mix.gets)].compactMap {
+        operations = [(plan.write.rawValue, tally.puts, plan.mix.puts), ("get", tally.gets, plan.mix.gets)].compactMap {
             name, operation, share in
             guard share > 0 else { return nil }
             let failures = LoadFailureKind.allCases.map { ($0.rawValue, operation.failures($0)) }.filter { $0.1 > 0 }
@@ -69,6 +74,8 @@ struct LoadReport: Codable {
             rate = nil
         }
         unsent = tally.unsent
+        (unknown, mostUnknownOfOneConnection) = (tally.unknown, tally.mostUnknownOfOneConnection)
+        longestGap = Double(tally.longestGap) / 1000
         absent = tally.absent
         self.unwrittenKeys = unwrittenKeys
         cpuSeconds = Double(result.processTime) / 1e9
@@ -102,7 +109,8 @@ struct LoadReport: Codable {
         let quorums = [plan.options.read.map { "R \($0)" }, plan.options.write.map { "W \($0)" }].compactMap { $0 }
         return
             ([
-                pace, "\(plan.mix)", "values of \(NumberText.grouped(plan.valueByteCount)) bytes",
+                pace, plan.write == .put ? "\(plan.mix)" : plan.write.rawValue,
+                "values of \(NumberText.grouped(plan.valueByteCount)) bytes",
                 "\(NumberText.grouped(plan.keys)) keys",
             ] + (quorums.isEmpty ? ["default R and W"] : quorums)).joined(separator: ", ")
     }
@@ -138,6 +146,12 @@ struct LoadReport: Codable {
                 "\($0.key) \(NumberText.grouped($0.value))"
             }
             notes.append(("failed \(operation.name)s", kinds.joined(separator: ", ")))
+        }
+        if unknown > 0 {
+            notes.append(("unknown", "\(NumberText.grouped(unknown)) failed writes may have been applied"))
+        }
+        if operations.contains(where: { !$0.failures.isEmpty }) {
+            notes.append(("longest gap", "\(Figure.latency(longestGap)) without a success"))
         }
         if !lostNodes.isEmpty {
             notes.append(("lost", lostNodes.joined(separator: ", ")))

@@ -67,6 +67,7 @@ struct LoadRunTests {
             // of all for 200 ms or more.
             #expect(tally.puts.latencies.percentile(70) >= 190_000)
             #expect(tally.puts.latencies.percentile(99) >= 390_000)
+            #expect(tally.longestGap >= 300_000_000)
         }
     }
 
@@ -102,6 +103,9 @@ struct LoadRunTests {
             #expect(tally.failures == node.requests && node.requests > 0)
             #expect(tally.puts.failures(kind) + tally.gets.failures(kind) == tally.failures)
             #expect(tally.puts.latencies.count + tally.gets.latencies.count == 0)
+            #expect(tally.unknown == (failure.outcome == .unknown ? tally.puts.failures : 0))
+            // There are three connections.
+            #expect((tally.unknown / 3...tally.unknown).contains(tally.mostUnknownOfOneConnection))
         }
     }
 

@@ -66,6 +66,25 @@ struct RequestMakerTests {
         #expect(kinds == [false, true])
     }
 
+    @Test("Puts can be atomic operations, but not beside gets or with a W")
+    func atomicOperations() throws {
+        var plan = LoadPlan(targets: [Endpoint(host: "localhost")])
+        func operation(_ write: LoadPlan.Write) throws -> AtomicOperation? {
+            plan.write = write
+            var maker = RequestMaker(plan, keys: .random(count: 1), mix: .putOnly, generator: SeededGenerator(seed: 1))
+            _ = maker.draw()
+            if case .put(let put) = try request(maker) { return put.atomic } else { return nil }
+        }
+        #expect(try operation(.put) == nil)
+        #expect(try operation(.increment) == AtomicOperation(.increment(1)))
+        #expect(try operation(.setIfAbsent)?.condition == .absent)
+        #expect(plan.failure == .plan("set-if-absent needs the mix put, not 50/50"))
+        plan.mix = .putOnly
+        #expect(plan.failure == nil)
+        plan.options.write = .one
+        #expect(plan.failure != nil)
+    }
+
     @Test("Keys are equally likely, puts follow the mix, and the same seed gives the same requests")
     func distribution() throws {
         let mix = try #require(OperationMix("10/90"))

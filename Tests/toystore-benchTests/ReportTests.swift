@@ -62,6 +62,7 @@ struct ReportTests {
     func flaws(puts: Int, gets: Int, lostNodes: String, expected: String?) throws {
         let json = """
             {"cluster": "", "load": "", "machine": {"cores": 2, "model": "m"}, "seconds": 1, "unsent": 0, "absent": 0,
+             "unknown": 0, "mostUnknownOfOneConnection": 0, "longestGap": 0,
              "unwrittenKeys": 0, "cpuSeconds": 1, "nodesInProcess": false, "lostNodes": \(lostNodes), "operations": [
               {"name": "put", "operations": \(puts), "perSecond": 1, "failures": {"timeout": 1}},
               {"name": "get", "operations": \(gets), "perSecond": 1, "failures": {}}]}

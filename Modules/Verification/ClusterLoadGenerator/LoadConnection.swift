@@ -14,6 +14,8 @@ final class LoadConnection: RPCConnectionDelegate {
     }
 
     let endpoint: Endpoint
+    /// The number of its writes in this phase that have failed, and may have been applied.
+    var unknownCount = 0
     private let dialer: PeerDialer
     private let logger: Logger
     // The worker owns its connections, and outlives them.
@@ -83,7 +85,7 @@ final class LoadConnection: RPCConnectionDelegate {
     private func end(all failure: LoadFailureKind) {
         for slot in inFlight.ids {
             guard let request = inFlight.remove(slot) else { continue }
-            worker.ended(request, .failed(failure))
+            worker.ended(request, .failed(failure, .unknown), on: self)
         }
     }
 
@@ -100,7 +102,7 @@ final class LoadConnection: RPCConnectionDelegate {
             logger.warning("received a frame that is not a response to any request: kind \(frame.kind.rawValue)")
             return
         }
-        worker.ended(request, AnswerKind(frame))
+        worker.ended(request, AnswerKind(frame), on: self)
         worker.fill(self)
     }
 
@@ -141,24 +143,25 @@ enum AnswerKind: Equatable {
     case written
     case found
     case absent
-    case failed(LoadFailureKind)
+    case failed(LoadFailureKind, RequestFailure.Outcome)
 
     /// Decodes the whole response, as a client would.
     init(_ frame: Frame) {
         var payload = frame.payload
         do throws(DecodingFailure) {
             if frame.flags.contains(.failure) {
-                self = .failed(LoadFailureKind(try RequestFailure(decoding: &payload)))
+                let failure = try RequestFailure(decoding: &payload)
+                self = .failed(LoadFailureKind(failure), failure.outcome)
                 return
             }
             switch try Response(decoding: &payload) {
             case .written: self = .written
             case .found: self = .found
             case .absent: self = .absent
-            case .failed(let failure): self = .failed(LoadFailureKind(failure))
+            case .failed(let failure): self = .failed(LoadFailureKind(failure), failure.outcome)
             }
         } catch {
-            self = .failed(.malformed)
+            self = .failed(.malformed, .unknown)
         }
     }
 }

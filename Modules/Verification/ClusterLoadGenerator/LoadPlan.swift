@@ -23,6 +23,15 @@ package struct LoadPlan: Sendable {
         }
     }
 
+    /// What the puts of a load are.
+    package enum Write: String, CaseIterable, Sendable {
+        case put
+        /// An atomic operation that adds 1.
+        case increment
+        /// An atomic operation that sets the value. It is refused if the key has one.
+        case setIfAbsent = "set-if-absent"
+    }
+
     /// The nodes. Connections are distributed among them in turn.
     package var targets: [Endpoint]
     /// The total number of connections.
@@ -33,6 +42,8 @@ package struct LoadPlan: Sendable {
     package var pace = Pace.closed(inFlight: 16)
     /// The shares of puts and gets.
     package var mix = OperationMix.even
+    /// What the puts are.
+    package var write = Write.put
     /// The number of keys, at most ``keyLimit``. Each has 16 bytes, and all are equally likely.
     package var keys = 100_000
     /// The size of a value in bytes. Values cannot be compressed.
@@ -65,6 +76,10 @@ package struct LoadPlan: Sendable {
         }
         if case .open(let rate, _) = pace, !(1...Self.rateLimit).contains(rate) {
             return .plan("the rate must be 1 to \(Self.rateLimit) requests per second, not \(rate)")
+        }
+        if write != .put, mix.gets > 0 { return .plan("\(write.rawValue) needs the mix put, not \(mix)") }
+        if write != .put, options.write != nil {
+            return .plan("\(write.rawValue) needs a majority, so W cannot be chosen")
         }
         if targets.isEmpty { return .plan("the plan needs at least one target") }
         if threads > connections {

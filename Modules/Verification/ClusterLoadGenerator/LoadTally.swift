@@ -85,6 +85,11 @@ package struct LoadTally: Sendable {
     package var absent = 0
     /// The number of requests of an open loop that were due but could not be sent in time, for lack of room.
     package var unsent = 0
+    /// The number of failed writes that may have been applied, and the most of them on one connection.
+    package var unknown = 0
+    package var mostUnknownOfOneConnection = 0
+    /// The longest part of the measured time in which a loop got no successful response, in nanoseconds.
+    package var longestGap: Int64 = 0
 
     /// Creates an empty tally.
     package init() {}
@@ -99,5 +104,8 @@ package struct LoadTally: Sendable {
         gets.add(other.gets)
         absent += other.absent
         unsent += other.unsent
+        unknown += other.unknown
+        mostUnknownOfOneConnection = max(mostUnknownOfOneConnection, other.mostUnknownOfOneConnection)
+        longestGap = max(longestGap, other.longestGap)
     }
 }

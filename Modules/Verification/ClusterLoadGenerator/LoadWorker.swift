@@ -1,3 +1,4 @@
+import Coordinator
 import Logging
 import NIOCore
 import RPC
@@ -58,6 +59,7 @@ final class LoadWorker {
     private var counted = Instant.zero..<Instant.zero
     private var isCounting = false
     private var countingSince = Instant.zero
+    private var lastSuccess = Instant.zero
     private var startTimes: (process: Int64, thread: Int64) = (0, 0)
     private var generator: SeededGenerator
     private var finished: EventLoopPromise<Outcome>?
@@ -156,6 +158,7 @@ final class LoadWorker {
     private func beginCounting() {
         isCounting = true
         countingSince = now
+        lastSuccess = countingSince
         startTimes = (ProcessorTime.ofProcess(), ProcessorTime.ofThread())
     }
 
@@ -165,6 +168,7 @@ final class LoadWorker {
         let end = now
         counted = counted.lowerBound..<max(min(end, counted.upperBound), counted.lowerBound)
         outcome.window = countingSince.nanoseconds(to: end)
+        endGap(at: end)
         outcome.processTime = ProcessorTime.ofProcess() - startTimes.process
         outcome.threadTime = ProcessorTime.ofThread() - startTimes.thread
     }
@@ -191,6 +195,10 @@ final class LoadWorker {
                 outcome.lostTargets.insert(connection.endpoint)
             }
             connection.abandon()
+            outcome.tally.unknown += connection.unknownCount
+            outcome.tally.mostUnknownOfOneConnection = max(
+                outcome.tally.mostUnknownOfOneConnection, connection.unknownCount)
+            connection.unknownCount = 0
         }
         activity = .idle
         cancelTimers()
@@ -237,11 +245,14 @@ final class LoadWorker {
     }
 
     /// Counts the result of a request. Its latency or failure counts only if it began in the measured time.
-    func ended(_ request: LoadConnection.InFlight, _ answer: AnswerKind) {
-        if case .failed(let failure) = answer {
+    func ended(_ request: LoadConnection.InFlight, _ answer: AnswerKind, on connection: LoadConnection) {
+        if case .failed(let failure, let effect) = answer {
             guard counted.contains(request.start) else { return }
+            if request.isPut, effect == .unknown { connection.unknownCount += 1 }
             return request.isPut ? outcome.tally.puts.count(failure) : outcome.tally.gets.count(failure)
         }
+        let now = now
+        if isCounting { endGap(at: now) }
         let isInWindow = counted.contains(request.start)
         let latency = isInWindow ? request.start.nanoseconds(to: now) : 0
         if request.isPut {
@@ -250,6 +261,11 @@ final class LoadWorker {
             Self.count(latency, isInWindow: isInWindow, isCounting: isCounting, in: &outcome.tally.gets)
             outcome.tally.absent += answer == .absent && isInWindow ? 1 : 0
         }
+    }
+
+    private func endGap(at end: Instant) {
+        outcome.tally.longestGap = max(outcome.tally.longestGap, lastSuccess.nanoseconds(to: end))
+        lastSuccess = end
     }
 
     private static func count(

@@ -40,9 +40,15 @@ package struct RequestMaker {
             case .each(let first, _, _): first
             }
         valueByteCount = plan.valueByteCount
-        let content = Self.value(ofByteCount: valueByteCount, using: &self.generator)
+        let value = Self.value(ofByteCount: valueByteCount, using: &self.generator)
         get = GetRequest(key: Self.key(0), options: plan.options)
-        put = PutRequest(key: Self.key(0), content: content, options: plan.options)
+        put =
+            switch plan.write {
+            case .put: PutRequest(key: Self.key(0), content: .value(value, contentType: ""), options: plan.options)
+            case .increment: PutRequest(key: Self.key(0), atomic: AtomicOperation(.increment(1)))
+            case .setIfAbsent:
+                PutRequest(key: Self.key(0), atomic: AtomicOperation(.set(value, contentType: "", .never), if: .absent))
+            }
     }
 
     /// Advances to the next request. Returns `false` if there are no more.
@@ -59,7 +65,7 @@ package struct RequestMaker {
             number = nextOfEach
             nextOfEach += stride
             // A transfer would compress equal values to almost nothing.
-            put.content = Self.value(ofByteCount: valueByteCount, using: &generator)
+            put.content = .value(Self.value(ofByteCount: valueByteCount, using: &generator), contentType: "")
         }
         isPut = mix.gets == 0 || generator.below(UInt64(mix.puts + mix.gets)) < UInt64(mix.puts)
         if isPut {
@@ -81,13 +87,13 @@ package struct RequestMaker {
         isPending = false
     }
 
-    private static func value(ofByteCount byteCount: Int, using generator: inout SeededGenerator) -> Sibling.Content {
+    private static func value(ofByteCount byteCount: Int, using generator: inout SeededGenerator) -> ByteBuffer {
         var value = ByteBuffer()
         value.reserveCapacity(byteCount)
         while value.readableBytes < byteCount {
             value.writeInteger(generator.next())
         }
-        return .value(value.readSlice(length: byteCount) ?? value, contentType: "")
+        return value.readSlice(length: byteCount) ?? value
     }
 
     private static func key(_ number: Int) -> ByteBuffer {
