@@ -42,6 +42,7 @@ extension Visit {
         http("GET /v1/kv/k", [operation(.get)]),
         http("PUT /v1/kv/k", body: "1", [operation(.put)]),
         http("DELETE /v1/kv/k", [operation(.delete)]),
+        http("POST /v1/kv/k?increment=1", [operation(.put)]),
         http(
             "POST /v1/kv:batch",
             body: #"[{"op":"get","key":"a"},{"op":"put","key":"k","value":"AA=="},{"op":"delete","key":"b"}]"#,

@@ -61,6 +61,8 @@ struct AccessTests {
                 of: "\(method) \(target) \(Self.own)Origin: \(origin)\r\n\(type)", body: method == "GET" ? "" : "[]")
             #expect((status == 403) == !isAllowed, "\(method)")
         }
+        let increment = try await status(of: "POST /v1/kv/a?increment=1 \(Self.own)Origin: \(origin)\r\n")
+        #expect((increment == 403) == !isAllowed)
     }
 
     @Test func `each refused origin and host is reported once, up to a limit`() throws {
@@ -98,7 +100,7 @@ struct AccessTests {
         let allowed = try connection.received()
         #expect(allowed.hasPrefix("HTTP/1.1 204 "))
         for field in [
-            "Allow-Origin: https://app.example.org", "Allow-Methods: GET, HEAD, PUT, DELETE",
+            "Allow-Origin: https://app.example.org", "Allow-Methods: GET, HEAD, PUT, DELETE, POST",
             "Allow-Private-Network: true",
             "Allow-Headers: Accept, Content-Type, If-Match, If-None-Match, X-Toystore-Context, traceparent, tracestate",
         ] {
@@ -112,7 +114,7 @@ struct AccessTests {
         let answer = try connection.received()
         #expect(answer.contains("Access-Control-Allow-Origin: https://app.example.org\r\n"))
         #expect(answer.contains("Access-Control-Expose-Headers: ETag, Retry-After, X-Toystore-Context"))
-        #expect(answer.contains(", Date\r\n"))
+        #expect(answer.contains(", X-Toystore-Atomic, Date\r\n"))
         #expect(answer.contains("Vary: Origin\r\n"))
     }
 }

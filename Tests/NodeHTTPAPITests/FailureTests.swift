@@ -75,7 +75,7 @@ struct FailureTests {
                 #expect(try response.problem().type == "urn:toystore:no-such-route")
             }
             let wrong = [
-                ("POST", "/v1/kv/a", "GET, HEAD, PUT, DELETE"), ("PATCH", "/v1/kv/a", "GET, HEAD, PUT, DELETE"),
+                ("PATCH", "/v1/kv/a", "GET, HEAD, PUT, DELETE, POST"),
                 ("GET", "/v1/kv:batch", "POST"), ("PUT", "/v1/cluster", "GET, HEAD"),
                 ("PROPFIND", "/healthz", "GET, HEAD"),
                 ("OPTIONS", "/v1/ring", "GET, HEAD"), ("DELETE", "/v1/locate/a", "GET, HEAD"),

@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import NodeCore
+import NodeGate
 import NodeHTTPAPI
 import Ring
 import StateMachines
@@ -12,6 +13,8 @@ final class FakeNode: NodeService {
         var objects: [ByteBuffer: Object] = [:]
         var requests: [Request] = []
         var failures: [ByteBuffer: RequestFailure] = [:]
+        /// The responses to the next requests, whatever they are.
+        var script: [Response] = []
         var readiness = Readiness.ready(hasQuorum: true)
         /// What operators have asked for, and the answer that they get.
         var plans: [PlanRequest] = []
@@ -35,8 +38,18 @@ final class FakeNode: NodeService {
     let valueByteLimit: Int
     private let actor = ActorID(node: NodeID(high: 1, low: 2), epoch: 1)
 
-    init(valueByteLimit: Int = 1 << 20) {
+    private let terms: WriteTerms?
+
+    /// Creates a node. One with `terms` gets atomic operations, which only its script can answer.
+    init(valueByteLimit: Int = 1 << 20, terms: WriteTerms? = nil) {
         self.valueByteLimit = valueByteLimit
+        self.terms = terms
+    }
+
+    /// The service for the HTTP API.
+    var service: any NodeService {
+        guard let terms else { return self }
+        return GatedService(Gate(before: self, policy: nil, writeTerms: { terms }))
     }
 
     func withState<Result: Sendable>(_ body: (inout State) -> Result) -> Result {
@@ -65,6 +78,7 @@ final class FakeNode: NodeService {
     }
 
     private func answer(_ request: Request, _ state: inout State) -> Response {
+        if !state.script.isEmpty { return state.script.removeFirst() }
         if let failure = state.failures[request.key] {
             return .failed(failure)
         }

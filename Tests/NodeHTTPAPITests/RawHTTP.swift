@@ -139,7 +139,7 @@ struct TestServer {
         configuration.wallClock = node.clock
         configure(&configuration)
         let api = HTTPAPI(
-            service: node, configuration: configuration, tracer: tracer, events: events, observer: observer)
+            service: node.service, configuration: configuration, tracer: tracer, events: events, observer: observer)
         let (ports, portsInput) = AsyncStream.makeStream(of: Int.self)
         let application = api.application(
             host: "127.0.0.1", port: 0, on: .singletonMultiThreadedEventLoopGroup,

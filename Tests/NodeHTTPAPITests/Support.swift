@@ -55,6 +55,7 @@ struct ReadSibling: Decodable, Equatable {
 
 struct ReadAnswer: Decodable {
     var status: Int
+    var atomic: Bool?
     var context: String?
     var values: [ReadSibling]?
     var problem: ReadProblem?

@@ -13,12 +13,15 @@ package final class Gate: Sendable {
     package typealias Policy = @Sendable (ClientOperation, RequestContext) -> GateRefusal?
 
     let node: any NodeService
+    /// Returns the node's terms. It is `nil` for a service of another program, which cannot run atomic operations.
+    package let writeTerms: (@Sendable () -> WriteTerms)?
     private let policy: Policy?
     private let isClosed = Atomic(false)
 
     /// Creates a gate in front of a node. Without a policy, it admits everything until it is closed.
-    package init(before node: any NodeService, policy: Policy? = nil) {
+    package init(before node: any NodeService, policy: Policy? = nil, writeTerms: (@Sendable () -> WriteTerms)? = nil) {
         self.node = node
+        self.writeTerms = writeTerms
         self.policy = policy
     }
 

@@ -21,7 +21,7 @@ extension HTTPAPI {
             return Reply(error.notApplied())
         }
         var schedule = BatchSchedule(
-            keys: operations.map { try? $0.get().request.key }, concurrency: configuration.batchConcurrency,
+            keys: operations.map { try? $0.get().key }, concurrency: configuration.batchConcurrency,
             byteLimit: configuration.batchBacklogByteLimit)
         let unsent = UnsentResults(countedIn: answers)
         // One task takes all results, because a task for each operation would cost more than a request of its own. The
@@ -62,16 +62,33 @@ extension HTTPAPI {
     ) {
         switch operation {
         case .success(let parsed):
-            do {
-                serveWithinTraceLimit(try gate.admit(parsed.request, in: client)) {
-                    [wallClock = configuration.wallClock] response in
-                    completion(BatchAnswer(parsed.request, response, as: parsed.resolution, at: wallClock()))
-                }
-            } catch {
-                completion(BatchAnswer(Problem(error, isWrite: parsed.request.isWrite)))
-            }
+            withinTraceLimit { serve(parsed, in: client, completion: completion) }
         case .failure(let problem):
             completion(BatchAnswer(problem))
+        }
+    }
+
+    private func serve(
+        _ operation: BatchOperation.Parsed, in client: RequestContext,
+        completion: @escaping @Sendable (BatchAnswer) -> Void
+    ) {
+        let (key, wallClock) = (operation.key, configuration.wallClock)
+        do {
+            switch operation {
+            case .get(let get, let resolution):
+                let time = timeOfExpiry(for: get)
+                try gate.admit(.get(get), in: client).serve { response in
+                    completion(BatchAnswer(response, key: key, as: resolution, at: time, now: wallClock()))
+                }
+            case .write(let write) where write.isPlain:
+                try gate.admit(.put(write.put), in: client).serve { [put = write.put] response in
+                    completion(BatchAnswer(WriteAnswer(content: .init(response, to: put)), key: key, now: wallClock()))
+                }
+            case .write(let write):
+                WriteRunner.run(write, at: gate, in: client) { completion(BatchAnswer($0, key: key, now: wallClock())) }
+            }
+        } catch {
+            completion(BatchAnswer(Problem(error, isWrite: operation.isWrite)))
         }
     }
 

@@ -7,31 +7,51 @@ import NodeGate
 import StateMachines
 
 extension HTTPAPI {
-    /// Returns the response to a request for a key.
-    func reply(to request: Coordinator.Request, _ response: Response, as presentation: Presentation) -> Reply {
+    /// Returns the time at which to judge the expiry of what a read returns, or `nil` for the time of its response.
+    /// Call it before the node gets the read.
+    ///
+    /// A strict read must not hide a value that the node has found alive: an atomic operation may still renew it.
+    func timeOfExpiry(for get: GetRequest) -> UInt64? {
+        get.followsRegisters ? configuration.wallClock() : nil
+    }
+
+    /// Returns the response to a read, given its ``timeOfExpiry(for:)``.
+    func reply(to key: ByteBuffer, _ response: Response, at time: UInt64?, as presentation: Presentation) -> Reply {
         switch response {
         case .found(let object):
-            let reply = Reply(object, key: request.key, at: configuration.wallClock(), as: presentation)
+            let reply = Reply(object, key: key, at: time ?? configuration.wallClock(), as: presentation)
             // A read can be retried. A write has happened, and is reported even if there is no room.
-            if !request.isWrite, reply.body.readableBytes > 0, !answers.haveRoom { return Reply(noRoom) }
-            return reply
-        case .absent:
+            return reply.body.readableBytes > 0 && !answers.haveRoom ? Reply(noRoom) : reply
+        case .absent, .written:
             return .noValue
-        case .written(let dot, let object):
-            guard case .put(let put) = request else { return Reply(.noContent) }
-            if put.returnsObject, let object {
-                return Reply(object, key: put.key, at: configuration.wallClock(), as: presentation)
-            }
-            var reply = Reply(.noContent)
-            let token = ContextToken(following: dot, of: put).text
-            reply.fields[.context] = token
-            if put.content != .tombstone {
-                reply.fields[.eTag] = "\"\(token)\""
-            }
-            return reply
         case .failed(let failure):
-            return Reply(Problem(failure, of: request))
+            return Reply(Problem(failure, isWrite: false))
         }
+    }
+
+    /// Returns the response to a write.
+    func reply(to put: PutRequest, _ answer: WriteAnswer, as presentation: Presentation) -> Reply {
+        var reply: Reply
+        switch answer.content {
+        case .written(let context):
+            reply = Reply(.noContent)
+            reply.fields[.context] = context
+            if let context, put.content != .tombstone {
+                reply.fields[.eTag] = "\"\(context)\""
+            }
+        case .object(let object):
+            let time = answer.timeOfExpiry(now: configuration.wallClock())
+            reply = Reply(object, key: put.key, at: time, as: presentation)
+        case .sum(let object):
+            reply = Reply(object, key: put.key, at: 0, as: presentation)
+            reply.fields[.contentType] = "text/plain"
+        case .problem(let problem):
+            reply = Reply(problem)
+        }
+        if let isAtomic = answer.isAtomic {
+            reply.fields[.atomic] = String(isAtomic)
+        }
+        return reply
     }
 
     /// Created once, and shared by all responses.
@@ -76,13 +96,6 @@ extension Reply {
             problem.retryAfterMilliseconds = 1000
             self.init(problem)
         }
-    }
-}
-
-extension Coordinator.Request {
-    /// Whether the request is a write.
-    var isWrite: Bool {
-        if case .put = self { true } else { false }
     }
 }
 

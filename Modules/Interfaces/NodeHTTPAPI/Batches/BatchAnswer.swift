@@ -10,7 +10,9 @@ struct BatchAnswer {
     private var values: [Sibling] = []
     /// The JSON of the problem, if there is one.
     private var problem: ByteBuffer?
-    private var wall: UInt64?
+    /// The time from which the seconds that a value has left are counted.
+    private var now: UInt64?
+    private var isAtomic: Bool?
 
     private init(_ status: HTTPResponseStatus) {
         self.status = status
@@ -19,36 +21,40 @@ struct BatchAnswer {
     init(_ problem: Problem) {
         self.init(problem.status)
         self.problem = Reply(.ok, json: problem).body
+        isAtomic = problem.isAtomic
     }
 
     /// So common that its JSON is encoded only once.
     private static let noValue = BatchAnswer(Problem.noValue)
 
-    init(_ request: Coordinator.Request, _ response: Response, as resolution: Resolution, at wall: UInt64) {
+    /// Creates the result of a read. Expiry is judged at `time`, or else `now`.
+    init(_ response: Response, key: ByteBuffer, as resolution: Resolution, at time: UInt64?, now: UInt64) {
         switch response {
-        case .found(let object):
-            self.init(object, key: request.key, as: resolution, at: wall)
-        case .absent:
-            self = .noValue
-        case .written(let dot, let object):
-            if case .put(let put) = request, put.returnsObject, let object {
-                self.init(object, key: put.key, as: resolution, at: wall)
-                return
-            }
-            self.init(.noContent)
-            if case .put(let put) = request {
-                context = ContextToken(following: dot, of: put).text
-            }
-        case .failed(let failure):
-            self.init(Problem(failure, of: request))
+        case .found(let object): self.init(object, key: key, as: resolution, at: time ?? now, now: now)
+        case .absent, .written: self = .noValue
+        case .failed(let failure): self.init(Problem(failure, isWrite: false))
         }
     }
 
-    private init(_ object: Object, key: ByteBuffer, as resolution: Resolution, at wall: UInt64) {
-        let live = resolution.values(of: object, at: wall)
+    /// Creates the result of a write.
+    init(_ answer: WriteAnswer, key: ByteBuffer, now: UInt64) {
+        switch answer.content {
+        case .written(let context):
+            self.init(.noContent)
+            self.context = context
+        case .object(let object), .sum(let object):
+            self.init(object, key: key, as: .none, at: answer.timeOfExpiry(now: now), now: now)
+        case .problem(let problem):
+            self.init(problem)
+        }
+        isAtomic = answer.isAtomic
+    }
+
+    private init(_ object: Object, key: ByteBuffer, as resolution: Resolution, at time: UInt64, now: UInt64) {
+        let live = resolution.values(of: object, at: time)
         self = live.isEmpty ? .noValue : BatchAnswer(live.count == 1 ? HTTPResponseStatus.ok : .multipleChoices)
         values = live
-        self.wall = wall
+        self.now = now
         if !object.isEmpty {
             context = ContextToken(reading: object, key: key).text
         }
@@ -59,6 +65,9 @@ struct BatchAnswer {
         var json = ByteBuffer()
         json.reserveCapacity(values.reduce(128) { $0 + $1.content.byteCount / 3 * 4 + 192 })
         json.writeStaticString("{")
+        if let isAtomic {
+            json.writeString(#""atomic":\#(isAtomic),"#)
+        }
         if let context {
             json.writeString(#""context":"\#(context)","#)
         }
@@ -70,7 +79,7 @@ struct BatchAnswer {
         json.writeString(#""status":\#(status.number)"#)
         if !values.isEmpty {
             json.writeStaticString(#","values":"#)
-            json.writeJSON(values, at: wall)
+            json.writeJSON(values, at: now)
         }
         json.writeStaticString("}")
         return json

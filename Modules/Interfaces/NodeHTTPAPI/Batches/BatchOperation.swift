@@ -7,9 +7,20 @@ import StateMachines
 /// One operation of a batch, as it was read from its JSON object.
 struct BatchOperation {
     /// What an operation asks for.
-    struct Parsed {
-        var request: Coordinator.Request
-        var resolution = Resolution.none
+    enum Parsed {
+        case get(GetRequest, Resolution)
+        case write(KeyWrite)
+
+        var key: ByteBuffer {
+            switch self {
+            case .get(let get, _): get.key
+            case .write(let write): write.put.key
+            }
+        }
+
+        var isWrite: Bool {
+            if case .write = self { true } else { false }
+        }
     }
 
     /// The fields with scalar values, in their order. Of several with one name, the first counts.
@@ -21,7 +32,7 @@ struct BatchOperation {
     private static let writeNames = ["context", "ifMatch", "ifNoneMatch"]
     private static let valueNames = ["value", "contentType"]
     private static let putNames = keyNames + writeNames + valueNames
-    private static let deleteNames = keyNames + writeNames
+    private static let namesWithoutValue = keyNames + writeNames
 
     /// Returns the request that the operation stands for.
     func parse(limits: HTTPAPIConfiguration, valueByteLimit: Int) throws(Problem) -> Parsed {
@@ -33,8 +44,9 @@ struct BatchOperation {
         switch operation {
         case "get": (names, parameters) = (Self.keyNames, QueryParameters.Name.get)
         case "put": (names, parameters) = (Self.putNames, QueryParameters.Name.put)
-        case "delete": (names, parameters) = (Self.deleteNames, QueryParameters.Name.common)
-        default: throw .invalid("op", "must be get, put or delete")
+        case "delete": (names, parameters) = (Self.namesWithoutValue, QueryParameters.Name.delete)
+        case "increment": (names, parameters) = (Self.namesWithoutValue, QueryParameters.Name.post)
+        default: throw .invalid("op", "must be get, put, delete or increment")
         }
 
         var query = QueryParameters()
@@ -45,20 +57,20 @@ struct BatchOperation {
             try query.set(parameter, to: value.text, limits: limits)
         }
         let key = try key()
-        guard operation != "get" else {
-            return Parsed(request: .get(GetRequest(key: key, options: query.options)), resolution: query.resolution)
+        guard operation != "get" else { return .get(GetRequest(key: key, options: query.options), query.resolution) }
+        if operation == "increment", query.increment == nil {
+            throw .invalid("increment", #"an increment needs an amount, as in "increment": 1"#)
         }
-
-        let conditions = try WriteConditions(
-            ifMatch: try text("ifMatch"), ifNoneMatch: try text("ifNoneMatch"), key: key)
         let content: Sibling.Content =
-            operation == "put" ? try content(limit: valueByteLimit) : .tombstone
-        let seeing = try WriteContext(
-            field: try text("context"), named: "context", key: key, otherwise: conditions.seen)
-        let put = PutRequest(
-            key: key, content: content, seeing: seeing, precondition: conditions.precondition, expiry: query.expiry,
-            returnsObject: query.returnsObject, options: query.options)
-        return Parsed(request: .put(put))
+            switch operation {
+            case "put": try self.content(limit: valueByteLimit)
+            case "delete": .tombstone
+            default: .value(ByteBuffer(), contentType: "")
+            }
+        let seen = KeyWrite.Fields(
+            ifMatch: try text("ifMatch"), ifNoneMatch: try text("ifNoneMatch"), context: try text("context"),
+            contextName: "context")
+        return .write(try KeyWrite(key: key, content: content, fields: seen, parameters: query))
     }
 
     /// Whether the operation is a write. One without a readable `op` counts as a write.
@@ -66,7 +78,8 @@ struct BatchOperation {
 
     /// The name of the first field that no operation has.
     var firstUnknownName: String? {
-        let known = Self.putNames + (QueryParameters.Name.put + QueryParameters.Name.get).map(\.rawValue)
+        let parameters = QueryParameters.Name.put + QueryParameters.Name.get + QueryParameters.Name.post
+        let known = Self.putNames + parameters.map(\.rawValue)
         return fields.first { !known.contains($0.name) }?.name
     }
 

@@ -45,17 +45,24 @@ extension HTTPConnection {
         }
         switch parsed {
         case .get(let get, let presentation):
-            let request = Request.get(get)
-            try gate.admit(request, in: client).serve { response in
-                respondFromAnyThread { $0.reply(to: request, response, as: presentation) }
+            let time = api.timeOfExpiry(for: get)
+            try gate.admit(.get(get), in: client).serve { [key = get.key] response in
+                respondFromAnyThread { $0.reply(to: key, response, at: time, as: presentation) }
             }
-        case .put(var put, let presentation, let hasBody):
-            if hasBody, case .value(_, let type) = put.content {
-                put.content = .value(body, contentType: type)
+        case .put(var write, let presentation):
+            if case .value(_, let type) = write.put.content {
+                write.put.content = .value(body, contentType: type)
             }
-            let request = Request.put(put)
-            try gate.admit(request, in: client).serve { response in
-                respondFromAnyThread { $0.reply(to: request, response, as: presentation) }
+            let put = write.put
+            guard write.isPlain else {
+                return WriteRunner.run(write, at: gate, in: client) { answer in
+                    respondFromAnyThread { $0.reply(to: put, answer, as: presentation) }
+                }
+            }
+            try gate.admit(.put(put), in: client).serve { response in
+                respondFromAnyThread {
+                    $0.reply(to: put, WriteAnswer(content: .init(response, to: put)), as: presentation)
+                }
             }
         case .list(let request, let note):
             try gate.perform(.list(request), in: client) { response in

@@ -1,7 +1,5 @@
-import Coordinator
 import NIOHTTP1
 import NodeCore
-import NodeGate
 import RequestTracing
 import StateMachines
 import Tracing
@@ -42,11 +40,9 @@ extension HTTPConnection {
 
 extension HTTPAPI {
     /// Serves an operation of a batch. In a traced batch, each operation counts against the limit of traces.
-    func serveWithinTraceLimit(_ request: AdmittedRequest, completion: @escaping @Sendable (Response) -> Void) {
-        guard ServiceContext.current != nil, tracer?.admitsTrace() == false else {
-            return request.serve(completion: completion)
-        }
-        ServiceContext.$current.withValue(nil) { request.serve(completion: completion) }
+    func withinTraceLimit(_ serve: () -> Void) {
+        guard ServiceContext.current != nil, tracer?.admitsTrace() == false else { return serve() }
+        ServiceContext.$current.withValue(nil) { serve() }
     }
 }
 

@@ -30,8 +30,9 @@ extension ByteBuffer {
             writeJSON(type)
             if let expires = sibling.expiryText {
                 writeString(#","expires":"\#(expires)""#)
-                if let wall, sibling.expiry > wall {
-                    writeString(#","secondsLeft":\#((sibling.expiry - wall - 1) / 1000 + 1)"#)
+                if let wall {
+                    let seconds = sibling.expiry > wall ? (sibling.expiry - wall - 1) / 1000 + 1 : 0
+                    writeString(#","secondsLeft":\#(seconds)"#)
                 }
             }
             if type != stored {

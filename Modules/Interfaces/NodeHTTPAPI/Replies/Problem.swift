@@ -29,6 +29,8 @@ struct Problem: Error, Equatable {
     var plan: ChangePlan?
     /// The methods that the path accepts, for a 405.
     var allowed: [HTTPMethod] = []
+    /// Whether a condition counts as checked atomically, if it has failed before the node was asked.
+    var isAtomic: Bool?
 
     init(_ status: HTTPResponseStatus, _ kind: String, _ detail: String) {
         self.status = status
@@ -42,7 +44,7 @@ struct Problem: Error, Equatable {
             && left.missing == right.missing && left.limit == right.limit && left.outcome == right.outcome
             && left.parameter == right.parameter && left.retryAfterMilliseconds == right.retryAfterMilliseconds
             && left.allowed == right.allowed
-            && left.plan == right.plan
+            && left.plan == right.plan && left.isAtomic == right.isAtomic
     }
 
     /// Returns the same problem; if the request was a write, it says that nothing was written.
@@ -106,10 +108,10 @@ extension Problem {
 }
 
 extension Problem {
-    /// Creates the problem for a failed request. If the condition of a write does not hold, it says which.
-    init(_ failure: RequestFailure, of request: Request) {
-        self.init(failure, isWrite: request.isWrite)
-        guard failure == .preconditionFailed, case .put(let put) = request else { return }
+    /// Creates the problem for a failed write. If its condition does not hold, it says which.
+    init(_ failure: RequestFailure, of put: PutRequest) {
+        self.init(failure, isWrite: true)
+        guard failure == .preconditionFailed else { return }
         switch put.precondition {
         case .absent: self = Problem.hasValue.notApplied()
         case .present: self = Problem.lacksValue.notApplied()

@@ -5,7 +5,8 @@ extension Reply {
     private static let requestFields =
         "Accept, Content-Type, If-Match, If-None-Match, X-Toystore-Context, traceparent, tracestate"
     private static let answerFields =
-        "ETag, Retry-After, X-Toystore-Context, X-Toystore-Expires, X-Toystore-Trace-Id, X-Toystore-Written, Date"
+        "ETag, Retry-After, X-Toystore-Context, X-Toystore-Expires, X-Toystore-Trace-Id, X-Toystore-Written, "
+        + "X-Toystore-Atomic, Date"
 
     /// Creates the response to an OPTIONS request: the methods of a path, or the answer to a
     /// browser's preflight request.

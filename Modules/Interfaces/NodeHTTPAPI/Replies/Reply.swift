@@ -25,6 +25,8 @@ enum ReplyField: String {
     case written = "X-Toystore-Written"
     /// When the value expires (RFC 3339); only if it does.
     case expires = "X-Toystore-Expires"
+    /// Whether a write was an atomic operation; only if it has a condition, names `atomic` or is an increment.
+    case atomic = "X-Toystore-Atomic"
     /// The ID of the request's trace, as logs and collectors show it; only if the request was traced.
     case traceID = "X-Toystore-Trace-Id"
 
@@ -95,6 +97,9 @@ struct Reply {
         }
         if problem.status == .unsupportedMediaType, problem.parameter == "Content-Encoding" {
             fields[.acceptEncoding] = "identity"
+        }
+        if let isAtomic = problem.isAtomic {
+            fields[.atomic] = String(isAtomic)
         }
     }
 

@@ -10,8 +10,8 @@ import StateMachines
 enum ParsedRequest {
     /// Reads a key.
     case get(GetRequest, Presentation)
-    /// Writes or deletes a key. The content of a put is empty until its body has arrived.
-    case put(PutRequest, Presentation, hasBody: Bool)
+    /// Writes, deletes or increments a key. The content of a put is empty until its body has arrived.
+    case put(KeyWrite, Presentation)
     /// Runs the operations that are in the body.
     case batch
     /// Lists a page of keys.
@@ -45,7 +45,7 @@ enum ParsedRequest {
     var mayAnswerMuch: Bool {
         switch self {
         case .get, .batch, .list, .listAll: true
-        case .put(let put, _, _): put.returnsObject
+        case .put(let write, _): write.put.returnsObject
         case .plan, .commit, .cancel, .repair, .quarantine, .events, .metrics, .readiness, .status: false
         }
     }
@@ -63,7 +63,7 @@ enum ParsedRequest {
     /// Whether the body is part of the request.
     var hasBody: Bool {
         switch self {
-        case .put(_, _, let hasBody): hasBody
+        case .put(let write, _): write.put.content != .tombstone
         case .batch, .plan, .commit, .cancel: true
         case .get, .list, .listAll, .repair, .quarantine, .events, .metrics, .readiness, .status: false
         }
@@ -76,7 +76,7 @@ enum ParsedRequest {
             let route = try Route(path: target.path)
             guard route.methods.contains(head.method) else { throw .methodNotAllowed(route.methods) }
             switch (route, head.method) {
-            case (.keyValue(let key), .PUT), (.keyValue(let key), .DELETE):
+            case (.keyValue(let key), .PUT), (.keyValue(let key), .DELETE), (.keyValue(let key), .POST):
                 self = try Self.write(key, head, target, limits)
             case (.keyValue(let key), _):
                 self = try Self.read(key, head, target, limits)
@@ -146,20 +146,24 @@ enum ParsedRequest {
     private static func write(
         _ key: ByteBuffer, _ head: RequestHead, _ target: Target, _ limits: HTTPAPIConfiguration
     ) throws(Problem) -> ParsedRequest {
-        let isPut = head.method == .PUT
-        let known = isPut ? QueryParameters.Name.put : QueryParameters.Name.common
+        let known: [QueryParameters.Name] =
+            switch head.method {
+            case .PUT: QueryParameters.Name.put
+            case .POST: QueryParameters.Name.post
+            default: QueryParameters.Name.delete
+            }
         let parameters = try QueryParameters(query: target.query, known: known, limits: limits)
-        let conditions = try WriteConditions(
-            ifMatch: head.ifMatch, ifNoneMatch: head.ifNoneMatch, key: key)
-        let content: Sibling.Content =
-            isPut ? .value(ByteBuffer(), contentType: try contentType(of: head)) : .tombstone
-        let seeing = try WriteContext(
-            field: head.context, named: "X-Toystore-Context", key: key, otherwise: conditions.seen)
-        let request = PutRequest(
-            key: key, content: content, seeing: seeing, precondition: conditions.precondition,
-            expiry: parameters.expiry, returnsObject: parameters.returnsObject,
-            options: parameters.options)
-        return .put(request, try presentation(head, isRead: false), hasBody: isPut)
+        if head.method == .POST, parameters.increment == nil {
+            throw .invalid("increment", "a POST needs an amount, as in ?increment=1; write a value with PUT")
+        }
+        let type = head.method == .PUT ? try contentType(of: head) : ""
+        let fields = KeyWrite.Fields(
+            ifMatch: head.ifMatch, ifNoneMatch: head.ifNoneMatch, context: head.context,
+            contextName: "X-Toystore-Context")
+        let write = try KeyWrite(
+            key: key, content: head.method == .DELETE ? .tombstone : .value(ByteBuffer(), contentType: type),
+            fields: fields, parameters: parameters)
+        return .put(write, try presentation(head, isRead: false))
     }
 
     private static func presentation(_ head: RequestHead, isRead: Bool) throws(Problem) -> Presentation {
@@ -199,31 +203,6 @@ enum ParsedRequest {
             throw problem
         }
         return type
-    }
-}
-
-extension WriteContext {
-    /// Parses the context of a write: `none` for a writer that has seen nothing, or the token of a read or write.
-    /// Without a field it is `otherwise`, or everything that the coordinator has.
-    init(
-        field: String?, named name: String, key: ByteBuffer, otherwise: CausalContext?
-    ) throws(Problem) {
-        guard let field else {
-            self = otherwise.map { .seen($0) } ?? .everythingHere
-            return
-        }
-        guard field != "none" else {
-            self = .seen(CausalContext())
-            return
-        }
-        do throws(ContextToken.Failure) {
-            self = .seen(try ContextToken(text: field, key: key).context)
-        } catch {
-            switch error {
-            case .foreign: throw .invalid(name, "this is the context of another key")
-            case .malformed: throw .invalid(name, "must be none, or the context returned by a read or write")
-            }
-        }
     }
 }
 

@@ -9,7 +9,7 @@ import StateMachines
 struct QueryParameters {
     /// The names of all parameters.
     enum Name: String, CaseIterable {
-        case r, w, pr, pw, dw, timeout, sloppy, ttl, expires, resolve
+        case r, w, pr, pw, dw, timeout, sloppy, ttl, expires, resolve, atomic, increment
         case returned = "return"
         case action, local, from, status, quorum
         case prefix, after, limit
@@ -20,7 +20,11 @@ struct QueryParameters {
         /// The parameters of a get.
         static let get = common + [.resolve]
         /// The parameters of a put.
-        static let put = common + [.ttl, .expires, .returned]
+        static let put = common + [.ttl, .expires, .returned, .atomic]
+        /// The parameters of a delete.
+        static let delete = common + [.atomic]
+        /// The parameters of an increment.
+        static let post = common + [.increment, .ttl, .expires, .atomic]
         /// The parameters of a listing.
         static let listing: [Name] = [.prefix, .after, .limit, .r, .pr, .timeout, .sloppy]
     }
@@ -32,6 +36,10 @@ struct QueryParameters {
     var resolution = Resolution.none
     /// Whether a write returns the whole object.
     var returnsObject = false
+    /// Whether a write has to be atomic, or must not be; `nil` leaves the choice to the node.
+    var atomic: Bool?
+    /// The amount to add to the value.
+    var increment: Int64?
     /// Whether only the node that is asked is concerned.
     var isLocal = false
     /// Whether a stream of events includes the cluster's status.
@@ -84,6 +92,12 @@ struct QueryParameters {
             options.timeout = try duration(name, value, unit: "ms", limit: .milliseconds(limits.timeoutLimit))
                 .nanoseconds
         case .sloppy: options.sloppy = try flag(name, value)
+        case .atomic: atomic = try flag(name, value)
+        case .increment:
+            guard let amount = Int64(value) else {
+                throw .invalid(name.rawValue, "must be a whole number of 64 bits, such as 1 or -5, not \(value)")
+            }
+            increment = amount
         case .local: isLocal = try flag(name, value)
         case .status: wantsStatus = try flag(name, value)
         case .quorum: needsQuorum = try flag(name, value)

@@ -32,7 +32,7 @@ struct RequestHead {
 
     /// Those of requests, and those of responses, which some clients send back with the next request.
     private static let ownFields: [StaticString] = [
-        "x-toystore-context", "x-toystore-written", "x-toystore-expires", "x-toystore-trace-id",
+        "x-toystore-context", "x-toystore-written", "x-toystore-expires", "x-toystore-trace-id", "x-toystore-atomic",
     ]
 
     init(_ head: HTTPRequestHead) {

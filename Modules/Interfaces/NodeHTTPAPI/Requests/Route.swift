@@ -27,7 +27,7 @@ enum Route: Equatable {
     /// The methods that the path accepts.
     var methods: [HTTPMethod] {
         switch self {
-        case .keyValue: [.GET, .HEAD, .PUT, .DELETE]
+        case .keyValue: [.GET, .HEAD, .PUT, .DELETE, .POST]
         case .keys: [.GET, .HEAD]
         case .batch, .plan, .commit, .cancel: [.POST]
         case .repair, .quarantine: [.GET, .HEAD, .POST]

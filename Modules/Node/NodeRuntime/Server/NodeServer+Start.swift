@@ -15,6 +15,7 @@ import RequestTracing
 import Ring
 import StateMachines
 import Storage
+import Synchronization
 import VirtualDisk
 import WireFormat
 
@@ -183,7 +184,14 @@ extension NodeServer {
         let service = LocalNodeService(
             clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, shards: shards,
             control: control, backups: backups)
-        let gate = Gate(before: service, policy: configuration.policy)
+        let (write, timeout) = (shardConfiguration.write, shardConfiguration.timeout)
+        let gate = Gate(
+            before: service, policy: configuration.policy,
+            writeTerms: {
+                // All partitions have the same number of owners.
+                let owners = control.publishedView.withLock { $0.ring.replicas(of: PartitionID(index: 0)).ownerCount }
+                return WriteTerms(owners: owners, write: write, timeout: timeout)
+            })
 
         let datagrams: GossipSocket
         do {
