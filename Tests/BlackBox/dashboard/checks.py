@@ -77,13 +77,23 @@ def siblings_are_shown_side_by_side_and_merged(page):
 
 def a_write_replaces_only_what_was_on_the_screen(page):
     urlopen(Request(f"{URL}v1/kv/cart?w=all", b"\xff\x00", method="PUT"))
+    put(page, "tea", ["ff 00"])
+    expect(page.locator("#write-outcome.bad")).to_contain_text("Nothing was written: the key has changed")
+    expect(page.get_by_label("Value", exact=True)).to_have_value("tea")
+    page.get_by_label("Add as a sibling").check()
     put(page, "tea", ["tea", "ff 00"])
     press(page, "Keep only sibling 2")
     expect(page.locator("#values pre")).to_have_count(1)
     assert urlopen(f"{URL}v1/kv/cart").read() == b"\xff\x00"
+    urlopen(Request(f"{URL}v1/kv/cart?w=all", b"jam", method="PUT"))
+    page.once("dialog", lambda dialog: dialog.accept())
+    press(page, "Delete")
+    expect(page.locator("#write-outcome.bad")).to_contain_text("Nothing was written")
+    expect(page.locator("#values pre")).to_have_text("jam")
     page.once("dialog", lambda dialog: dialog.accept())
     press(page, "Delete")
     expect(page.locator("#values-title")).to_have_text("“cart” has no value")
+    expect(page.locator("#write-outcome")).to_have_text("Deleted.")
 
 
 def hostile_data_is_shown_as_text(page):

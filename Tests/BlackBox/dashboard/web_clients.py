@@ -131,6 +131,33 @@ def a_merge_has_the_type_and_the_last_expiry_of_the_siblings(browser):
     assert stored(b"set") == [(b"[1,2]", "application/json", last)]
 
 
+def the_editor_says_if_a_write_was_not_atomic(browser):
+    page, _ = open_page(browser, URL)
+
+    def without_atomic(route):
+        route.continue_(post_data=route.request.post_data.replace('"op":"put"', '"op":"put","atomic":false'))
+
+    page.route("**/v1/kv:batch", without_atomic)
+    look_up(page, "plain")
+    write(page)
+    expect(page.locator("#write-outcome")).to_contain_text("Written. This was not atomic")
+
+
+def only_an_allowed_page_increments(browser):
+    page = browser.new_page()
+    url = f"{URL}v1/kv/visits?increment=1"
+    # A browser sends these without a preflight request.
+    page.goto(f"http://127.0.0.1:{PROXY_PORT}/application")
+    for policy in ("origin", "no-referrer"):
+        with page.expect_response(url) as answer:
+            options = {"method": "POST", "mode": "no-cors", "referrerPolicy": policy}
+            page.evaluate("([url, options]) => fetch(url, options).catch(() => {})", [url, options])
+        assert answer.value.status == 403
+    page.goto(f"http://localhost:{PROXY_PORT}/application")
+    script = "url => fetch(url, {method: 'POST'}).then(async r => [await r.text(), r.headers.get('X-Toystore-Atomic')])"
+    assert page.evaluate(script, url) == ["1", "true"]
+
+
 def each_key_has_a_link(browser):
     page, complaints = open_page(browser, URL)
     put(b"my links/a#%41", b"text")
@@ -164,6 +191,7 @@ def the_proxy_of_the_guide_passes_everything(browser):
     page.get_by_label("Value", exact=True).fill("through")
     write(page)
     assert urlopen(f"{url}v1/kv/a//b").read() == b"through"
+    assert urlopen(Request(f"{url}v1/kv/a//n?increment=2", method="POST")).read() == b"2"
     large = json.dumps([{"op": "put", "key": "large", "value": "A" * 1_200_000}]).encode()
     [result] = json.load(urlopen(Request(f"{url}v1/kv:batch", large, {"Content-Type": "application/json"})))
     assert result["status"] == 204
@@ -186,6 +214,8 @@ def a_generated_client_puts_and_gets(_):
         assert (read.parsed.payload.read() if status == 200 else b64decode(read.parsed[0].value)) == value
     deleting.sync_detailed("a/b c", client=client, x_toystore_context=read.headers["X-Toystore-Context"])
     assert getting.sync("a/b c", client=client).type_ == "urn:toystore:not-found"
+    incrementing = importlib.import_module("generated.api.default.increment")
+    assert incrementing.sync("a/b c", client=client, increment=-7) == "-7"
 
 
 with chromium() as chrome:
@@ -195,6 +225,8 @@ with chromium() as chrome:
         what_was_not_edited_is_written_back_byte_for_byte,
         an_edit_keeps_the_ends_of_lines,
         a_merge_has_the_type_and_the_last_expiry_of_the_siblings,
+        the_editor_says_if_a_write_was_not_atomic,
+        only_an_allowed_page_increments,
         each_key_has_a_link,
         behind_a_default_proxy_the_page_and_the_log_name_the_remedy,
         the_proxy_of_the_guide_passes_everything,

@@ -52,17 +52,26 @@ async function operate(key, operation) {
   return result;
 }
 
-/** Returns the values of a key, newest first, and the context with which a write replaces exactly these. */
+/** Returns the values of a key, newest first, and the context that identifies them. */
 export async function get(key) {
-  const { values = [], context = "none" } = await operate(key, { op: "get" });
+  const { values = [], context } = await operate(key, { op: "get" });
   values.sort((a, b) => b.written.localeCompare(a.written));
   return { context, values: values.map((sibling) => ({ ...sibling, value: fromBase64(sibling.value) })) };
 }
 
-export const put = (key, context, { value, contentType, ttl, expires }) =>
-  operate(key, { op: "put", context, value: toBase64(value), contentType, ttl, expires });
+/** Returns the condition that a key is as `get` has returned it. */
+export const unchangedSince = ({ values, context }) =>
+  values.length > 0 ? { ifMatch: `"${context}"` } : { ifNoneMatch: "*" };
 
-export const remove = (key, context) => operate(key, { op: "delete", context });
+/** What a put has in place of a condition to replace nothing. */
+export const asSibling = { context: "none" };
+
+// The result of a write with a condition says whether it was `atomic`.
+
+export const put = (key, condition, { value, contentType, ttl, expires }) =>
+  operate(key, { op: "put", ...condition, value: toBase64(value), contentType, ttl, expires });
+
+export const remove = (key, condition) => operate(key, { op: "delete", ...condition });
 
 const silenceLimit = 10_000;
 const hiddenLimit = 60_000;

@@ -11,6 +11,8 @@ const fields = fieldsOf("editor");
 let offered = null;
 let shown = null;
 
+const isEdited = (name) => fields[name].value !== shown[name];
+
 /** Returns what a put needs to write a value again exactly as it was read. */
 export const unchanged = ({ value, contentType, storedContentType, expires }) =>
   ({ value, contentType: storedContentType ?? contentType, expires });
@@ -18,6 +20,13 @@ export const unchanged = ({ value, contentType, storedContentType, expires }) =>
 /** Offers a single value as it is. Of siblings, offers the newest one's type and the last expiry, but no value. */
 export function offer(values) {
   fill(values, values.length === 1 ? values[0].value : null);
+}
+
+/** Offers other values, and keeps what the operator has typed. */
+export function offerKeepingEdits(values) {
+  const edits = Object.keys(shown).filter(isEdited).map((name) => [name, fields[name].value]);
+  offer(values);
+  for (const [name, text] of edits) fields[name].value = text;
 }
 
 /** Offers siblings that are text, one below the other. */
@@ -42,7 +51,6 @@ function fill(values, value) {
 
 /** Returns the content of the put that the fields describe. */
 export function content() {
-  const isEdited = (name) => fields[name].value !== shown[name];
   const original = offered.value ?? new Uint8Array();
   return {
     value: isEdited("value") ? toBytes(withLineEnds(fields.value.value, toText(original) ?? "")) : original,

@@ -1,5 +1,5 @@
-// The view of one key: its values side by side, its replicas, and an editor. Every write carries the context of the
-// read that is on the screen, so it replaces only what the operator has seen.
+// The view of one key: its values side by side, its replicas, and an editor. A write has the condition that the key is
+// still as on the screen, so it replaces only what the operator has seen.
 
 import * as api from "./api.js";
 import { hexadecimal, linkTo, percentDecoded, spelling, toBytes, toText } from "./bytes.js";
@@ -10,6 +10,9 @@ import * as format from "./format.js";
 
 const previewLength = 10_000;
 const hexPreviewBytes = 256;
+const conflict = "Nothing was written: the key has changed since it was read. " +
+  "What it has now is shown above, and your edits are kept.";
+const notAtomic = "This was not atomic, so a write of another client at the same time may appear as a sibling.";
 const lookup = byId("lookup").elements;
 const fields = byId("editor").elements;
 
@@ -25,10 +28,10 @@ export function setUpKeys() {
   });
   addEventListener("hashchange", followLink);
   followLink();
-  onSubmit(byId("editor"), () =>
-    write("Written.", () => api.put(shown.key, fields.sibling.checked ? "none" : shown.context, editor.content())));
+  onSubmit(byId("editor"), () => write("Written.", (key, condition) =>
+    api.put(key, fields.sibling.checked ? api.asSibling : condition, editor.content())));
   byId("delete").addEventListener("click", () => {
-    if (confirm(`Delete “${shown.name}”?`)) write("Deleted.", () => api.remove(shown.key, shown.context));
+    if (confirm(`Delete “${shown.name}”?`)) write("Deleted.", api.remove);
   });
   byId("combine").addEventListener("click", () => {
     editor.offerTogether(shown.values);
@@ -38,7 +41,8 @@ export function setUpKeys() {
     const sibling = shown.values[target.dataset.keep];
     if (!sibling) return;
     fields.value.focus();
-    write("The sibling has replaced the others.", () => api.put(shown.key, shown.context, editor.unchanged(sibling)));
+    write("The sibling has replaced the others.", (key, condition) =>
+      api.put(key, condition, editor.unchanged(sibling)));
   });
 }
 
@@ -64,14 +68,19 @@ function lookUp(name, key) {
 
 function write(success, operation) {
   const { name, key } = shown;
+  const showAgain = (offer) => attempt(byId("lookup-outcome"), () => show(name, key, offer));
   attempt(byId("write-outcome"), async () => {
-    await operation();
-    await attempt(byId("lookup-outcome"), () => show(name, key));
-    return success;
+    const { atomic } = await operation(key, api.unchangedSince(shown)).catch(async (error) => {
+      if (error.problem?.status !== 412) throw error;
+      await showAgain(editor.offerKeepingEdits);
+      throw new Error(conflict);
+    });
+    await showAgain(editor.offer);
+    return atomic === false ? `${success} ${notAtomic}` : success;
   });
 }
 
-async function show(name, key) {
+async function show(name, key, offer = editor.offer) {
   // The replicas come first, because the read repairs them. They are most useful if the read fails.
   const replicas = await describe(key);
   const read = await api.get(key).catch((error) => ({ values: [], error }));
@@ -85,7 +94,7 @@ async function show(name, key) {
   render(byId("values-title"), `“${format.shortened(name, 200)}” ${summary ?? `has ${values.length} siblings`}`);
   render(byId("values"), values.length > 0 ? values.map(valueCard) : empty(error?.message ?? "Put one below."));
   render(byId("replicas"), replicas);
-  editor.offer(values);
+  offer(values);
   byId("keys-link").hash = linkTo(key);
 }
 
