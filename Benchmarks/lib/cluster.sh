@@ -65,7 +65,9 @@ start_node() {
 start_three() {
     local index
     for index in 1 2 3; do start_node "$index" "$@"; done
-    for index in 1 2 3; do says "n$index" '^ready ' 300; done
+    for index in 1 2 3; do
+        until grep -q '^ready ' "$folder/n$index.log"; do keep_waiting 0.05; done
+    done
     await 'all(.members[]; .answered and .partitionsHeld == .partitionsOwned)'
 }
 
@@ -152,4 +154,10 @@ print_cells() {
     printf '%-6s' "$1"
     printf ' %16s' "${@:2}"
     echo
+}
+
+# summarize NAME [FILTER]: prints a row with the median of each column, or what a jq filter makes of the sorted column.
+summarize() {
+    local filter=${2:-(.[(length - 1) / 2 | floor] + .[length / 2 | floor]) / 2}
+    print_cells "$1" $(jq -s "map([.[]]) | transpose[] | sort | ($filter) * 1000 | round / 1000" "$folder/rows")
 }
