@@ -57,4 +57,38 @@ import Testing
         let explanation = KeyExplanation(key: key, token: 0, in: held, reports: [:], at: 20)
         #expect(explanation.replicas.map(\.role) == [.owner, .owner, .owner, .holder, .holder])
     }
+
+    @Test func `a copy that lacks only a promise is current, but keeps the tombstone from being reaped`() throws {
+        let actor = ActorID(node: owners[0], epoch: 1)
+        let ballots = [1, 2].map { Ballot(generation: .first, round: $0, bootID: 0xab << 32, attempt: 7) }
+        var plain = Object()
+        let put = plain.write(.value(key, contentType: ""), timestamp: .zero, seeing: .everythingHere, as: actor)
+        var (voted, deleted, vote) = (plain, plain, Vote())
+        voted.merge(Object(promising: ballots[0]))
+        let promised = voted
+        deleted.write(.tombstone, timestamp: .zero, seeing: .everythingHere, as: actor)
+        vote.advance(to: deleted)
+        vote.position = Vote.Position(ballots[0], step: 3)
+        voted.cast(vote)
+        var outbid = voted
+        outbid.merge(Object(promising: ballots[1]))
+        let reports = zip(owners, [outbid, voted, promised]).map { owner, copy in
+            (owner, CopyReport.described([TransferEntry(key: key, object: copy)], isDamaged: false, hintRecipients: []))
+        }
+        var all = Dictionary(uniqueKeysWithValues: reports)
+        for member in ring.members where all[member.id] == nil {
+            all[member.id] = .described([], isDamaged: false, hintRecipients: [])
+        }
+
+        let explanation = KeyExplanation(key: key, token: 0, in: ring, reports: all, at: 20)
+        let registers = explanation.replicas.compactMap(\.register)
+        #expect(explanation.versions.map(\.kind) == [.tombstone])
+        #expect(explanation.replicas.map(\.state) == [.current, .current, .behind])
+        #expect(explanation.replicas.map(\.isRegisterBehind) == [nil, true, nil])
+        #expect(explanation.reapBlockedBy == explanation.replicas.dropFirst().map(\.name).sorted())
+        #expect(registers.map(\.promise) == ["0.2.ab.7", "0.1.ab.7", "0.1.ab.7"])
+        #expect(registers.map(\.vote) == ["0.1.ab.7+3", "0.1.ab.7+3", nil])
+        #expect(registers.map(\.hasVoted) == [false, true, false])
+        #expect(registers.map { $0.hidden.map(\.dot) } == [["\(put)"], ["\(put)"], []])
+    }
 }

@@ -203,6 +203,31 @@ import Testing
         #expect(ExplanationReport(explanation).line == "\(shown): the copies agree now\n")
     }
 
+    @Test func `explain shows the registers, and tells an earlier register from missing writes`() throws {
+        let json = """
+            {"key":"lock","token":"1","partition":0,"versions":[],"quarantinedAt":[],"reapBlockedBy":["n2"],"replicas":[
+            {"name":"n1","role":"owner","state":"current","versions":[],"hintsFor":[],"register":{"promise":"0.2.ab.7",
+            "vote":"0.1.ab.6+0","hasVoted":false,"hidden":[{"dot":"a/1:1","kind":"value","bytes":4,"writtenMilliseconds":1}]}},
+            {"name":"n2","role":"owner","state":"current","versions":[],"hintsFor":[],"isRegisterBehind":true}]}
+            """
+        let explanation = try JSONDecoder().decode(KeyExplanation.self, from: Data(json.utf8))
+        #expect(
+            ExplanationReport(explanation).text(for: Screen()) == """
+                “lock”, partition 0: no value, only a register
+
+                NAME  ROLE   COPY     VERSION  WRITTEN  DOT
+                n1    owner  current  –
+                n2    owner  current  –
+
+                NAME  PROMISE   VOTE        VOTED  HIDES
+                n1    0.2.ab.7  0.1.ab.6+0  no     4 B (a/1:1)
+
+                n2 has all versions, but not the latest register
+                its tombstone is not reaped yet because of n2
+
+                """)
+    }
+
     @Test func `quantities are formatted well where the unit changes`() {
         #expect([0, 999, 1000, 1_234_567].map(Quantity.count) == ["0", "999", "1 000", "1 234 567"])
         #expect(

@@ -23,21 +23,31 @@ export function describeReplicas(location, explanation) {
   ];
 }
 
-function replica({ name, role, state, versions, hintsFor }) {
+function replica({ name, role, state, versions, hintsFor, register }) {
   return html("li", {},
     html("span", {}, html("b", {}, name), html("span", { class: "quiet" }, ` ${roles[role] ?? role}`)),
     badge(...(states[state] ?? ["neutral", state])),
-    versions.map(({ dot, kind, bytes }) => html("small", { class: "full" },
-      html("code", {}, dot), ` ${kind === "value" ? `value of ${format.bytes(bytes)}` : kind}`)),
+    versions.map((each) => version(each, "")),
+    register && html("small", { class: "full" }, "promised ", html("code", {}, register.promise),
+      register.vote && (register.hasVoted ? ", voted for " : ", has the earlier vote "),
+      register.vote && html("code", {}, register.vote)),
+    register?.hidden.map((each) => version(each, ", hidden by the vote")),
     hintsFor.length > 0 && html("small", { class: "full" }, `has a hint for ${format.list(hintsFor)}`));
+}
+
+function version({ dot, kind, bytes }, remark) {
+  return html("small", { class: "full" },
+    html("code", {}, dot), ` ${kind === "value" ? `value of ${format.bytes(bytes)}` : kind}${remark}`);
 }
 
 function reasons({ versions, replicas, quarantinedAt, reapBlockedBy }) {
   const inState = (...wanted) => replicas.filter(({ state }) => wanted.includes(state)).map(({ name }) => name);
   const [lagging, silent] = [inState("behind", "missing", "damaged"), inState("unknown")];
+  const earlier = replicas.filter(({ isRegisterBehind }) => isRegisterBehind).map(({ name }) => name);
   return [
     verdict(versions),
     lagging.length > 0 && `${format.subject(lagging, "lacks", "lack")} writes until a read or a repair delivers them.`,
+    earlier.length > 0 && `${format.subject(earlier, "has", "have")} all versions, but not the latest register.`,
     silent.length > 0 && `${format.subject(silent, "has", "have")} not answered, and may have other versions.`,
     reapBlockedBy.length > 0 && `The tombstone waits for ${format.list(reapBlockedBy)}.`,
     quarantinedAt.length > 0 && `No read returns the values in quarantine at ${format.list(quarantinedAt)}.`,

@@ -60,6 +60,10 @@ public struct KeyExplanation: Hashable, Sendable, Codable {
         public var versions: [Version]
         /// The names of the members to which it still has to deliver the key.
         public var hintsFor: [String]
+        /// The register in its copy, if that has one.
+        package var register: RegisterExplanation?
+        /// `true` if its copy has all versions, but another member has a later register; otherwise `nil`.
+        package var isRegisterBehind: Bool?
     }
 
     /// The key as text, with invalid UTF-8 replaced; `nil` if only the token was given, and no copy was found.
@@ -114,15 +118,18 @@ public struct KeyExplanation: Hashable, Sendable, Codable {
             guard let (copy, isDamaged, hints) = answers[member.id] else {
                 return Replica(name: member.name, role: role, state: .unknown, versions: [], hintsFor: [])
             }
-            let state: Replica.State =
-                isDamaged ? .damaged : copy.covers(merged) ? .current : copy.isEmpty ? .missing : .behind
+            let isCurrent = copy.visible.isSameState(as: merged.visible)
+            let state: Replica.State = isDamaged ? .damaged : isCurrent ? .current : copy.isEmpty ? .missing : .behind
             let names = hints.map { id in ring.index(of: id).map { ring.members[Int($0)].name } ?? id.description }
             return Replica(
-                name: member.name, role: role, state: state, versions: copy.versions(at: time), hintsFor: names)
+                name: member.name, role: role, state: state, versions: copy.versions(at: time), hintsFor: names,
+                register: RegisterExplanation(of: copy, at: time),
+                isRegisterBehind: state == .current && !copy.covers(merged) ? true : nil)
         }
         guard !merged.isEmpty, merged.isDeleted(at: time) else { return }
         let lagging = replicas.filter {
-            [.owner, .receiving].contains($0.role) ? $0.state != .current : !$0.versions.isEmpty
+            [.owner, .receiving].contains($0.role)
+                ? $0.state != .current || $0.isRegisterBehind == true : !$0.versions.isEmpty || $0.register != nil
         }
         reapBlockedBy = Set(lagging.map(\.name) + ring.members.filter { answers[$0.id] == nil }.map(\.name)).sorted()
     }
@@ -130,11 +137,16 @@ public struct KeyExplanation: Hashable, Sendable, Codable {
 
 extension Object {
     func versions(at time: UInt64) -> [KeyExplanation.Version] {
-        siblings.map {
-            KeyExplanation.Version(
-                dot: "\($0.dot)", kind: $0.content == .tombstone ? .tombstone : $0.isLive(at: time) ? .value : .expired,
-                bytes: $0.content.valueByteCount, writtenMilliseconds: $0.timestamp.milliseconds)
-        }
+        siblings.map { KeyExplanation.Version($0, at: time) }
+    }
+}
+
+extension KeyExplanation.Version {
+    init(_ sibling: Sibling, at time: UInt64) {
+        dot = "\(sibling.dot)"
+        kind = sibling.content == .tombstone ? .tombstone : sibling.isLive(at: time) ? .value : .expired
+        bytes = sibling.content.valueByteCount
+        writtenMilliseconds = sibling.timestamp.milliseconds
     }
 }
 
