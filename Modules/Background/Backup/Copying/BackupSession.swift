@@ -125,7 +125,11 @@ package struct BackupSession: Sendable {
     }
 
     private func ask(_ members: [NodeID], to action: BackupRequest.SnapshotAction) -> [BackupRequest] {
-        members.map { BackupRequest(.snapshot(id, action), to: $0) }
+        members.map { member in
+            var request = BackupRequest(.snapshot(id, action), to: member)
+            request.readsRegisters = action == .take
+            return request
+        }
     }
 
     /// Leaves out a member that may have dropped partitions for which the backup would count it.

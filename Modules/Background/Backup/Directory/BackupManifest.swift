@@ -15,6 +15,8 @@ public struct BackupManifest: Equatable, Sendable {
         public let isSound: Bool
         /// The files, oldest first.
         public let files: [BackupFile]
+        /// Whether the files may have objects with a register.
+        let hasRegisters: Bool
 
         /// The size of the files in bytes.
         public var byteCount: Int { files.reduce(0) { $0 + $1.segment.byteCount } }
@@ -71,22 +73,29 @@ extension BackupManifest.MemberCopy {
     public init(of member: NodeID, _ snapshot: StoreSnapshot, files: [BackupFile]) {
         self.init(
             id: member, generation: snapshot.generation, isSound: snapshot.isSound && files.allSatisfy(\.isIntact),
-            files: files.sorted { $0.segment.number < $1.segment.number })
+            files: files.sorted { $0.segment.number < $1.segment.number }, hasRegisters: snapshot.hasRegisters)
     }
 }
 
 extension BackupManifest {
     static let versionField = "backup version"
-    private static let version: UInt8 = 1
+
+    private enum Version: UInt8 {
+        case plain = 1
+        /// Releases up to 0.3 reject it. They would take the objects with a register for damaged.
+        case withRegisters
+    }
 
     func encode(into buffer: inout ByteBuffer) {
-        buffer.writeInteger(Self.version)
+        let version = members.contains(where: \.hasRegisters) ? Version.withRegisters : .plain
+        buffer.writeInteger(version.rawValue)
         cluster.encode(into: &buffer)
         buffer.writeNodeID(scope ?? .zero)
         buffer.writeList(members) { member, buffer in
             buffer.writeNodeID(member.id)
             buffer.writeVarint(member.generation.number)
             buffer.writeBool(member.isSound)
+            if version == .withRegisters { buffer.writeBool(member.hasRegisters) }
             buffer.writeList(member.files) { file, buffer in
                 file.segment.encode(into: &buffer)
                 buffer.writeInteger(file.checksum)
@@ -96,25 +105,32 @@ extension BackupManifest {
     }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        guard try buffer.decodeInteger(Self.versionField) == Self.version else { throw .invalid(Self.versionField) }
+        guard let version = Version(rawValue: try buffer.decodeInteger(Self.versionField)) else {
+            throw .invalid(Self.versionField)
+        }
         cluster = try ClusterDescription(decoding: &buffer)
         let member = try buffer.decodeNodeID("scope")
         scope = member == .zero ? nil : member
-        members = try buffer.decodeList(limit: Membership.limit, "member count", Self.decodeMember)
+        members = try buffer.decodeList(limit: Membership.limit, "member count") {
+            (buffer: inout ByteBuffer) throws(DecodingFailure) in try Self.decodeMember(from: &buffer, in: version)
+        }
         try buffer.decodeEnd("manifest")
     }
 
-    private static func decodeMember(from buffer: inout ByteBuffer) throws(DecodingFailure) -> MemberCopy {
+    private static func decodeMember(
+        from buffer: inout ByteBuffer, in version: Version
+    ) throws(DecodingFailure) -> MemberCopy {
         let id = try buffer.decodeNodeID("member")
         let generation = try buffer.decodeGeneration()
         let isSound = try buffer.decodeBool("soundness")
+        let hasRegisters = version == .withRegisters ? try buffer.decodeBool("presence of registers") : false
         let files = try buffer.decodeList(limit: SealedSegment.countLimit, "file count") {
             (buffer: inout ByteBuffer) throws(DecodingFailure) in
             BackupFile(
                 member: id, segment: try SealedSegment(decoding: &buffer),
                 checksum: try buffer.decodeInteger("checksum"), isIntact: try buffer.decodeBool("intactness"))
         }
-        return MemberCopy(id: id, generation: generation, isSound: isSound, files: files)
+        return MemberCopy(id: id, generation: generation, isSound: isSound, files: files, hasRegisters: hasRegisters)
     }
 }
 

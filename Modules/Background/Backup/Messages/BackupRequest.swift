@@ -43,6 +43,9 @@ public struct BackupRequest: Equatable, Sendable {
     /// The number of entries at the end of a merge that the member is sent as a former owner which still holds them. It
     /// has to own the others, so that the sender does not count it as an owner by mistake.
     package var heldCount = 0
+    /// Whether the sender can read objects with a register. A member that has some takes a snapshot only then, because
+    /// an earlier release would label its files as a backup that earlier releases can restore.
+    package var readsRegisters = false
 
     /// Creates a request.
     public init(_ operation: Operation, to member: NodeID) {
@@ -58,6 +61,7 @@ extension BackupRequest {
     }
 
     private static let heldCountTag = ExtensionTag(rawValue: 1)
+    private static let readsRegistersTag = ExtensionTag(rawValue: 2)
 
     /// Writes the request. The module's page has the layout.
     public func encode(into buffer: inout ByteBuffer) {
@@ -87,6 +91,7 @@ extension BackupRequest {
             Self.encode(entries, into: &buffer)
         }
         if heldCount > 0 { buffer.writeExtension(Self.heldCountTag) { $0.writeVarint(UInt64(heldCount)) } }
+        if readsRegisters { buffer.writeExtension(Self.readsRegistersTag) { _ in } }
     }
 
     /// Decodes a request that fills the buffer; keys and values are slices of it.
@@ -115,12 +120,13 @@ extension BackupRequest {
         case .quarantine: operation = .quarantine(try Self.decodeEntries(from: &buffer))
         case nil: throw .invalid("backup request")
         }
-        var count = 0
+        var (count, readsRegisters) = (0, false)
         try buffer.decodeExtensions("backup request") { (tag, field) throws(DecodingFailure) in
+            if tag == Self.readsRegistersTag { readsRegisters = true }
             guard tag == Self.heldCountTag else { return }
             count = try field.decodeCount(limit: HandoffLimits.batchEntries, "count of held entries")
         }
-        heldCount = count
+        (heldCount, self.readsRegisters) = (count, readsRegisters)
     }
 
     private static func encode(_ entries: [TransferEntry], into buffer: inout ByteBuffer) {

@@ -38,6 +38,7 @@ public enum BackupResponse: Equatable, Sendable {
 
 extension BackupResponse {
     private static let reasonByteLimit = 16 << 10
+    private static let registersTag = ExtensionTag(rawValue: 1)
 
     private enum Tag: UInt8 {
         case cluster = 1
@@ -53,6 +54,7 @@ extension BackupResponse {
         case .snapshot(let snapshot):
             buffer.writeInteger(Tag.snapshot.rawValue)
             snapshot.encode(into: &buffer)
+            if snapshot.hasRegisters { buffer.writeExtension(Self.registersTag) { _ in } }
         case .bytes(let bytes):
             buffer.writeInteger(Tag.bytes.rawValue)
             buffer.writePrefixed(bytes)
@@ -94,6 +96,10 @@ extension BackupResponse {
         case .failed: self = .failed(try buffer.decodePrefixedString(limit: Self.reasonByteLimit, "reason"))
         case nil: throw .invalid("backup response")
         }
-        try buffer.decodeExtensions("backup response")
+        try buffer.decodeExtensions("backup response") { (tag, _) throws(DecodingFailure) in
+            guard tag == Self.registersTag, case .snapshot(var snapshot) = self else { return }
+            snapshot.hasRegisters = true
+            self = .snapshot(snapshot)
+        }
     }
 }

@@ -10,6 +10,8 @@ public struct StoreSnapshot: Equatable, Sendable {
     public var isSound: Bool
     /// The segments, oldest first.
     public var segments: [SealedSegment]
+    /// Whether the segments may have objects with a register.
+    package var hasRegisters = false
 
     /// The size of the segments in bytes.
     public var byteCount: Int { segments.reduce(0) { $0 + $1.byteCount } }

@@ -67,7 +67,12 @@ package struct BackupDesk: Sendable {
         case .describe:
             preconditionFailure("a description does not read the disk")
         case .snapshot(let id, let action):
-            return .respond(snapshots.perform(action, on: id, at: now))
+            let response = snapshots.perform(action, on: id, at: now)
+            guard case .snapshot(let snapshot) = response, snapshot.hasRegisters, !request.readsRegisters else {
+                return .respond(response)
+            }
+            _ = snapshots.perform(.release, on: id, at: now)
+            return .respond(.failed("it has data of atomic operations, so the backup needs a later toystore"))
         case .contexts(let keys):
             return .respond(reader.contexts(of: keys, in: tokenSpace))
         case .merge(let entries, let generation):

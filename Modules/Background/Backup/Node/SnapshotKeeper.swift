@@ -91,7 +91,11 @@ public final class SnapshotKeeper: Sendable {
                 slots[slot] = Kept(id: id, segments: segments, deadline: deadline)
                 hasSnapshots.store(true, ordering: .relaxed)
                 let isSound = wasComplete && reader.damagedRecords == 0
-                return .snapshot(StoreSnapshot(generation: generation, isSound: isSound, segments: segments))
+                // After the snapshot: the store sets this flag before it writes its first register.
+                let hasRegisters = reader.hasRegisters
+                return .snapshot(
+                    StoreSnapshot(
+                        generation: generation, isSound: isSound, segments: segments, hasRegisters: hasRegisters))
             } catch {
                 Self.clear(path, on: fileSystem)
                 return .failed(Self.reason(for: error))

@@ -1,0 +1,77 @@
+import Causality
+import ReplicaHandoff
+import Ring
+import StateMachines
+import Storage
+import Testing
+import VirtualDisk
+
+@testable import Backup
+
+@Suite struct RegisterBackupTests {
+    private let cluster: TestCluster
+    private let key = ByteBuffer(string: "counter")
+
+    init() throws {
+        cluster = try TestCluster()
+        try cluster.write("counter", "1")
+    }
+
+    /// Gives a member a vote that hides the plain value.
+    private func voteForTwo(at member: TestMember) throws {
+        let ballot = Ballot(generation: .first, round: 1, bootID: 1, attempt: 1)
+        var copy = try #require(try member.store.reader.read(token: member.token(key), key: key))
+        var (next, vote) = (copy, Vote())
+        next.write(
+            .value(ByteBuffer(string: "2"), contentType: ""), timestamp: .zero, seeing: .everythingHere,
+            as: ActorID(node: NodeID(high: 9, low: 9), epoch: 1))
+        vote.advance(to: next)
+        vote.position = Vote.Position(ballot)
+        copy.merge(Object(promising: ballot))
+        copy.cast(vote)
+        try member.apply([.merge(token: member.token(key), key: key, object: copy)])
+    }
+
+    private func version(of manifest: BackupManifest) -> UInt8? {
+        var bytes = ByteBuffer()
+        manifest.encode(into: &bytes)
+        return bytes.readInteger()
+    }
+
+    @Test func `only a backup with registers has version 2, and its reader returns the visible values`() throws {
+        let directory = try BackupDirectory()
+        #expect(version(of: try cluster.backUp(into: directory).0) == 1)
+        try voteForTwo(at: cluster.members[1])
+        let manifest = try cluster.backUp(into: directory).0
+        #expect(version(of: manifest) == 2)
+        #expect(try directory.manifest() == manifest)
+        #expect(try directory.values() == ["counter": ["2"]])
+        #expect(try directory.entries().map(\.object.hasRegister) == [false])
+    }
+
+    @Test func `a member with registers takes a snapshot only for a sender that reads them`() throws {
+        let member = cluster.members[0]
+        let desk = BackupDesk(
+            of: member.store.reader, in: "data", on: member.disk, limits: RestoreLimits(valueBytes: 100))
+        /// Passes a request and its response through their encodings.
+        func serve(_ request: BackupRequest) throws -> BackupResponse? {
+            var (question, answer) = (ByteBuffer(), ByteBuffer())
+            request.encode(into: &question)
+            let step = desk.read(for: try BackupRequest(decoding: &question), in: member.store.tokenSpace, at: .zero)
+            guard case .respond(let response) = step else { return nil }
+            response.encode(into: &answer)
+            return try BackupResponse(decoding: &answer)
+        }
+        func hasRegisters(_ request: BackupRequest) throws -> Bool? {
+            if case .snapshot(let snapshot) = try serve(request) { snapshot.hasRegisters } else { nil }
+        }
+        let session = BackupSession(
+            id: 7, of: cluster.description, into: try BackupDirectory(), scope: member.id, isPartial: false)
+        let earlier = BackupRequest(.snapshot(7, .take), to: member.id)
+        #expect(try hasRegisters(earlier) == false)
+        try voteForTwo(at: member)
+        #expect(try serve(earlier) == .failed("it has data of atomic operations, so the backup needs a later toystore"))
+        #expect(desk.snapshots.isEmpty)
+        #expect(try hasRegisters(session.requests[0]) == true)
+    }
+}
