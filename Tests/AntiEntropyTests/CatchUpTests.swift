@@ -151,6 +151,21 @@ private final class Starter {
         #expect(patient.isCaughtUp)
     }
 
+    @Test(arguments: [nil, .seconds(60)] as [Duration?])
+    func `a holder that is waited for longer than usual is overdue until it has answered`(patience: Duration?) throws {
+        let (patient, usual) = (try Starter(patience: patience), try Starter())
+        for node in [patient, usual] {
+            node.show(down: [1])
+            node.run(for: .milliseconds(9999))
+            #expect(node.machine.overdue == [])
+            node.run(for: .milliseconds(1))
+        }
+        #expect(patient.machine.overdue == [patient.owners.ids[1]] && usual.machine.overdue == [])
+        patient.show()
+        patient.run(for: .seconds(1))
+        #expect(patient.isCaughtUp && patient.machine.overdue == [])
+    }
+
     @Test func `a holder that is silent is left out after the same time as one that is down`() throws {
         let node = try Starter()
         node.silent = [1]

@@ -102,4 +102,25 @@ extension MetricsRecorder {
                 == AnsweredRequest(operation: .delete, interface: .rpc, outcome: .conflict, nanoseconds: 5, shard: 3))
         #expect(pending.finish(caller, with: .absent, at: .zero) == nil)
     }
+
+    @Test func `atomic operations are counted by their outcomes, and conditional plain writes are not`() {
+        let (recorder, key) = (MetricsRecorder(shards: 1, factory: nil), ByteBuffer(string: "key"))
+        var pending = PendingRequests(shard: 0)
+        func count(_ put: PutRequest, _ response: Response) -> [CountedEvent] {
+            let before = CountedEvent.allCases.map(recorder.count(of:))
+            pending.note(.request(.put(put), from: .client(1)), via: .http, at: .zero)
+            if let request = pending.finish(.client(1), with: response, at: .zero) { recorder.record(request) }
+            return CountedEvent.allCases.filter { recorder.count(of: $0) != before[$0.rawValue] }
+        }
+        let strict = PutRequest(key: key, atomic: AtomicOperation(.delete))
+        let yielding = PutRequest(key: key, atomic: AtomicOperation(.delete, fallback: .withoutVote))
+        let written = Response.written(dot: Dot(actor: ActorID(node: .zero, epoch: 1), counter: 1), object: nil)
+        #expect(count(strict, written) == [.atomicDone])
+        #expect(count(yielding, .failed(.preconditionFailed)) == [.atomicConditionFailed])
+        #expect(count(strict, .absent) == [.atomicConditionFailed])
+        #expect(count(yielding, .absent) == [.atomicFallback])
+        #expect(count(strict, .failed(.invalid("not a number"))) == [.atomicNotApplied])
+        #expect(count(strict, .failed(.storage("full", outcome: .unknown))) == [.atomicUnknown])
+        #expect(count(PutRequest(key: key, content: .tombstone, precondition: .absent), written) == [])
+    }
 }

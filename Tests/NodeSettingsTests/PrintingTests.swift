@@ -35,6 +35,7 @@ import Testing
                 compare-every: "1m"
                 scrub-every: "7d"
                 reap-every: "20s"
+                trust-disk-after: "10s"
                 read: quorum
                 write: quorum
                 hedging: "on"
@@ -87,6 +88,7 @@ import Testing
                 compare-every: "10s"
                 scrub-every: "1h"
                 reap-every: "5m"
+                trust-disk-after: never
                 read: one
                 write: 2
                 hedging: "off"

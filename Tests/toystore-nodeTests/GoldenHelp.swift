@@ -89,6 +89,9 @@ let goldenHelp = """
                               (default: 7d)
       --reap-every <duration> The time between two rounds in which the node frees the space of deleted
                               and expired keys. (default: 20s)
+      --trust-disk-after <duration|never>
+                              How long a node that has started waits for a member that is down, before
+                              it votes in atomic operations. (default: 10s)
 
     REQUESTS:
       --read <number|quorum|all|one>

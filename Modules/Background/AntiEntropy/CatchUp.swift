@@ -35,7 +35,11 @@ package struct CatchUp: Sendable {
         /// The time that timeouts and earlier pauses have taken since the last merge.
         var lostTime = Duration.zero
         var retryDelay = Duration.milliseconds(10)
+        var isOverdue = false
     }
+
+    /// The default patience. A holder for which the node waits longer is ``overdue``.
+    package static let standardPatience = Duration.seconds(10)
 
     /// The partitions for which this node's votes do not count yet.
     package private(set) var doubted: PartitionSet
@@ -58,6 +62,9 @@ package struct CatchUp: Sendable {
         self.patience = patience
         generator = SeededGenerator(seed: seed)
     }
+
+    /// The holders that have failed for longer than ``standardPatience``, and are still waited for.
+    package var overdue: [NodeID] { holders.filter { $0.isOverdue && !$0.wanted.isEmpty }.map(\.node) }
 
     /// Doubts all partitions again.
     package mutating func restart(at now: Instant, into effects: inout Effects<TransferEffect>) {
@@ -128,7 +135,7 @@ package struct CatchUp: Sendable {
         switch holder.phase {
         case .resting(_, let end):
             let retry = view?.isReachable(holder.node) == true ? end : .distantFuture
-            return min(retry, endOfPatience(with: holder))
+            return min(retry, endOfPatience(with: holder), overdueTime(of: holder))
         case .asking(_, let end):
             return end
         case .comparing(let comparison):
@@ -140,8 +147,11 @@ package struct CatchUp: Sendable {
     }
 
     private func endOfPatience(with holder: Holder) -> Instant {
-        guard let patience, case .resting(let since, _) = holder.phase else { return .distantFuture }
-        return since.advanced(by: max(patience - holder.lostTime, .zero))
+        patience.map(holder.time) ?? .distantFuture
+    }
+
+    private func overdueTime(of holder: Holder) -> Instant {
+        holder.isOverdue ? .distantFuture : holder.time(ofFailureFor: Self.standardPatience)
     }
 
     private mutating func advance(_ index: Int, at now: Instant, into effects: inout Effects<TransferEffect>) {
@@ -149,6 +159,8 @@ package struct CatchUp: Sendable {
         switch holders[index].phase {
         case .resting where endOfPatience(with: holders[index]) <= now:
             holders[index].note(merged: holders[index].wanted, at: now)
+        case .resting where overdueTime(of: holders[index]) <= now:
+            holders[index].isOverdue = true
         case .resting(let since, _):
             holders[index].lostTime += .nanoseconds(since.nanoseconds(to: now))
             let ticket = tickets.next()
@@ -225,9 +237,15 @@ extension CatchUp.Holder {
         }
     }
 
+    /// Returns when it will have failed for this long, if it rests.
+    fileprivate func time(ofFailureFor duration: Duration) -> Instant {
+        guard case .resting(let since, _) = phase else { return .distantFuture }
+        return since.advanced(by: max(duration - lostTime, .zero))
+    }
+
     fileprivate mutating func note(merged partitions: PartitionSet, at now: Instant) {
         merged.formUnion(partitions)
         wanted.subtract(partitions)
-        (phase, lostTime) = (.resting(since: now, until: now), .zero)
+        (phase, lostTime, isOverdue) = (.resting(since: now, until: now), .zero, false)
     }
 }

@@ -127,6 +127,10 @@ extension DaemonConfiguration: Configurable {
             Setting(
                 "reap-every", \.server.reapEvery, .duration(in: .seconds(1) ... .seconds(365 * 86_400)),
                 "The time between two rounds in which the node frees the space of deleted and expired keys."),
+            Setting(
+                "trust-disk-after", \.server.trustDiskAfter, .durationOrNever(in: .seconds(1) ... .seconds(86_400)),
+                "How long a node that has started waits for a member that is down, before it votes in atomic operations."
+            ),
         ]
     }
 

@@ -86,6 +86,17 @@ extension SettingFormat<Duration> {
     }
 }
 
+extension SettingFormat<Duration?> {
+    /// A duration within limits, or `never`.
+    static func durationOrNever(in limits: ClosedRange<Duration>) -> SettingFormat {
+        let duration = SettingFormat<Duration>.duration(in: limits)
+        return SettingFormat(
+            valueName: "duration|never", allowed: "never, or \(duration.allowed)", completion: .words(["never"]),
+            parse: { $0 == "never" ? .some(nil) : duration.parse($0).map { .some($0) } },
+            print: { $0.map(duration.print) ?? "never" })
+    }
+}
+
 extension SettingFormat<Bool> {
     /// `on` or `off`.
     public static let onOrOff = SettingFormat(

@@ -1,3 +1,5 @@
+import NodeCore
+
 /// Something that a ``MetricsRecorder`` counts. The ``MetricCatalogue`` has the name and the meaning of each.
 package enum CountedEvent: Int, CaseIterable, Sendable {
     // Requests and connections
@@ -5,6 +7,10 @@ package enum CountedEvent: Int, CaseIterable, Sendable {
     case httpSuccess, httpRedirection, httpClientError, httpServerError
     case httpConnectionRejected, rpcConnectionRejected, peerConnectionLost, malformedMessage
     case redisConnection, redisConnectionRejected, redisError, redisMalformed, redisOutOfMemory, redisTimeout
+
+    // Atomic operations
+    case atomicDone, atomicConditionFailed, atomicNotApplied, atomicUnknown, atomicFallback
+    case atomicAttempt, atomicConflict
 
     // Membership and gossip
     case memberJoined, memberSuspected, memberUnreachable, memberAlive, memberLeft, suspicionRefuted, datagramsBlocked
@@ -18,4 +24,17 @@ package enum CountedEvent: Int, CaseIterable, Sendable {
     case operationRejected, byteWritten, byteCopied, byteFreed, checkpoint
     case syncFailed, checkpointFailed, compactionFailed, metadataNotWritten
     case damagedFile, partitionRestored
+}
+
+extension CountedEvent {
+    init(_ outcome: AtomicOutcome) {
+        self =
+            switch outcome {
+            case .done: .atomicDone
+            case .conditionFailed: .atomicConditionFailed
+            case .notApplied: .atomicNotApplied
+            case .unknown: .atomicUnknown
+            case .fallback: .atomicFallback
+            }
+    }
 }

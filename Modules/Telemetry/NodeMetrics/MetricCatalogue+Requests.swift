@@ -39,6 +39,27 @@ extension MetricCatalogue {
             of: .viewDisagreement),
     ]
 
+    static let atomicOperations: [Metric] = [
+        .counter(
+            "toystore_atomic_operations_total", "Atomic operations that this node has answered for its own clients.",
+            by: "outcome",
+            [
+                ("done", .atomicDone), ("condition_failed", .atomicConditionFailed), ("not_applied", .atomicNotApplied),
+                ("unknown", .atomicUnknown), ("fallback", .atomicFallback),
+            ]),
+        .counter(
+            "toystore_atomic_attempts_total", "Attempts of this node to get a batch of operations on one key chosen.",
+            of: .atomicAttempt),
+        .counter(
+            "toystore_atomic_conflicts_total",
+            "Attempts that follow a failed one: another node wrote the key, or too few replicas voted.",
+            of: .atomicConflict),
+        .gauge(
+            "toystore_catching_up_partitions",
+            "Partitions in which this node does not vote until it has merged the copies of the other holders."
+        ) { $0.catchingUpPartitions },
+    ]
+
     static let connections: [Metric] = [
         .gauge("toystore_client_connections", "Connected clients, over all interfaces.") { $0.runtime.clients.count },
         .gauge("toystore_client_connections_limit", "The maximum number of connected clients.") {

@@ -3,9 +3,10 @@
 public enum MetricCatalogue {
     /// The metrics by subject.
     public static let sections: [(title: String, metrics: [Metric])] = [
-        ("Requests", requests), ("Connections", connections), ("Node and membership", membership), ("Gossip", gossip),
-        ("Hints and transfers", transfers), ("Repair", repair), ("Reaping and quarantine", reaping),
-        ("Storage", storage), ("Damage", damage), ("Process", process),
+        ("Requests", requests), ("Atomic operations", atomicOperations), ("Connections", connections),
+        ("Node and membership", membership), ("Gossip", gossip), ("Hints and transfers", transfers),
+        ("Repair", repair), ("Reaping and quarantine", reaping), ("Storage", storage), ("Damage", damage),
+        ("Process", process),
     ]
 
     /// All metrics, in the order of the sections.

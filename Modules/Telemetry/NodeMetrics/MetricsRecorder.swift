@@ -40,6 +40,7 @@ package final class MetricsRecorder: Sendable {
             .index
         requests.record(nanoseconds: request.nanoseconds, in: index, thread: request.shard)
         forwarder?.requestTimers[index].recordNanoseconds(request.nanoseconds)
+        if let outcome = request.atomicOutcome { count(CountedEvent(outcome)) }
     }
 
     /// Records the duration of a commit of the store.

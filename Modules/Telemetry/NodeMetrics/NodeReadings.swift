@@ -56,6 +56,7 @@ package struct NodeReadings: Sendable {
     let partitionCount: Int
     let ownedPartitions: Int
     let underReplicatedPartitions: Int
+    let catchingUpPartitions: Int
     let hasQuorum: Bool
     let memberCounts: [MemberState: Int]
     let unreachableCount: Int
@@ -88,6 +89,7 @@ package struct NodeReadings: Sendable {
             let copies = replicas.indices.count { replicas.holds(at: $0) && view.isReachable(replicas[$0]) }
             return copies < replicas.ownerCount
         }
+        catchingUpPartitions = control.catchingUpCount
         hasQuorum = view.hasQuorum
         memberCounts = membership.records.reduce(into: [:]) { $0[$1.effectiveState, default: 0] += 1 }
 

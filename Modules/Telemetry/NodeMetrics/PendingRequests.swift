@@ -10,6 +10,8 @@ package struct PendingRequests {
     private struct Entry {
         let operation: AnsweredRequest.Operation
         let interface: ClientInterface
+        /// That of an atomic operation; `nil` for other requests.
+        var fallback: AtomicOperation.Fallback?
         let began: Instant
     }
 
@@ -50,8 +52,16 @@ package struct PendingRequests {
     /// Remembers an event if it is a client's request.
     @inlinable @inline(__always)
     package mutating func note(_ event: ShardEvent, via interface: ClientInterface, at now: Instant) {
-        guard let (operation, caller) = event.clientOperation else { return }
+        guard let (operation, caller, isConditional) = event.clientOperation else { return }
         note(operation, of: caller, via: interface, at: now)
+        if isConditional { markIfAtomic(event) }
+    }
+
+    /// Marks the entry of an atomic operation. Each has a precondition, so other requests rarely pay for this.
+    @usableFromInline
+    mutating func markIfAtomic(_ event: ShardEvent) {
+        guard case .request(.put(let put), let caller) = event else { return }
+        entries[Key(caller: caller)]?.fallback = put.atomic?.fallback
     }
 
     @usableFromInline
@@ -65,9 +75,11 @@ package struct PendingRequests {
     /// at once, this returns `nil` for all but the first response.
     package mutating func finish(_ caller: Caller, with response: Response, at now: Instant) -> AnsweredRequest? {
         entries.removeValue(forKey: Key(caller: caller)).map { entry in
-            AnsweredRequest(
+            var request = AnsweredRequest(
                 operation: entry.operation, interface: entry.interface, outcome: .init(response),
                 nanoseconds: entry.began.nanoseconds(to: now), shard: shard)
+            request.atomicOutcome = entry.fallback.map { AtomicOutcome(response, hasFallback: $0 != .never) }
+            return request
         }
     }
 }
@@ -76,7 +88,8 @@ extension ShardEvent {
     /// The operation and the caller, if this is a client's request. They hold no references, so the compiler does not
     /// copy the event to keep them alive. That copy would take longer than all other work for a request's metrics.
     @inlinable @inline(__always)
-    var clientOperation: (AnsweredRequest.Operation, Caller)? {
-        if case .request(let request, let caller) = self { (.init(request), caller) } else { nil }
+    var clientOperation: (AnsweredRequest.Operation, Caller, isConditional: Bool)? {
+        guard case .request(let request, let caller) = self else { return nil }
+        return (.init(request), caller, request.isConditional)
     }
 }

@@ -73,4 +73,6 @@ package enum AtomicEffect: Sendable {
     case store(RegisterTask)
     /// Call ``ControlPlane/storeHasForgotten(_:at:into:)``.
     case storeHasForgotten(UInt64)
+    /// Count an attempt to get a batch chosen.
+    case countAttempt(isRetry: Bool)
 }

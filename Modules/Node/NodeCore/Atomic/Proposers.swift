@@ -185,6 +185,7 @@ struct Proposers {
             return prepare(proposer, slot, &context)
         }
         proposer.leadEnd = lead.end
+        context.effects.append(.countAttempt(isRetry: false))
         let generation = context.view.generation
         beginRound(proposer, slot, &context) { round in
             proposer.coordination.propose(proposer.entries, after: lead.position, in: round, generation: generation)
@@ -194,6 +195,7 @@ struct Proposers {
     private mutating func prepare(_ proposer: KeyProposer, _ slot: SlotID, _ context: inout Context) {
         if proposer.coordination.round != nil { proposer.failures += 1 }
         attemptCount += 1
+        context.effects.append(.countAttempt(isRetry: proposer.failures > 0))
         proposer.leadEnd = context.now.advanced(byNanoseconds: Leads.duration)
         let (bootID, attempt, generation) = (configuration.bootID, attemptCount, context.view.generation)
         beginRound(proposer, slot, &context) { round in

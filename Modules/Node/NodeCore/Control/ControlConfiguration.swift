@@ -41,7 +41,7 @@ public struct ControlConfiguration: Sendable {
     /// How long a member may be absent before this node removes it, if that is safe; `nil` to leave that to operators.
     public var evictAfter: Duration?
     /// How long a node that catches up waits for a holder that fails, before it trusts its own disk; `nil` for ever.
-    package var trustDiskAfter: Duration? = .seconds(10)
+    package var trustDiskAfter: Duration? = CatchUp.standardPatience
 
     /// Creates the standard configuration of a cluster.
     public init(cluster: String, ring: RingConfiguration) {

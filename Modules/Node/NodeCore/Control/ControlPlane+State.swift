@@ -1,3 +1,4 @@
+import AntiEntropy
 public import Causality
 public import Gossip
 public import ReplicaHandoff
@@ -120,9 +121,14 @@ extension ControlPlane {
     package func problems(
         of reader: ObjectReader, acceptsWrites: Bool, failure: StorageFailure?, isDiskHanging: Bool = false
     ) -> [HealthProblem] {
-        NodeProblems(condition: condition, isReapingStalled: background.reaping.watch.isStalled)
-            .all(of: reader, acceptsWrites: acceptsWrites, failure: failure, isDiskHanging: isDiskHanging)
+        nodeProblems.all(of: reader, acceptsWrites: acceptsWrites, failure: failure, isDiskHanging: isDiskHanging)
     }
+
+    /// The one of these problems that no observation reports: a holder keeps this node from catching up.
+    package var catchUpProblem: HealthProblem? { nodeProblems.catchUp }
+
+    /// The number of partitions in which this node does not vote, because it is catching up.
+    package var catchingUpCount: Int { view.hasAtomicOperations ? background.machines.catchUp.doubted.count : 0 }
 
     /// Returns the cluster as this node sees it, with the statistics of the members that have answered.
     ///
@@ -136,6 +142,10 @@ extension ControlPlane {
     var condition: NodeCondition {
         NodeCondition(
             cluster: cluster, handoff: background.handoff, departure: departure, awaitedHolders: notices.awaitedHolders)
+    }
+
+    private var nodeProblems: NodeProblems {
+        NodeProblems(condition: condition, isReapingStalled: background.reaping.watch.isStalled)
     }
 
     private var report: ClusterReport {

@@ -87,6 +87,8 @@ public struct AnsweredRequest: Hashable, Sendable {
     public let nanoseconds: Int64
     /// The index of that shard.
     public let shard: Int
+    /// How the request has ended if it was an atomic operation.
+    package var atomicOutcome: AtomicOutcome?
 
     /// Creates the report from its parts.
     public init(operation: Operation, interface: ClientInterface, outcome: Outcome, nanoseconds: Int64, shard: Int) {
@@ -95,5 +97,14 @@ public struct AnsweredRequest: Hashable, Sendable {
         self.outcome = outcome
         self.nanoseconds = nanoseconds
         self.shard = shard
+    }
+}
+
+extension Request {
+    /// Whether it is a write with a precondition.
+    @inlinable
+    package var isConditional: Bool {
+        guard case .put(let put) = self else { return false }
+        return if case .none = put.precondition { false } else { true }
     }
 }

@@ -1,3 +1,4 @@
+import AntiEntropy
 import Reaping
 import ReplicaHandoff
 import Ring
@@ -24,10 +25,20 @@ struct NodeProblems {
         if cluster.isInRing {
             problems += [
                 storage(of: name, failure, isHanging: isDiskHanging), damage(at: name, reader), reach(of: name),
-                service(of: name, acceptsWrites: acceptsWrites), reaping(at: name, reader),
+                service(of: name, acceptsWrites: acceptsWrites), catchUp, reaping(at: name, reader),
             ]
         }
         return problems.compactMap(\.self)
+    }
+
+    /// For whom this node waits unusually long before it votes, and what that stops.
+    var catchUp: HealthProblem? {
+        let overdue = machines.catchUp.overdue
+        guard !overdue.isEmpty, let name = cluster.ownRecord?.name else { return nil }
+        return HealthProblem(
+            .stuck,
+            "\(name) waits for the copies of \(names(of: overdue)) because of --trust-disk-after, and meanwhile neither "
+                + "votes in atomic operations nor sends their partitions to new owners: start or remove what is down")
     }
 
     private var split: HealthProblem? {

@@ -27,7 +27,7 @@ extension SingleThreadedNode {
                 .ask(question(.consensus, call.rawValue) { exchange.encode(into: &$0) }, of: node, lane: index))
         case .answer(let reply, .connection(let connection, let requestID)):
             answer(.consensus, .reply, requestID, over: connection, into: &effects) { reply.encode(into: &$0) }
-        case .answer(_, .client):
+        case .answer(_, .client), .countAttempt:
             break
         case .store(let task):
             store(task, ofShard: index)

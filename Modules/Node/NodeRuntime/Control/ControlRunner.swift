@@ -47,6 +47,7 @@ final class ControlRunner: @unchecked Sendable {
     var pushPullClient: PushPullClient?
     private var servingCallbacks: [@Sendable () -> Void] = []
     private var isStopped = false
+    private var loggedCatchUpProblem: HealthProblem?
     /// Whether the store coordinates writes. This is set only after the store was told to.
     var acceptsWrites = false
 
@@ -200,6 +201,9 @@ final class ControlRunner: @unchecked Sendable {
         // Later, because a callback may pass further events.
         if !servingCallbacks.isEmpty, isServing { eventLoop.execute { self.notifyIfServing() } }
         storage.time.update(from: machine.clock)
+        let problem = machine.catchUpProblem
+        if problem != loggedCatchUpProblem { observers.log?.note(catchUp: problem) }
+        loggedCatchUpProblem = problem
         peers?.flush()
         let deadline = machine.nextDeadline.orEarlier(calls.nextDeadline)
         timer.arm(at: deadline, now: Clock.now(), on: eventLoop) { self.expire() }

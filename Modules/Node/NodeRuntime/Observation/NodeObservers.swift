@@ -52,6 +52,11 @@ public struct NodeObservers: Sendable {
         observe(.node(observation))
     }
 
+    /// Counts an event that is not an observation, and so does not reach the subscribers.
+    func count(_ event: CountedEvent) {
+        metrics?.count(event)
+    }
+
     /// The observer for listeners and connections.
     var rpc: RPCObserver {
         { observe(.rpc($0)) }

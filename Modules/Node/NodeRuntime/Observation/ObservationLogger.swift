@@ -21,6 +21,12 @@ struct ObservationLogger: Sendable {
         }
     }
 
+    /// Logs that the node waits for other holders before it votes, or that it no longer does.
+    func note(catchUp problem: HealthProblem?) {
+        guard let problem else { return logger.notice("this node no longer waits for the copies of other members") }
+        logger.warning("\(problem.message)")
+    }
+
     private func note(_ observation: NodeObservation) {
         switch observation {
         case .shard: break

@@ -1,6 +1,7 @@
 import Consensus
 import NIOCore
 import NodeCore
+import NodeMetrics
 import RPC
 import StateMachines
 import WireFormat
@@ -75,6 +76,9 @@ extension ShardRunner: RegisterClient {
                 atomics.tasks.append(task)
             case .storeHasForgotten(let count):
                 atomics.control?.storeHasForgotten(count)
+            case .countAttempt(let isRetry):
+                observers.count(.atomicAttempt)
+                if isRetry { observers.count(.atomicConflict) }
             }
         }
     }

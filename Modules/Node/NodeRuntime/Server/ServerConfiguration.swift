@@ -111,6 +111,9 @@ public struct ServerConfiguration: Sendable {
     public var scrubEvery = RepairConfiguration.standardScrubPeriod
     /// The time between two rounds in which the node reaps tombstones. Less than a second counts as one.
     public var reapEvery = ReapConfiguration.standardPeriod
+    /// How long the node waits after its start for a holder that fails, before its own copies count for atomic
+    /// operations; `nil` to wait until that holder is back or removed.
+    package var trustDiskAfter: Duration? = CatchUp.standardPatience
     /// Which requests are traced, and with which tracer.
     public var tracing = TracingConfiguration()
     /// The number of event loops, each of which has a request shard, 1 to 64. If it is `nil`, there is one for each
@@ -158,6 +161,7 @@ extension ServerConfiguration {
     func control(in ring: RingConfiguration) -> ControlConfiguration {
         var control = ControlConfiguration(cluster: cluster, ring: ring)
         control.evictAfter = evictAfter
+        control.trustDiskAfter = trustDiskAfter
         control.listing.read = read
         control.listing.timeout = timeout
         control.repair.period = max(compareEvery, .seconds(1))
