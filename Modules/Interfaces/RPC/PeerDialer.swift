@@ -13,6 +13,9 @@ public struct PeerDialer: Sendable {
     /// Called on the event loop of each new channel before anything else is in its pipeline, which is the place to add
     /// TLS.
     public var prepareChannel: @Sendable (any Channel) throws -> Void
+    /// Returns why a node that has accepted a connection with these features is rejected, or `nil` to admit it. Called
+    /// on any event loop.
+    package var admit: (@Sendable (ProtocolFeatures) -> HandshakeRefusal?)?
 
     /// Creates a dialer that introduces itself with `hello`.
     public init(

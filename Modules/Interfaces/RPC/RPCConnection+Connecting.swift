@@ -16,6 +16,7 @@ extension RPCConnection {
         let connection = RPCConnection(
             .initiator(dialer.hello, expecting: nodeID), eventLoop: eventLoop, delegate: delegate,
             configuration: dialer.configuration, observer: dialer.observer)
+        connection.admitAcceptor = dialer.admit
         guard (1...65_535).contains(endpoint.port) else {
             connection.channelClosed(.transport("cannot connect to \(endpoint): the port must be 1 to 65535"))
             return connection

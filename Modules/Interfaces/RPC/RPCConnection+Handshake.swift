@@ -75,6 +75,7 @@ extension RPCConnection {
                 abort(.wrongNode(nodeID))
                 return
             }
+            if let refusal = admitAcceptor?(features) { return abort(.refusedHere(refusal)) }
             open(
                 to: RemoteEnd(
                     role: .peer, nodeID: nodeID, version: version, features: features,

@@ -37,6 +37,8 @@ public final class RPCConnection {
     /// The largest frame that this end may send: the limit for a client is lower than for a node.
     private let sentLengthLimit: Int
     let observer: RPCObserver?
+    /// See ``PeerDialer/admit``.
+    var admitAcceptor: (@Sendable (ProtocolFeatures) -> HandshakeRefusal?)?
     var phase = Phase.connecting
     var closeReason: ConnectionCloseReason?
     var delegate: (any RPCConnectionDelegate)?

@@ -24,6 +24,9 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     public static let inquiry = ProtocolFeatures(rawValue: 1)
     /// This end reads extension fields after messages (`ExtensionTag`), and skips unknown ones.
     public static let extensions = ProtocolFeatures(rawValue: 2)
+    /// This end is a node that reads objects with a register: the capability `atomicOperations`, before any record of
+    /// the node is known.
+    package static let registers = ProtocolFeatures(rawValue: 4)
 }
 
 /// The first frame on a connection, in which the initiator introduces itself.

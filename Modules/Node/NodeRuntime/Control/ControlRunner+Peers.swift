@@ -39,6 +39,25 @@ extension ControlRunner {
         }
     }
 
+    /// Exchanges memberships with a node that cannot read registers, unless a member has some. This node's own store
+    /// may have none of those keys, so it asks. If one has, the exchange times out, and the next handshake is rejected.
+    func handle(exchangeOfEarlierRelease frame: Frame, of node: NodeID, over connection: UInt32) {
+        eventLoop.execute {
+            let view = self.machine.view
+            let mayHaveRegisters = view.ring.members.allSatisfy { $0.supports(.atomicOperations) }
+            let asked = view.ring.members.filter { mayHaveRegisters && view.isReachable($0.id) }
+            let surveys = CountdownLatch(asked.count) {
+                if !self.releases.knowsOfRegisters { self.handle(question: frame, of: node, over: connection) }
+            }
+            for member in asked {
+                self.ask(member.id, .survey(since: .max)) { report in
+                    if case .surveyed(let survey) = report, survey.hasRegisters { self.releases.noteRegisters() }
+                    surveys.countDown()
+                }
+            }
+        }
+    }
+
     func ask(_ question: ControlRequest, of node: NodeID, for purpose: ControlCalls.Purpose) {
         guard let number = calls.begin(purpose, to: node, at: Clock.now()) else {
             apply(ControlCalls.failure(of: purpose, to: node))

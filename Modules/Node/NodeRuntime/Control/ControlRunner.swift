@@ -22,6 +22,7 @@ final class ControlRunner: @unchecked Sendable {
     let storage: StorageRunner
     let observers: NodeObservers
     let metrics: MetricsRecorder
+    let releases: ReleaseGuard
     /// The latest view, for any thread. It changes before any shard gets the new one.
     let publishedView: Mutex<ClusterView>
 
@@ -61,6 +62,7 @@ final class ControlRunner: @unchecked Sendable {
         self.storage = storage
         self.observers = observers
         self.metrics = metrics
+        releases = ReleaseGuard(of: storage.reader)
     }
 
     // MARK: - From any thread

@@ -24,11 +24,14 @@ final class ConnectionRouter: Sendable {
 
     /// Returns why a connection is rejected, or `nil` to admit it.
     func refusal(of hello: Hello) -> HandshakeRefusal? {
-        guard runningNode.withLock({ $0 == nil }), !hello.features.contains(.inquiry) else { return nil }
+        if let releases = runningNode.withLock({ $0?.control.releases }) {
+            return hello.role == .peer ? releases.refusal(ofNodeWith: hello.features) : nil
+        }
+        guard !hello.features.contains(.inquiry) else { return nil }
         return .other("it is starting, and does not take part in its cluster yet")
     }
 
-    /// Admits all connections from now on, and passes them to these parts of the node.
+    /// Passes the connections from now on to these parts of the node.
     func start(shards: [ShardRunner], control: ControlRunner, service: RPCService, observers: NodeObservers) {
         runningNode.withLock {
             $0 = RunningNode(shards: shards, control: control, service: service, observers: observers)

@@ -30,6 +30,7 @@ final class InboundConnection: RPCConnectionDelegate {
     /// Whether the remote end is a node.
     let isPeer: Bool
     private let readsExtensions: Bool
+    private let readsRegisters: Bool
     private let node: NodeID
 
     init(
@@ -43,6 +44,7 @@ final class InboundConnection: RPCConnectionDelegate {
         self.observers = observers
         isPeer = connection.remote?.role == .peer
         readsExtensions = connection.remote?.readsExtensions ?? false
+        readsRegisters = connection.remote?.features.contains(.registers) ?? false
         node = connection.remote?.nodeID ?? .zero
     }
 
@@ -139,6 +141,8 @@ final class InboundConnection: RPCConnectionDelegate {
             if case .request(let request, _) = event, !admit(ClientOperation(request), of: frame) { return }
             shard.tracing?.begin(event, with: trace)
             shard.handle(event, via: frame.kind == .request ? .rpc : nil)
+        case .control where frame.kind == .exchange && !readsRegisters:
+            control.handle(exchangeOfEarlierRelease: frame, of: node, over: id)
         case .control:
             // Of these requests, a client may only send that for statistics.
             guard isPeer || admit(ClientOperation(.status), of: frame) else { return }

@@ -106,7 +106,7 @@ extension NodeServer {
             let host = own.advertised
             nameWatch = Task { await own.watch(reportingTo: observers) }
             let inquiries = InquiryClient(
-                as: try makeHello(for: node, configuration, features: [.inquiry, .extensions]), with: dialer,
+                as: try makeHello(for: node, configuration, features: .inquiry), with: dialer,
                 on: group.next())
             let runner = NodeStartRunner(
                 node: node, directory: directory, contents: contents, configuration: configuration,
@@ -162,6 +162,8 @@ extension NodeServer {
         let view = machine.view
         let control = ControlRunner(
             machine: machine, eventLoop: loops[0], storage: storage, observers: observers, metrics: metrics)
+        var dialer = dialer
+        dialer.admit = { [releases = control.releases] in releases.refusal(ofNodeWith: $0) }
 
         var shardConfiguration = ShardConfiguration()
         shardConfiguration.read = configuration.read
@@ -225,10 +227,12 @@ extension NodeServer {
     }
 
     private static func makeHello(
-        for node: NodeID, _ configuration: ServerConfiguration, features: ProtocolFeatures = .extensions
+        for node: NodeID, _ configuration: ServerConfiguration, features: ProtocolFeatures = []
     ) throws(StartFailure) -> Hello {
         do throws(DecodingFailure) {
-            return try Hello(role: .peer, nodeID: node, clusterName: configuration.cluster, features: features)
+            return try Hello(
+                role: .peer, nodeID: node, clusterName: configuration.cluster,
+                features: features.union([.extensions, .registers]))
         } catch {
             throw .configuration("the cluster's name must have 1 to 64 bytes: \(error)")
         }
