@@ -65,3 +65,30 @@ for release in "$root"/Tests/EarlierReleases/*/export.jsonl; do
     stop "$first"
     echo "the data directories, hints, backup and export of ${release##*/} are read whole"
 done
+
+# Objects of format 2, the flag in the identity, and a manifest of version 2.
+data=$(mktemp -d -p "$folder")
+tar -xzf "$root/Tests/EarlierReleases/registers.tar.gz" -C "$data" || exit 1
+prints() {
+    run "${@:2}"
+    grep -qE "$1" "$folder/out" || fail "$subject: ${*:2} does not print $1" "$folder/out"
+}
+# goes_on NUMBER: checks that the lock is held, and that the counter reaches this number next.
+goes_on() {
+    prints '^holder$' get lock
+    prints "^$1\$" increment counter
+    prints ': deleted$' explain released
+}
+subject=registers/killed
+for number in 4 5; do
+    open killed
+    prints '^killed .* yes ' explain lock
+    goes_on "$number"
+    stop "$pid"
+done
+subject=registers/backup
+open restored
+run restore "$data/backup"
+goes_on 4
+stop "$pid"
+echo "a data directory and a backup with registers are read whole"

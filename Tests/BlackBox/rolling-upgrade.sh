@@ -2,7 +2,7 @@
 # runs: release
 # Three nodes of the last release are upgraded one after another, while clients put, delete and get at all of them. No
 # acknowledged write is lost, nothing that was replaced comes back, and each release's command line works with the
-# other's nodes.
+# other's nodes. Atomic operations begin with the last upgrade, and from then on keep the old release out.
 #
 # The release is built from the history of the repository, which takes minutes. OLD_PROGRAMS can name a folder that
 # already has its toystore-node and toystore.
@@ -49,6 +49,13 @@ serves() {
     done
 }
 
+# refuses PATTERN COMMAND…: checks that a command fails, and says why.
+refuses() {
+    if "${@:2}" >"$folder/out" 2>&1 </dev/null || ! grep -qE "$1" "$folder/out"; then
+        fail "${*:2} is not refused with \"$1\"" "$folder/out"
+    fi
+}
+
 serves 1 2 3
 node_program=$new/toystore-node
 for index in 1 2 3; do
@@ -65,6 +72,7 @@ for index in 1 2 3; do
     for programs in "$old" "$new"; do
         for port in "${ports[@]}"; do eventually "$programs/toystore" status --check --node "127.0.0.1:$port"; done
     done
+    ((index == 3)) || refuses 'n3 runs? .* upgrade (it|them) first' "$new/toystore" increment counter
 done
 
 kill -TERM "$load"
@@ -72,3 +80,45 @@ ends "$load" 300
 ((status == 0)) || fail "a client has seen a wrong result" "$folder/load.log"
 eventually "$new/toystore" repair --now --check
 echo "a rolling upgrade from $release: $(tail -n 1 "$folder/load.log")"
+
+# Without registers, the old release still joins, and reads the new one's backups.
+eventually "$new/toystore" backup "$folder/backup"
+eventually "$old/toystore" backup "$folder/backup" --verify
+new_port
+ports[4]=$port
+node_program=$old/toystore-node restart 4 --seed "$TOYSTORE_NODE"
+says n4 '^ready ' 120
+settle
+stop_node 4
+restart 4
+says n4 '^ready ' 60
+settle
+
+# n4 misses the first register, so its store allows a downgrade.
+for key in counter{1..100}; do "$new/toystore" locate "$key" | grep -q ' 1 n4 ' && break; done
+eventually "$new/toystore" put "$key" 1 --w all
+stop_node 4
+eventually "$new/toystore" increment "$key"
+for number in {1..20}; do eventually "$new/toystore" increment "other$number"; done
+reason='the cluster has used atomic operations'
+node_program=$old/toystore-node restart 4
+says n4 "$reason" 60
+says n1 "$reason" 90
+[[ $("$new/toystore" increment "$key") == 3 ]] || fail "a downgraded member stops increments" "$folder/n1.log"
+stop_node 4
+restart 4
+says n4 '^ready ' 60
+eventually "$new/toystore" repair --now --check
+[[ $("$old/toystore" get "$key" --r all) == 3 ]] || fail "a downgrade has changed a counter" "$folder/n4.log"
+eventually "$old/toystore" explain "$key"
+
+new_port
+node_program=$old/toystore-node start n5 --port "$port" --data-dir "$folder/n5" --seed "$TOYSTORE_NODE"
+says n5 "$reason" 60
+kill_now "$pid"
+refuses 'the backup needs a later toystore' "$old/toystore" backup "$folder/backup"
+eventually "$new/toystore" backup "$folder/backup"
+refuses 'a later release of toystore has written the backup' "$old/toystore" restore "$folder/backup"
+stop_node 1
+refuses 'identity has invalid content' timeout 60 "$old/toystore-node" --port "${ports[1]}" --data-dir "$folder/n1"
+echo "once the cluster has registers, $release cannot join it, return to it, or read its backups"
