@@ -13,6 +13,7 @@ import redis
 
 ports = [int(port) for port in sys.argv[2:]]
 clients = [redis.Redis("127.0.0.1", port, socket_timeout=60) for port in ports]
+http = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def expect(actual: object, expected: object, what: str) -> None:
@@ -56,7 +57,6 @@ def races() -> None:
 
 def doomed_keys() -> list[str]:
     """Returns two keys that n3 and n4 both own."""
-    http = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
     def is_doomed(key: str) -> bool:
         location = json.load(http.open(f"http://127.0.0.1:{ports[0] - 1}/v1/locate/{key}", timeout=60))
@@ -69,6 +69,8 @@ def before_the_loss() -> None:
     """Gives a key a register, by a SET at the strict node n2."""
     _, voted = doomed_keys()
     clients[1].set(voted, 1)
+    # The majority may have been n3 and n4. A strict read of all owners writes the vote back to the third.
+    http.open(f"http://127.0.0.1:{ports[0] - 1}/v1/kv/{voted}?r=all&sloppy=false", timeout=60).close()
 
 
 def after_the_loss() -> None:
