@@ -26,7 +26,8 @@ eventually "$toystore" put 2 changed
 eventually prints 'not reaped yet because of n3$' "$toystore" explain 0
 restart 3
 eventually "$toystore" put brief value --ttl 1s --w all
-# Nothing is left of registers either: of a lock that expires, one that is released, and a counter that hides a put.
+# Nothing is left of registers either: of a lock that expires or is released, a counter, and a condition that fails.
+eventually prints 'has no value' "$toystore" put unwritten value --if-present --atomic
 eventually "$toystore" put expiring holder --if-absent --atomic --ttl 1s
 eventually "$toystore" put released holder --if-absent --atomic
 eventually "$toystore" put counter 1 --w all
@@ -35,7 +36,9 @@ for key in released counter; do
     eventually prints '^NAME +PROMISE' "$toystore" explain "$key"
     eventually "$toystore" delete "$key"
 done
-for key in 0 1 "$hinted" brief expiring released counter; do eventually prints ': no copy exists$' "$toystore" explain "$key"; done
+for key in 0 1 "$hinted" brief expiring released counter unwritten; do
+    eventually prints ': no copy exists$' "$toystore" explain "$key"
+done
 eventually prints '^no tombstones are left' "$toystore" reap
 for node in 1 2 3; do
     eventually prints '^toystore_unproven_reaps_total 0$' curl -s "$(url "$node")/metrics"
