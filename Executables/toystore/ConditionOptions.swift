@@ -21,7 +21,7 @@ struct ConditionOptions: ParsableArguments {
         If a condition does not hold, nothing changes, and the exit status is 1. The write is atomic: of concurrent \
         ones with --if-absent, one passes. It is not if a member runs an earlier release, if no majority of the key's \
         owners answers, with another quorum than a majority, or with --if-present and --context. Then only one owner \
-        checks the condition, and the command says so. --atomic refuses such a write.
+        checks the condition, and the command says so. With --atomic, a write is atomic or fails.
         """
 
     /// What a command says after a write whose condition was not checked atomically.

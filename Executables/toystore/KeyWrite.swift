@@ -75,7 +75,9 @@ struct KeyWrite {
         guard sizes.contains(where: { $0 != .quorum }) else { return nil }
         let owners = try await client.locate(key.bytes).owners.count
         let majority = QuorumSize.quorum.resolved(owners: owners)
-        return sizes.allSatisfy { $0.resolved(owners: owners) == majority }
+        // A smaller quorum is met too, but without --atomic it asks for a write that needs fewer owners.
+        let accepted = (conditions.atomic ? 1 : majority)...majority
+        return sizes.allSatisfy { accepted.contains($0.resolved(owners: owners)) }
             ? nil : "an atomic write waits for \(majority) of \(owners) owners, so leave out --w, --pw and --dw"
     }
 }

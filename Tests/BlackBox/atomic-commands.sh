@@ -36,14 +36,14 @@ gives 0 "$atomic" put key b --if-unchanged --context "$(context)" --w 2 --json
 gives 0 "$atomic" delete key --if-unchanged --context "$(context)" --json
 gives 0 "$atomic" delete key --if-absent --json
 gives 1 'has no value' delete key --if-present
-gives 0 "$atomic" put key text --atomic --json
+gives 0 "$atomic" put key text --atomic --w 1 --json
 gives 1 'not an integer' increment key
 
 gives 0 "$plain" put all a --if-absent --w all --json
 gives 0 "$plain" put all b --if-present --context none --w all --json
 gives 0 "$plain" put all c --if-present --context none --json
 gives 1 '3 siblings' get all --r all
-gives 2 'waits for 2 of 3 owners' put key a --atomic --w 1
+gives 2 'waits for 2 of 3 owners' put key a --atomic --w all
 gives 2 'leave out --context' put key a --atomic --context none
 
 # The first node's own quorums let plain writes go on without the others.
