@@ -139,12 +139,14 @@ import Testing
         #expect(bench.tell(.viewChanged(view(owners: [1, 2, 3], holders: [2, 3]))).contains(pull(2)))
     }
 
-    @Test("A holder that is not an owner may pull only under the same view", arguments: [1, 2] as [UInt64])
+    @Test("A holder may pull only under the same view, whether or not it is an owner", arguments: [1, 2] as [UInt64])
     func pullByHolder(measure: UInt64) {
         let request = PullRequest(
             partitions: partitions(0), from: 0, byteLimit: 1, epoch: RingEpoch(measure: measure, digest: 0))
-        let holder = view(owners: [1, 3], holders: [1, 2])
+        let holder = view(owners: [1, 3, 5], holders: [1, 2, 5])
         #expect(holder.refusals(of: request, by: node(2)).isEmpty == (measure == 1))
+        #expect(holder.refusals(of: request, by: node(5)).isEmpty == (measure == 1))
+        #expect(holder.refusals(of: request, by: node(3)).isEmpty)
         #expect(!holder.refusals(of: request, by: node(4)).isEmpty)
     }
 

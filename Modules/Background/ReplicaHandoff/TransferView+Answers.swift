@@ -5,18 +5,19 @@ public import StateMachines
 
 extension TransferView {
     /// Returns the partitions of a pull that this node must refuse: those that it does not hold, and those of which it
-    /// does not know the requesting node as an owner.
+    /// does not know the requesting node as an owner that has yet to claim them.
     ///
     /// Once a holder knows the new owner, it no longer acknowledges writes whose coordinator does not know it.
     /// Therefore only a copy that is read from then on has every write that was acknowledged without the new owner. The
     /// driver must check and read in one step.
     ///
-    /// A former owner that still holds a partition may repair its copy, if both nodes have the same view.
+    /// If this node takes the requester for a holder, its view may be from before the requester gave the partition up,
+    /// and it may still acknowledge writes that count on the earlier copy there. So a holder may only pull, to repair
+    /// its copy, if both nodes have the same view.
     public func refusals(of request: PullRequest, by puller: NodeID) -> PartitionSet {
         request.partitions.filtered { partition in
             guard held.contains(partition) else { return true }
-            return !isOwner(puller, of: partition)
-                && !(request.epoch == epoch && holders(of: partition).contains(puller))
+            return holders(of: partition).contains(puller) ? request.epoch != epoch : !isOwner(puller, of: partition)
         }
     }
 
