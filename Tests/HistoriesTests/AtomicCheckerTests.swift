@@ -44,6 +44,15 @@ import Testing
         AtomicChecker().check(key(calls, model))?.invariant
     }
 
+    /// Returns whether calls pass in a cluster with faults, and in one without.
+    private static func passes(_ calls: [Call], in model: AtomicKey.Model = .log) -> [Bool] {
+        [false, true].map { isHealthy in
+            var checker = AtomicChecker()
+            checker.isHealthy = isHealthy
+            return checker.check(key(calls, model)) == nil
+        }
+    }
+
     @Test(arguments: 1...3 as ClosedRange<UInt64>) func `a correct cluster passes`(seed: UInt64) {
         let keys = AtomicCluster.run(seed: seed)
         #expect(keys.flatMap(\.calls).count { $0.outcome == .unknown } > 20)
@@ -100,6 +109,30 @@ import Testing
         #expect(Self.broken((.plainWrite(nil), 0...1, Self.written(1)), take, in: .mixed) == nil)
         let put: Call = (.plainWrite(ByteBuffer(string: "a")), 0...1, Self.written(1))
         #expect(Self.broken(put, take, in: .mixed) == .atomicsAreLinearizable)
+    }
+
+    @Test func `a read that is strict for registers may miss a vote only under faults, and never shows an old one`() {
+        let writes: [Call] = [(Self.set("a"), 0...1, Self.written(1)), (Self.set("b"), 2...3, Self.written(2))]
+        func rules(_ size: QuorumSize, _ response: Response, in model: AtomicKey.Model = .log) -> [Bool] {
+            Self.passes(writes + [(.registerRead(size), 4...5, response)], in: model)
+        }
+        #expect(rules(.one, Self.found(2, "b")) == [true, true])
+        #expect(rules(.one, Self.found(1, "a")) == [false, false])
+        #expect(rules(.one, Self.found(1, "a"), in: .mixed) == [false, false])
+        #expect(rules(.one, .absent) == [true, true])
+        #expect(rules(.quorum, .absent) == [true, false])
+        #expect(rules(.quorum, Self.found(9, "plain"), in: .mixed) == [true, true])
+    }
+
+    @Test(arguments: [AtomicOperation.Fallback.withoutMajority, .withoutVote])
+    func `an operation gives way only under faults, without an effect, and not to a vote`(
+        fallback: AtomicOperation.Fallback
+    ) {
+        let write: Call = (Self.set("a"), 0...1, Self.written(1))
+        let delete = AtomicCall.Kind.atomic(AtomicOperation(.delete, fallback: fallback))
+        #expect(Self.passes([write, (delete, 2...3, .absent)]) == [true, false])
+        #expect(Self.passes([write, (delete, 2...3, .absent), (Self.read, 4...5, .absent)]) == [false, false])
+        #expect(Self.passes([write, (delete, 2...3, Self.found(1, "a"))]) == [false, false])
     }
 
     @Test func `responses after the end are not judged`() {

@@ -36,7 +36,8 @@ final class AtomicClients: ClusterUnderTest {
         let omissions = options.omissions
         workload = AtomicWorkload(
             clients: 3 + Int(generator.below(6)), models: models,
-            deletesPlainly: !options.isReaping || world.options.hasLongGenerations, seed: generator.next()
+            deletesPlainly: !options.isReaping || world.options.hasLongGenerations,
+            sendsWeakForms: true, seed: generator.next()
         ) { client, turn in omissions.contains(turn, of: .client(AtomicClients.firstClient + client)) }
     }
 
@@ -190,11 +191,12 @@ extension Simulation {
     func checkAtomicCalls() throws(Violation) {
         guard let atomic else { return }
         // A store with a short queue refuses requests in a burst, and short generations interrupt them.
-        let isHealthy =
+        atomic.checker.isHealthy =
             injector.options.kinds.isEmpty && world.options.earlierReleases == 0 && world.options.storeLimits == nil
             && (!options.isReaping || world.options.hasLongGenerations)
         for key in atomic.workload.keys {
-            try endRun(if: atomic.checker.check(key) ?? (isHealthy ? atomic.checker.checkSuccess(key) : nil))
+            try endRun(
+                if: atomic.checker.check(key) ?? (atomic.checker.isHealthy ? atomic.checker.checkSuccess(key) : nil))
         }
     }
 

@@ -286,8 +286,9 @@ final class World {
         options.hasClientDelay ? options.packetDelay.least + Int64(generator.below(options.packetDelay.spread)) : 0
     }
 
-    /// Encodes and decodes a request, as on its way from a client to a node.
+    /// Encodes and decodes a request, as on its way from a client to a node, if the encoding can carry it.
     private static func recoded(_ request: Request) -> Request {
+        if case .get(let get) = request, get.isStrictForRegisters { return request }
         // Only interfaces in the node's own process send these.
         if case .get(let get) = request, get.isStrictForRegisters { return request }
         var bytes = ByteBuffer()

@@ -10,6 +10,8 @@ package struct AtomicCall: Sendable {
         case strictRead(QuorumSize)
         /// A sloppy read of one replica. It may return a proposal that is never chosen.
         case sloppyRead
+        /// A sloppy read of this many replicas that becomes a strict one if it finds a vote.
+        case registerRead(QuorumSize)
         /// A strict write without a context: a put, or a delete if there is no value.
         case plainWrite(ByteBuffer?)
     }
@@ -51,13 +53,24 @@ package struct AtomicCall: Sendable {
     var operation: AtomicOperation {
         switch kind {
         case .atomic(let operation): operation
-        case .strictRead, .sloppyRead: AtomicOperation(.none, returning: .oldValue)
+        case .strictRead, .sloppyRead, .registerRead: AtomicOperation(.none, returning: .oldValue)
         case .plainWrite(let value): AtomicOperation(value.map { .set($0, contentType: "", .never) } ?? .delete)
         }
     }
 
     var isPlainWrite: Bool {
         if case .plainWrite = kind { true } else { false }
+    }
+
+    /// Whether the response is that of a read, although the operation has asked for its result.
+    package var hasGivenWay: Bool { isAnsweredByRead && operation.returned == .result }
+
+    /// Whether the response has the form of a read's.
+    var isAnsweredByRead: Bool {
+        switch response {
+        case .found, .absent: true
+        case nil, .written, .failed: false
+        }
     }
 
     func request(for key: ByteBuffer, timeout: Int64) -> Request {
@@ -72,6 +85,10 @@ package struct AtomicCall: Sendable {
         case .sloppyRead:
             options.read = .one
             return .get(GetRequest(key: key, options: options))
+        case .registerRead(let size):
+            var get = GetRequest(key: key, options: RequestOptions(read: size, timeout: timeout))
+            get.isStrictForRegisters = true
+            return .get(get)
         case .plainWrite(let value):
             let content = value.map { Sibling.Content.value($0, contentType: "") } ?? .tombstone
             return .put(PutRequest(key: key, content: content, options: options))
@@ -83,13 +100,16 @@ extension AtomicCall: CustomStringConvertible {
     /// A line of a story.
     package var description: String {
         let end = ended == .max ? "never" : "\(Instant(nanoseconds: ended))"
-        return "\(Instant(nanoseconds: began)) client \(client) at node \(node) \(action) → \(result) at \(end)"
+        let fallback = operation.fallback == .never ? "" : " (gives way \(operation.fallback))"
+        return
+            "\(Instant(nanoseconds: began)) client \(client) at node \(node) \(action)\(fallback) → \(result) at \(end)"
     }
 
     private var action: String {
         switch kind {
         case .strictRead(let size): return "reads strictly with R=\(size)"
         case .sloppyRead: return "reads sloppily"
+        case .registerRead(let size): return "reads with R=\(size), strictly for registers"
         case .plainWrite(let value): return value == nil ? "deletes plainly" : "puts \(Self.text(value)) plainly"
         case .atomic: break
         }

@@ -12,6 +12,8 @@ package struct AtomicChecker {
     /// By how many nanoseconds a value may expire early or late; `nil` if the cluster's time may be wrong. The node
     /// that fixes an expiry and the one that finds it passed may err in opposite directions.
     package var tolerance: Int64? = 2 * ClusterClock.tolerance * 1_000_000
+    /// Whether the cluster has had no fault, so that a majority has always answered.
+    package var isHealthy = false
     /// The most positions that the search for an order visits, for each key.
     package var workLimit = 500_000
 
@@ -35,7 +37,8 @@ package struct AtomicChecker {
     }
 
     private func checkOrder(_ key: AtomicKey) -> Violation? {
-        switch OrderSearch(key.calls, until: end(of: key), tolerance: tolerance).run(limit: workLimit) {
+        let calls = key.orderedCalls(isHealthy: isHealthy)
+        switch OrderSearch(calls, until: end(of: key), tolerance: tolerance).run(limit: workLimit) {
         case .linearizable:
             return nil
         case .unexplained(let call):

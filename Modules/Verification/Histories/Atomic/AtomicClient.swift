@@ -63,6 +63,25 @@ struct AtomicClient {
         }
     }
 
+    /// Sometimes turns a call into the form with which an interface sends it, which promises less without a vote.
+    mutating func weaken(_ call: AtomicCall) -> AtomicCall {
+        guard generator.chance(1, in: 4) else { return call }
+        let kind: AtomicCall.Kind
+        switch call.kind {
+        case .strictRead:
+            kind = .registerRead(generator.chance(1, in: 4) ? .one : .quorum)
+        case .atomic(let operation) where operation.change != .none:
+            let isDelete = operation.change == .delete && generator.chance(1, in: 2)
+            kind = .atomic(
+                AtomicOperation(
+                    operation.change, if: operation.condition, returning: operation.returned,
+                    fallback: isDelete ? .withoutVote : .withoutMajority))
+        default:
+            return call
+        }
+        return AtomicCall(kind: kind, basis: call.basis, began: call.began)
+    }
+
     /// Remembers what later calls need of a response.
     mutating func learn(from call: AtomicCall, of key: Int, _ model: AtomicKey.Model) {
         switch (model, call.response, call.operation.change) {

@@ -1,3 +1,5 @@
+import Causality
+import Coordinator
 import StateMachines
 
 /// A key of an ``AtomicWorkload``, with all of its calls.
@@ -41,6 +43,34 @@ package struct AtomicKey: Sendable {
     /// Whether no write with an unknown outcome can still follow the last one. An atomic one cannot once a later one is
     /// done.
     package var isLastWriteFinal: Bool { firstWeakWrite == nil }
+
+    /// Returns the calls, with a sloppy read in place of each that may have been answered by one.
+    ///
+    /// That is a read that is strict only for registers, or an operation with a fallback, unless it shows the value of
+    /// a vote. Without faults, a sloppy read of a majority misses no chosen vote, and no operation lacks a majority.
+    func orderedCalls(isHealthy: Bool) -> [AtomicCall] {
+        // Only looked up, never iterated.
+        var atomicDots: Set<Dot> = []
+        for call in calls where model == .mixed && !call.isPlainWrite {
+            if case .written(let dot, _) = call.response { atomicDots.insert(dot) }
+        }
+        return calls.map { call in
+            let isStrict =
+                switch (call.kind, call.operation.fallback) {
+                case (.registerRead(.quorum), _), (_, .withoutVote): isHealthy && model != .mixed
+                case (.registerRead, _): false
+                case (_, .withoutMajority): isHealthy
+                case (_, .never): true
+                }
+            guard !isStrict, call.isAnsweredByRead else { return call }
+            if case .found(let object) = call.response,
+                object.siblings.contains(where: { $0.bytes != nil && (model != .mixed || atomicDots.contains($0.dot)) })
+            {
+                return call
+            }
+            return AtomicCall(kind: .sloppyRead, began: call.began)
+        }
+    }
 
     /// Returns a violation that is about these calls.
     package func violation(_ rule: Invariant, _ what: String, calls: [Int]) -> Violation {
