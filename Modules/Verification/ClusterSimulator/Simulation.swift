@@ -201,7 +201,9 @@ public final class Simulation {
                 .membershipConverges, "the gossip of a node considers a running member dead after the faults")
         }
         try pauseReaping()
-        guard try run(for: Self.restLimit, until: isAtRest) else {
+        var hasRested = try run(for: Self.restLimit, until: isAtRest)
+        if !hasRested, injector.acceptLoss(in: world) { hasRested = try run(for: Self.restLimit, until: isAtRest) }
+        guard hasRested else {
             throw Violation(.comesToRest, "the cluster does not come to rest after the faults")
         }
         try endRun(if: checkDelivery())

@@ -1,8 +1,10 @@
 import NodeCore
 import ReplicaHandoff
+import Ring
 import StateMachines
 import Storage
 import VirtualDisk
+import WireFormat
 
 /// Faults that lose data which the lossy disk had reported as durable. Together they count as the loss of one disk.
 extension FaultInjector {
@@ -83,6 +85,21 @@ extension FaultInjector {
         for host in world.hosts where host.node?.damage == .unread && host.failure == nil {
             world.end(host, by: .kill)
         }
+    }
+
+    /// Restarts the lossy node with `--accept-loss` if its status asks for that, and returns whether it does.
+    ///
+    /// One damaged disk needs that only for a partition with fewer holders than owners: after a removal, or after two
+    /// holders on different sides of a network partition have each relinquished it in favour of the other.
+    mutating func acceptLoss(in world: World) -> Bool {
+        let host = world.hosts[lossyHost]
+        guard let node = host.node, node.damage == .lost, let own = node.exchange.membership[node.id],
+            own.holdings.map({ node.view.ring.replicas(of: $0) }).contains(where: { $0.holderCount < $0.ownerCount })
+        else { return false }
+        world.report("an operator restarts host \(host.index) with --accept-loss")
+        (host.acceptsLoss, hasLapse) = (true, true)
+        world.end(host, by: .kill)
+        return true
     }
 
     /// Has an operator replace the disk with unreadable sectors. It counts as failed from now on.
