@@ -43,6 +43,9 @@ struct PlantedCommand: AsyncParsableCommand {
     @Flag(help: "Leave out the bugs that take dozens of runs to find.")
     var skipRare = false
 
+    @Flag(help: "Print the names of the bugs, and plant none.")
+    var list = false
+
     @Option(
         help: "Inject only these classes of faults, instead of those that provoke a bug: names as in kill,pause.",
         transform: Values.faults)
@@ -77,6 +80,7 @@ struct PlantedCommand: AsyncParsableCommand {
         let bugs =
             bug.flatMap { PlantedBug(rawValue: $0) }.map { [$0] }
             ?? PlantedBug.allCases.filter { !skipRare || !$0.isRare }
+        if list { return print(bugs.map(\.rawValue).joined(separator: "\n")) }
         if let check {
             let verdicts = PlantedCheck(try readSeeds(NamedFile(path: check, argument: "--check"))).verdicts(of: bugs)
             for verdict in verdicts {

@@ -6,7 +6,9 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 
 source tools/lib/builds.sh
 build_simulator || exit 1
-options=(--own --times 1 --seeds 1000 --jobs "$(nproc)")
+options=(--list)
 # Before each merge, those that take dozens of runs are left out.
 [[ ${TIER-} == full ]] && options+=(--skip-rare)
-"$simulator" planted "${options[@]}"
+# A process has one bug at a time, so each core has its own. `awk` prints the head of the table only once.
+"$simulator" planted "${options[@]}" |
+    xargs -n 1 -P "$(nproc)" "$simulator" planted --own --times 1 --seeds 1000 --bug | awk '!seen[$0]++'

@@ -103,6 +103,7 @@ struct ReapRound: Sendable {
         case .advance(let next, let goal):
             guard let lowest = review(replies, atLeast: next) else { return }
             phase = .advance(next: lowest.advanced(by: 1), goal: goal)
+            if PlantedBug.reapingConfirmsOnce.isPlanted, lowest >= goal { return proceedWithConfirmed(to: .drop) }
             if lowest >= goal { proceedWithConfirmed(to: .confirmAgain(isFirstBatch: true)) }
         case .drop:
             guard require(replies, { $0.answer == .dropped }) else { return }

@@ -245,6 +245,8 @@
 
     /// A vote removes the siblings that it replaces before it is chosen.
     case voteReplacesAtOnce
+    /// A transfer or a repair brings the vote of a key, but not its promise.
+    case promiseStaysBehind
     /// A majority of the owners decides, although the holders are others.
     case atomicQuorumIgnoresHolders
     /// The ballots of a key begin again after it was reaped, below those of an owner that has missed the drop.
@@ -263,8 +265,16 @@
     case unsettledReadIsAnswered
     /// Each node decides by its own clock whether a lock has expired.
     case expiryIsNotVoted
+    /// A round of reaping does not confirm its tombstones a second time.
+    case reapingConfirmsOnce
+    /// A record is reaped although its vote hides a value.
+    case hidingVoteIsReaped
     /// A replica votes after its start without catching up.
     case restartedReplicaIsTrusted
+    /// A promise counts although its replica was restored since.
+    case viewOmitsBoots
+    /// An operation gives way to plain writes although its key has a vote.
+    case fallbackOverlooksVote
 
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between

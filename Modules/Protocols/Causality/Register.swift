@@ -74,6 +74,11 @@ extension Object {
         self = Object(plain: plain, promise: promise, vote: next)
     }
 
+    /// The copy without a promise above its vote, as a planted bug sends it.
+    package var withoutPromise: Object {
+        vote.position.ballot == .zero ? plain : Object(plain: plain, promise: vote.position.ballot, vote: vote)
+    }
+
     /// Removes what the vote hides. Only for a vote that is chosen.
     package mutating func fold() {
         guard let register else { return }

@@ -128,14 +128,16 @@ extension WorldOptions {
         reaping.roundLimit = 1 << Int(pace.below(10))
         reaping.batchLimit = 1 << Int(pace.below(4))
         reaping.scanLimit = max(transfer.listing, 4)
+        reaping.leastAge = .zero
     }
 
     /// Whether generations last as long as in production. The order of plain deletes and atomic writes needs that.
     var hasLongGenerations: Bool { reaping.generationTime >= .seconds(3) }
 
-    /// Lets replicas wait for all holders, and gives half of the runs long generations.
+    /// Lets replicas wait for all holders and tombstones reach their age, and gives half of the runs long generations.
     fileprivate mutating func drawForAtomicOperations(seed: UInt64) {
         trustsDisks = false
+        reaping.leastAge = ReapConfiguration().leastAge
         var pace = SeededGenerator(seed: seed ^ 0x10_96e4)
         if pace.chance(1, in: 2) { reaping.generationTime = .seconds(3) }
     }

@@ -1,3 +1,4 @@
+import PlantedBugs
 import Ring
 import Storage
 
@@ -26,7 +27,8 @@ extension ReplicaPlan {
     /// The fingerprint of the replicas and of the starts of their processes. Without these, a promise could count
     /// although its replica was restored since, and has caught up before any other got the ballot.
     var bootFingerprint: UInt64 {
-        replicas.reduce(replicas.fingerprint) { fingerprint, member in
+        if PlantedBug.viewOmitsBoots.isPlanted { return replicas.fingerprint }
+        return replicas.reduce(replicas.fingerprint) { fingerprint, member in
             ((fingerprint << 23 | fingerprint >> 41) ^ view.ring.members[Int(member)].bootID) &* 0x9e37_79b9_7f4a_7c15
         }
     }

@@ -63,6 +63,7 @@ extension RequestShard {
         }
         switch work.recipient {
         case .callerUnlessVoted(let caller, let operation, let deadline) where step.reply != nil:
+            if PlantedBug.fallbackOverlooksVote.isPlanted { return nil }
             return (PutRequest(key: work.request.key, atomic: operation.insisting), caller, deadline)
         case .caller(let caller) where step.hasResult:
             let wall = work.request.arrival + UInt64(max(work.began.nanoseconds(to: now), 0) / 1_000_000)

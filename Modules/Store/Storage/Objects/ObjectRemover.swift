@@ -91,6 +91,7 @@ struct ObjectRemover {
 extension Object {
     /// Returns what has to take the place of a confirmed tombstone until the next round, or `nil` if it can be dropped.
     fileprivate func forNextRound(at wall: UInt64, hash: UInt64) -> Object? {
+        if PlantedBug.hidingVoteIsReaped.isPlanted, hidesValue { return nil }
         guard hidesValue else { return restamped(at: wall, hash: hash) }
         // A later vote would uncover the value at an owner that has missed the drop.
         var folded = self

@@ -1,4 +1,5 @@
 import Causality
+import PlantedBugs
 import StateMachines
 import Synchronization
 
@@ -82,7 +83,7 @@ struct ObjectWriter {
             _ = clock.observe(sibling.timestamp, wall: wall)
         }
         var object = copy.object ?? Object()
-        object.merge(incoming)
+        object.merge(PlantedBug.promiseStaysBehind.isPlanted ? incoming.withoutPromise : incoming)
         guard let epoch = epochs.epoch(after: copy, merging: incoming, into: object) else { return .refused(.busy) }
         if !copy.isKnown { countRebuiltCopy() }
         batch.put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence, isNew: copy.isNew)

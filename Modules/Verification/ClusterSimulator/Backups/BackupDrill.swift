@@ -185,10 +185,12 @@ final class BackupDrill {
         cluster = Self.makeCluster(id: 2, using: &generator)
         world.trace.printer = tracer
         try cluster.start(nodes: 3)
+        // With a slow disk, a new member owns partitions long before it holds them. Without pulls, it never does.
+        let isPulling = draw(below: 2) == 0
+        if !isPulling { cluster.holds.add([.pull]) }
         for _ in 0..<draw(below: 4) {
             try join()
-            // With a slow disk, the new member owns partitions long before it holds them.
-            world.hosts.last?.commitFactor = 2000
+            if isPulling { world.hosts.last?.commitFactor = 2000 }
         }
         cluster.run(for: 1000)
         let terminal = BackupTerminal(at: cluster) { [cluster] in cluster.run(for: 2, step: 2) }

@@ -68,20 +68,13 @@ extension PlantedBug {
         case .minorityEvicts, .absencesAddUp, .evictionLeavesOneCopy:
             Circumstances(faults: [.evict, .partition, .kill], seconds: 120)
         case .forgottenMemberReturns, .forgettingVacatesSeats: Circumstances(faults: [.turnover, .replace, .leave])
-        case .ownersNeedNotHaveTheTombstone, .absentMemberIsNotPolled:
-            Circumstances(faults: [.partition, .disconnection, .clogging, .overload])
-        case .roundIgnoresMembership, .cloneFollowsGenerations: Circumstances(faults: [.clone, .weight, .overload])
-        case .oldCopyIsMerged, .roundOutlastsNoMessage, .straysDoNotDelayReaping:
-            Circumstances(faults: [.replay, .partition])
-        case .suspendedStoreIsRead:
-            Circumstances(faults: [.restoredBackup, .stalledControl, .lateControl, .overload], seconds: 120)
+        case .absentMemberIsNotPolled: Circumstances(faults: [.partition, .disconnection, .clogging, .overload])
         case .badSectorsStay: Circumstances(faults: [.unreadable])
-        case .outdatedStoreIsTrusted, .quarantineIsSkipped:
-            Circumstances(faults: [.restoredBackup, .clone, .lateControl, .overload])
+        case .quarantineIsSkipped: Circumstances(faults: [.restoredBackup, .clone, .lateControl, .overload])
         case .absentWitnessVouches: Circumstances(faults: [.restoredBackup, .massRestart, .partition], seconds: 120)
         case .pageOutrunsAMember, .listingSkipsTombstones: Circumstances(faults: [.partition, .kill], isListing: true)
         case .voteReplacesAtOnce, .ballotIgnoresGeneration, .refusalIsNotVoted, .retryRunsAgain, .lostVoteKeepsEpoch,
-            .atomicWriteIsStampedAnew, .leaderIgnoresPlainWrites, .unsettledReadIsAnswered:
+            .atomicWriteIsStampedAnew, .leaderIgnoresPlainWrites, .unsettledReadIsAnswered, .fallbackOverlooksVote:
             Circumstances(faults: [.partition, .clogging, .disconnection], isAtomic: true)
         case .atomicQuorumIgnoresHolders:
             Circumstances(faults: [.weight, .join, .partition, .clogging], isAtomic: true)
@@ -100,6 +93,16 @@ extension PlantedBug {
         case .failedCommitKeepsEpochs: .failedCommit
         case .failedSyncIsRetried: .failedSync
         case .missedWriteLeavesNoHint: .missedWrite
+        case .ownersNeedNotHaveTheTombstone: .missedDelete
+        case .straysDoNotDelayReaping: .stray
+        case .roundOutlastsNoMessage, .oldCopyIsMerged: .lateWrite
+        case .rewrittenKeyIsReaped: .lateDrop
+        case .outdatedStoreIsTrusted, .suspendedStoreIsRead: .restoredValue
+        case .roundIgnoresMembership, .cloneFollowsGenerations: .clonedValue
+        case .promiseStaysBehind: .movedPromise
+        case .viewOmitsBoots: .restoredPromise
+        case .reapingConfirmsOnce: .lateVote
+        case .hidingVoteIsReaped: .hiddenValue
         case .backupAcceptsMinority, .oldBackupIsMerged, .restoreSkipsHolders: .backup
         default: nil
         }
@@ -111,8 +114,8 @@ extension PlantedBug {
         case .restoredNodeGoesOn, .readRepairMendsOne, .staleRingIsAccepted, .newerHintIsDropped,
             .partitionIsClaimedTooEarly, .transferSkipsAKey, .lostAreNotLookedFor, .weightUndoesDeparture,
             .cursorIsAheadOfDisk, .commitIgnoresRisks, .forgettingVacatesSeats, .stopsBeforeOthersKnow,
-            .largeDifferenceIsSkipped, .listingSkipsToTheLaterEnd, .straysDoNotDelayReaping, .roundIgnoresMembership,
-            .absentWitnessVouches, .cloneFollowsGenerations, .restartedReplicaIsTrusted:
+            .largeDifferenceIsSkipped, .listingSkipsToTheLaterEnd, .absentWitnessVouches, .restartedReplicaIsTrusted,
+            .ownClockDecidesWhatShrinks, .bulkCopyHasReplacedRecords:
             true
         default: false
         }

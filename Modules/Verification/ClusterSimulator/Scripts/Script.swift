@@ -3,6 +3,7 @@ import Causality
 import Coordinator
 import Histories
 import NodeCore
+import Reaping
 import Ring
 import StateMachines
 
@@ -19,30 +20,82 @@ package enum Script: String, CaseIterable, Sendable {
     case failedSync
     /// An owner is down during a write, and nobody reads the key.
     case missedWrite
+    /// An owner misses a delete, and gets no hint during a round of reaping.
+    case missedDelete
+    /// A fallback keeps a value during a round.
+    case stray
+    /// A write arrives after its key was deleted and reaped.
+    case lateWrite
+    /// A drop arrives after its key was written again.
+    case lateDrop
+    /// A disk with a value is restored after that was deleted and reaped, and is read during its revalidation.
+    case restoredValue
+    /// A clone with a value hears of each generation of the round that reaps it.
+    case clonedValue
+    /// A partition moves while a proposer waits for a promise.
+    case movedPromise
+    /// A replica is restored while a proposer waits for further promises.
+    case restoredPromise
+    /// A vote that is only in a message arrives during a round of reaping.
+    case lateVote
+    /// An owner misses the drop of a record whose vote hides a value.
+    case hiddenValue
     /// A backup and a restore under faults (``BackupDrill``).
     case backup
 
     /// Returns the first rule that is broken, if any.
     package func run(seed: UInt64) -> Violation? {
         guard self != .backup else { return BackupDrill(seed: seed).run() }
-        var options = WorldOptions(ring: RingConfiguration(partitions: 16, replicas: 3) ?? .standard)
-        // Comparisons would repair what the script has arranged.
-        options.repair.period = nil
-        let writer = SiblingWriter(of: "scripted", in: ScriptedCluster(options: options, seed: seed))
+        let cluster = ScriptedCluster(options: options, seed: seed)
         do throws(Violation) {
-            try writer.cluster.start(nodes: self == .failedSync ? 1 : 3)
-            switch self {
-            case .lostWrite, .lostWriteAndCleanStop: try loseWrite(of: writer)
-            case .failedCommit: try failCommit(of: writer)
-            case .failedSync: try failSyncs(of: writer)
-            case .missedWrite: try missWrite(of: writer)
-            case .backup: break
-            }
+            try cluster.start(nodes: nodeCount)
+            try play(in: cluster)
             return nil
         } catch {
             var violation = error
-            violation.story = writer.cluster.story
+            violation.story = cluster.story
             return violation
+        }
+    }
+
+    private var nodeCount: Int {
+        switch self {
+        case .failedSync: 1
+        case .stray, .movedPromise: 4
+        case .clonedValue, .restoredPromise: 5
+        default: 3
+        }
+    }
+
+    private var options: WorldOptions {
+        let ring = RingConfiguration(partitions: 16, replicas: self == .restoredPromise ? 5 : 3)
+        var options = WorldOptions(ring: ring ?? .standard)
+        // Comparisons and rounds that the script has not begun would undo what it has arranged.
+        (options.repair.period, options.reaping.period) = (nil, nil)
+        // Three generations must pass before an exchange of memberships times out.
+        if self == .clonedValue { options.reaping.generationTime = .seconds(1) }
+        return options
+    }
+
+    private func play(in cluster: ScriptedCluster) throws(Violation) {
+        let (writer, key) = (SiblingWriter(of: "scripted", in: cluster), ScriptedKey(in: cluster))
+        let (reaping, atomic) = (ReapingScripts(key: key), AtomicScripts(key: key))
+        switch self {
+        case .lostWrite, .lostWriteAndCleanStop: try loseWrite(of: writer)
+        case .failedCommit: try failCommit(of: writer)
+        case .failedSync: try failSyncs(of: writer)
+        case .missedWrite: try missWrite(of: writer)
+        case .missedDelete: try reaping.missDelete()
+        case .stray: try reaping.leaveStray()
+        case .lateWrite: try reaping.delayWrite()
+        case .lateDrop: try reaping.delayDrop()
+        case .restoredValue: try reaping.restoreDeletedValue()
+        case .clonedValue: try reaping.cloneDeletedValue()
+        case .movedPromise: try atomic.movePromise()
+        case .restoredPromise: try atomic.restorePromise()
+        case .lateVote: try atomic.delayVote()
+        case .hiddenValue: try atomic.uncoverValue()
+        case .backup: break
         }
     }
 

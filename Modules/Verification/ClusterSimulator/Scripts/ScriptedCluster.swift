@@ -4,17 +4,20 @@ import NodeCore
 import Ring
 import StateMachines
 import Storage
+import VirtualDisk
 import VirtualTime
 
 /// A world without faults or clients of its own. Nothing happens in it but what its user does.
 final class ScriptedCluster {
     let world: World
+    let holds: Holds
     /// The responses that have arrived, by the numbers of their requests.
     private(set) var responses: [Int: Response] = [:]
     private var requestCount = 0
 
     init(options: WorldOptions, seed: UInt64) {
         world = World(options: options, seed: seed)
+        holds = Holds(in: world)
     }
 
     /// What has happened to the hosts so far.
@@ -45,7 +48,7 @@ final class ScriptedCluster {
             return false
         }
         world.now = max(world.now, next.time)
-        if case .reply(let operation, let response) = world.consume(next.event) {
+        if !holds.keep(next.event), case .reply(let operation, let response) = world.consume(next.event) {
             responses[operation] = response
         }
         return true
@@ -60,7 +63,11 @@ final class ScriptedCluster {
 
     /// Sends a request to the node of a host, and returns the response, or `nil` if there is none in time.
     func ask(_ request: Request, of host: Int) -> Response? {
-        let number = submit(request, to: host)
+        response(to: submit(request, to: host))
+    }
+
+    /// Waits for the response to a request. Returns `nil` if there is none in time.
+    func response(to number: Int) -> Response? {
         run(for: 10_000, step: 2) { responses[number] != nil }
         return responses.removeValue(forKey: number)
     }
@@ -89,5 +96,13 @@ final class ScriptedCluster {
     func restart(_ host: SimulatedHost) throws(Violation) {
         try starting { try world.start(host) }
         run(for: 10_000)
+    }
+
+    /// Kills the node of a host, and restarts it from an earlier image of its disk.
+    func restore(_ host: SimulatedHost, from image: VirtualFileSystem) throws(Violation) {
+        world.end(host, by: .kill)
+        world.report("the disk of host \(host.index) is restored from an image")
+        host.replaceDisk(with: image)
+        try restart(host)
     }
 }
