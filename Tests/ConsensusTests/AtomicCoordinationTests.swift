@@ -47,7 +47,7 @@ import Testing
         let first = increment(at: 0).prepare(reaching: 1).propose()
         #expect(increment(at: 1, with: 0).outcome == ["wrote 2"])
         #expect(first.prepare(reaching: 1).propose(reaching: 1).outcome == ["wrote 1"])
-        #expect(replicas.latest == ["2"])
+        #expect(replicas.latest == ["2"] && first.decision?.renewsLead == false && first.decision?.needsFold == false)
     }
 
     @Test func `a lost vote that a plain write has seen is unknown`() {
@@ -111,15 +111,80 @@ import Testing
         #expect(batch.propose(reaching: 1).outcome == ["too late"] && replicas.latest.isEmpty)
     }
 
-    @Test func `while members change, a quorum leaves out at most one of all owners and holders`() {
-        let pulling = ReplicaMap(owners: [0, 1, 2], holders: [0, 1, 3], fallbacks: [4], reachable: [0, 1, 2, 3, 4])
-        let claimed = ReplicaMap(
-            owners: [0, 1, 2], holders: [0, 1, 2, 3], fallbacks: [4], reachable: [0, 1, 2, 3, 4])
-        for round in [Round(map: pulling, own: 4), Round(map: claimed, own: 4)] {
-            #expect(round.own == nil)
-            for bits in 0..<UInt64(32) {
-                #expect(round.isQuorum(PositionSet(bits: bits)) == ((bits & 15).nonzeroBitCount >= 3))
-            }
-        }
+    @Test func `a replica answers once, and one with another view does not count`() {
+        var (coordination, copy) = (AtomicCoordination(), Object())
+        let step = coordination.prepare(in: Round(map: Replicas.map, own: 0), bootID: 1, attempt: 1, generation: .first)
+        _ = coordination.performed(step.perform(on: &copy, replicas.store(at: 0)), copy: copy)
+        let answers: [(ExchangeAnswer, Int)] = [(.same, 0), (.differentView, 1), (.same, 1), (.same, 2)]
+        #expect(answers.map { coordination.receive($0, from: $1) } == [.wait, .waitBriefly, .wait, .propose])
+    }
+
+    @Test func `any operation may apply while the store runs the batch, and then those that have written`() {
+        let batch = replicas.batch(.none, .increment(1), at: 0).prepare(reaching: 1)
+        var refused = batch.coordination
+        _ = refused.propose([], in: Round(map: Replicas.map, own: 0))
+        #expect(refused.mayHaveApplied(1))
+        refused.abandon()
+        #expect(!refused.mayHaveApplied(1))
+        #expect([0, 1].map(batch.propose().coordination.mayHaveApplied) == [false, true])
+    }
+
+    @Test func `a proposer whose own copy has promised a higher ballot does not vote, and waits`() {
+        let first = increment(at: 0).prepare(reaching: 1)
+        increment(at: 2).prepare(reaching: 0)
+        #expect(first.propose(reaching: 1).outcome == retry && replicas.latest.isEmpty)
+    }
+
+    @Test func `a proposer that drops its copy between the rounds still builds on its vote`() {
+        increment(at: 0, with: 1)
+        let batch = increment(at: 0).prepare(reaching: 2)
+        replicas.copies[0] = Object()
+        #expect(batch.propose(reaching: 2).outcome == ["wrote 2"])
+    }
+
+    @Test func `a proposer that drops its copy between two attempts still raises its round`() {
+        let batch = increment(at: 0).prepare()
+        replicas.copies[0] = Object()
+        batch.prepare()
+        #expect(replicas.copies[0].promise.round == 2)
+    }
+
+    @Test func `the first attempt of a batch runs whatever the generation has become`() {
+        let batch = increment(at: 0).prepare(reaching: 1)
+        replicas.generation = ReapGeneration(2)
+        #expect(batch.propose(reaching: 1).outcome == ["wrote 1"])
+    }
+
+    @Test func `a batch without a first round has the current generation, and the timestamp of the last write`() {
+        let written = HybridTimestamp(milliseconds: replicas.wall)
+        replicas.put("1", at: 2, 0, 1)
+        let first = increment(at: 0, with: 1)
+        // A replica whose copy differs, but only by what the batch has seen, counts.
+        replicas.copies[1].fold()
+        (replicas.wall, replicas.generation) = (replicas.wall + 9000, ReapGeneration(1))
+        let second = increment(at: 0).follow(first, reaching: 1)
+        #expect(second.outcome == ["wrote 3"] && second.coordination.generation == ReapGeneration(1))
+        #expect(replicas.copies[0].siblings.map(\.timestamp) == [written])
+    }
+
+    @Test func `the first round is not skipped if the copy has an earlier vote, or a concurrent value`() {
+        let first = increment(at: 0, with: 1)
+        let earlier = replicas.copies[0]
+        let second = increment(at: 0).follow(first, reaching: 1)
+        replicas.copies[0] = earlier
+        #expect(increment(at: 0).follow(second, reaching: 1).step == .retry(atOnce: true))
+        replicas.copies[0] = replicas.copies[1]
+        replicas.put("7", at: 2, 0)
+        #expect(increment(at: 0).follow(second, reaching: 1).step == .retry(atOnce: true))
+    }
+
+    @Test(arguments: [false, true])
+    func `a plain write after the first round is concurrent, and does not stop the vote`(isRetry: Bool) {
+        let first = increment(at: 0, with: 1)
+        let second = increment(at: 0)
+        if isRetry { second.follow(first) }
+        second.prepare(reaching: 1)
+        replicas.put("7", at: 2)
+        #expect(second.propose(reaching: 2).outcome == ["wrote 2"])
     }
 }

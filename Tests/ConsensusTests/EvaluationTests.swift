@@ -15,8 +15,15 @@ import Testing
                 .value(ByteBuffer(string: value), contentType: "text/plain"), expiry: expiry,
                 timestamp: HybridTimestamp(milliseconds: UInt64(index)), seeing: .seen(CausalContext()), as: actor(9))
         }
-        return Evaluation(
-            of: object, as: actor(1), timestamp: .zero, wall: Self.wall, limits: SiblingLimits(valueBytes: 24))
+        return evaluation(of: object)
+    }
+
+    private func evaluation(of object: Object) -> Evaluation {
+        Evaluation(of: object, as: actor(1), timestamp: .zero, wall: Self.wall, limits: SiblingLimits(valueBytes: 24))
+    }
+
+    private func plain(_ text: String) -> Sibling.Content {
+        .value(ByteBuffer(string: text), contentType: "text/plain")
     }
 
     private func set(_ text: String, _ expiry: Expiry? = .never) -> AtomicOperation.Change {
@@ -106,5 +113,130 @@ import Testing
         var evaluation = evaluation(of: ["lock"], expiry: expiry)
         _ = evaluation.apply(AtomicOperation(.none))
         #expect(evaluation.hasWritten == isExpired && evaluation.object.isDeleted(at: 0) == isExpired)
+    }
+
+    @Test func `a value that a reader has found expired is gone, although the proposer's clock is behind`() {
+        var evaluation = evaluation(of: ["lock"], expiry: 2000)
+        #expect(describe(evaluation.apply(AtomicOperation(.none, readerTime: 1999))) == "found lock")
+        #expect(!evaluation.hasWritten)
+        #expect(describe(evaluation.apply(AtomicOperation(.none, readerTime: 2000))) == "found")
+        #expect(evaluation.hasWritten && evaluation.object.siblings.map(\.content) == [.tombstone])
+    }
+
+    @Test func `only an increment that creates the value gives it an expiry`() {
+        let increment = AtomicOperation(.increment(1, ifNew: .after(milliseconds: 5)))
+        let cases: [([String], UInt64, after: UInt64)] = [
+            ([], 0, 1005), (["1"], 0, 0), (["1"], 2000, 2000), (["1"], 1000, 1005),
+        ]
+        for (values, before, after) in cases {
+            var evaluation = evaluation(of: values, expiry: before)
+            _ = evaluation.apply(increment)
+            #expect(evaluation.object.siblings.map(\.expiry) == [after], "\(values) until \(before)")
+        }
+    }
+
+    @Test func `a sum of reals keeps the expiry and the media type, and changes nothing if it fails`() {
+        var evaluation = evaluation(of: ["10.5"], expiry: 2000)
+        let responses = ["x", "1e30"].map { evaluation.apply(AtomicOperation(.add(ByteBuffer(string: $0)))) }
+        #expect(responses == [.failed(.invalid("value is not a valid float")), .failed(.tooLarge(limit: 24))])
+        #expect(!evaluation.hasWritten)
+        #expect(describe(evaluation.apply(AtomicOperation(.add(ByteBuffer(string: "0.25"))))) == "wrote 10.75")
+        #expect(evaluation.object.siblings.map(\.content) == [plain("10.75")])
+        #expect(evaluation.object.siblings.map(\.expiry) == [2000])
+    }
+
+    @Test(arguments: [(0, "xycd"), (1, "axyd"), (3, "abcxy"), (4, "abcdxy"), (6, "abcd\0\0xy")] as [(UInt32, String)])
+    func `a range is overwritten in place, after zeros if the value is shorter`(offset: UInt32, result: String) {
+        var evaluation = evaluation(of: ["abcd"], expiry: 2000)
+        let response = evaluation.apply(AtomicOperation(.overwrite(ByteBuffer(string: "xy"), at: offset)))
+        #expect(describe(response) == "wrote \(result.utf8.count)")
+        #expect(evaluation.object.siblings.map(\.content) == [plain(result)])
+        #expect(evaluation.object.siblings.map(\.expiry) == [2000])
+    }
+
+    @Test func `an offset counts from the first byte of the value, wherever that is in its buffer`() {
+        var (evaluation, value) = (evaluation(of: []), ByteBuffer(string: "--abcd"))
+        value.moveReaderIndex(forwardBy: 2)
+        _ = evaluation.apply(AtomicOperation(.set(value, contentType: "", .never)))
+        _ = evaluation.apply(AtomicOperation(.overwrite(ByteBuffer(string: "x"), at: 1)))
+        #expect(texts(of: evaluation.object) == ["axcd"])
+    }
+
+    @Test func `a range may end at the limit of a value, but not beyond it`() {
+        var evaluation = evaluation(of: [])
+        let responses = [23, .max, 22].map {
+            evaluation.apply(AtomicOperation(.overwrite(ByteBuffer(string: "xy"), at: $0)))
+        }
+        #expect(responses.prefix(2).allSatisfy { $0 == .failed(.tooLarge(limit: 24)) })
+        #expect(describe(responses[2]) == "wrote 24")
+    }
+
+    @Test func `a condition on the expiry includes both ends, takes never for the last time, and needs a value`() {
+        let cases: [([String], UInt64, ClosedRange<UInt64>, holds: Bool)] = [
+            (["a"], 2000, 2000...2000, true), (["a"], 2000, 0...1999, false), (["a"], 2000, 2001...UInt64.max, false),
+            (["a"], 0, UInt64.max...UInt64.max, true), (["a"], 0, 0...(.max - 1), false),
+            ([], 0, 0...UInt64.max, false), (["a"], 1000, 0...UInt64.max, false),
+        ]
+        for (values, expiry, times, holds) in cases {
+            var evaluation = evaluation(of: values, expiry: expiry)
+            let response = evaluation.apply(AtomicOperation(set("b"), if: .expires(within: times)))
+            #expect(describe(response) == (holds ? "wrote" : describe(.failed(.preconditionFailed))), "\(times)")
+        }
+    }
+
+    @Test func `an operation can return the key as it has left it`() throws {
+        var evaluation = evaluation(of: ["1", "5"], expiry: 2000)
+        let response = evaluation.apply(AtomicOperation(.increment(1), returning: .object))
+        let dot = try #require(evaluation.object.siblings.first?.dot)
+        #expect(response == .written(dot: dot, object: evaluation.object))
+        #expect(evaluation.object.context.entryCount == 2 && evaluation.object.siblings.map(\.expiry) == [2000])
+    }
+
+    @Test func `a delete counts the value that its client could see, and removes hidden ones too`() {
+        var visible = evaluation(of: ["a"])
+        #expect(describe(visible.apply(AtomicOperation(.delete))) == "wrote 1")
+        #expect(visible.apply(AtomicOperation(.delete)) == .failed(.preconditionFailed))
+
+        var object = evaluation(of: ["a"]).object
+        object.write(
+            .tombstone, timestamp: HybridTimestamp(milliseconds: 5), seeing: .seen(CausalContext()), as: actor(8))
+        var hidden = evaluation(of: object)
+        #expect(describe(hidden.apply(AtomicOperation(.delete))) == "wrote 0")
+        #expect(hidden.object.siblings.map(\.content) == [.tombstone])
+    }
+
+    @Test func `concurrent values refuse exactly the operations that depend on one of them`() {
+        let bytes = ByteBuffer(string: "1")
+        let refused = [
+            AtomicOperation(.add(bytes), siblings: .all), AtomicOperation(.overwrite(bytes, at: 0), siblings: .all),
+            AtomicOperation(set("a", nil), siblings: .all),
+            AtomicOperation(.delete, if: .equals(bytes), siblings: .all),
+            AtomicOperation(.delete, if: .expires(within: 0...UInt64.max), siblings: .all),
+            AtomicOperation(.delete, siblings: .all, returning: .oldValue),
+        ]
+        let applied = [
+            AtomicOperation(set("a"), if: .present, siblings: .all),
+            AtomicOperation(.delete, siblings: .all, returning: .object),
+        ]
+        for operation in refused + applied {
+            var evaluation = evaluation(of: ["1", "5"])
+            let isRefused = describe(evaluation.apply(operation)).contains("concurrent values")
+            #expect(isRefused == refused.contains(operation) && evaluation.hasWritten != isRefused)
+        }
+    }
+
+    @Test func `a read finds no key that was never written, and no value that has expired beside another`() {
+        var empty = evaluation(of: [])
+        #expect(empty.apply(AtomicOperation(.none)) == .absent)
+
+        var object = evaluation(of: ["old"], expiry: 1000).object
+        object.write(plain("new"), timestamp: .zero, seeing: .seen(CausalContext()), as: actor(8))
+        var mixed = evaluation(of: object)
+        #expect(describe(mixed.apply(AtomicOperation(.none))) == "found new")
+    }
+
+    @Test func `taking the expiry from a value without one writes nothing`() {
+        var evaluation = evaluation(of: ["a"])
+        #expect(evaluation.apply(AtomicOperation(.expire(.never))) == .failed(.preconditionFailed))
     }
 }

@@ -38,6 +38,13 @@ final class Replicas {
         Batch(replicas: self, own: own, entries: changes.map { .init(AtomicOperation($0, if: condition), latest: now) })
     }
 
+    /// Returns what the store of a replica knows. Each step has a fresh epoch.
+    func store(at own: Int) -> StoreContext {
+        serial += 1
+        return StoreContext(
+            actor: actor(own, epoch: serial), generation: generation, limits: SiblingLimits(), wall: wall, now: now)
+    }
+
     /// Writes without a context at the first of some replicas, and sends that to the others.
     func put(_ text: String, at replicas: Int...) {
         serial += 1
@@ -100,13 +107,9 @@ final class Batch {
     }
 
     private func run(_ first: RegisterStep, reaching peers: [Int]) -> Batch {
-        replicas.serial += 1
-        let store = StoreContext(
-            actor: actor(own, epoch: replicas.serial), generation: replicas.generation, limits: SiblingLimits(),
-            wall: replicas.wall, now: replicas.now)
         var copy = replicas.copies[own]
         copy.merge(first.incoming)
-        let outcome = first.perform(on: &copy, store)
+        let outcome = first.perform(on: &copy, replicas.store(at: own))
         replicas.copies[own] = copy
         step = coordination.performed(outcome, copy: copy)
         guard case .send(let object, let positions) = step else { return self }
