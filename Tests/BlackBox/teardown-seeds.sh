@@ -9,7 +9,7 @@ teardown=$(dirname "$node_program")/toystore-teardown
 build_programs toystore-node >"$folder/build.log" 2>&1 || fail "the nodes cannot be built" "$folder/build.log"
 
 for seed in 0 9 173; do
-    "$teardown" run --seed "$seed" --nodes 4 --seconds 30 --node "$static_programs/toystore-node" \
+    "$teardown" run --seed "$seed" --nodes 4 --seconds 30 --atomic --node "$static_programs/toystore-node" \
         >"$folder/run.log" 2>"$folder/progress.log" || fail "seed $seed: $(head -n 40 "$folder/run.log")"
     tail -n 1 "$folder/run.log"
 done
