@@ -318,7 +318,7 @@ let package = Package(
             "ModelChecker", in: "Verification",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Coordinator", "Storage", "VirtualDisk", "WireFormat",
-                "NodeCore",
+                "NodeCore", "Consensus", "ReplicaHandoff",
             ]),
         tests("ModelChecker"),
         // Functions for memory that Swift does not show.

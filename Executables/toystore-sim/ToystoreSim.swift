@@ -14,7 +14,7 @@ import StateMachines
         version: Release.version,
         subcommands: [
             RunCommand.self, SoakCommand.self, KeptCommand.self, ShrinkCommand.self, ExploreCommand.self,
-            ReproduceCommand.self, PlantedCommand.self,
+            ExploreRegistersCommand.self, ReproduceCommand.self, PlantedCommand.self,
         ])
 
     static func main() async {
