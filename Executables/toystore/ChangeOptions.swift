@@ -33,7 +33,8 @@ struct ChangeOptions: ParsableArguments {
             $0.reachable && $0.answered && answer.plan?.changes.contains(.remove($0.id)) == true
         }
         let canAsk = !cluster.json && console.isTerminal && console.readAnswer != nil
-        if commits, !(guardsRunningMembers && removesRunningMember && canAsk) {
+        let mustAsk = guardsRunningMembers && removesRunningMember && canAsk
+        if commits, !mustAsk {
             var attempts = 3
             while attempts > 0, let plan = answer.plan?.plan, [.planned, .outdated].contains(answer.outcome) {
                 (json, answer) = try await commit(plan, on: console)

@@ -63,9 +63,9 @@ struct Leave: Verb {
         let others = member.filter { text in !former.contains { text == $0.name || text == $0.id } }
         var leaving = former
         if !others.isEmpty {
-            let (changes, afterwards) = try await changing.run(
+            let (changes, members) = try await changing.run(
                 others.map { cancel ? .stay($0) : .leave($0) }, commits: true, on: console)
-            leaving += afterwards.filter { changes.contains(.leave($0.id)) }
+            leaving += members.filter { changes.contains(.leave($0.id)) }
         }
         guard stop else { return }
         for leaver in leaving {

@@ -148,6 +148,16 @@ import Testing
         #expect(connection.send("SCAN 0").hasPrefix("-ERR too many keys have nearly the same token"))
     }
 
+    @Test func `the service of another program gets only the requests that it has always got`() throws {
+        let client = try TestConnection(isOfAnotherProgram: true)
+        client.node.isHolding = true
+        client.send("GETSET a 1", "DEL b")
+        #expect(client.node.held.map { if case .get = $0.request { true } else { false } } == [true, true])
+        let other = try TestConnection(isOfAnotherProgram: true)
+        #expect(other.send("SET a 1", "GETSET a 2", "DEL a") == "+OK|$1|1|:1|")
+        #expect(other.send("INCR a") == "-ERR the service behind this port has no atomic operations|")
+    }
+
     @Test(arguments: [("MATCH *b", 5000, false), ("MATCH *b", 100, true), ("", 5000, true)])
     func `only a short page is matched against a pattern by the thread that has listed it`(
         options: String, keyBytes: Int, isImmediate: Bool

@@ -1,7 +1,9 @@
 import ConnectionAdmission
+import Coordinator
 import NIOCore
 import NIOEmbedded
 import NodeCore
+import NodeGate
 import RequestTracing
 
 @testable import NodeRedisAPI
@@ -15,11 +17,13 @@ final class TestConnection {
     init(
         to node: FakeNode = FakeNode(), configuration: RedisAPIConfiguration = RedisAPIConfiguration(),
         budget: ConnectionBudget = ConnectionBudget(limit: 8), tracer: RequestTracer? = nil,
-        observer: RedisObserver? = nil
+        observer: RedisObserver? = nil, isOfAnotherProgram: Bool = false
     ) throws {
         self.node = node
+        let gate = Gate(before: node, policy: nil, writeTerms: { WriteTerms(owners: 3, write: .quorum, timeout: 1) })
         api = RedisAPI(
-            service: node, configuration: configuration, connections: budget, wallClock: { node.wall }, tracer: tracer,
+            service: isOfAnotherProgram ? node : GatedService(gate), configuration: configuration, connections: budget,
+            wallClock: { node.wall }, tracer: tracer,
             observer: observer)
         try api.serve(channel)
         channel.connect(to: try SocketAddress(ipAddress: "127.0.0.1", port: 1), promise: nil)

@@ -15,9 +15,10 @@ struct Restore: Verb {
             Each key goes to its owners with its versions, so you can repeat a restore. Newer writes and deletes win if \
             they descend from the backup: in its own cluster, or in one that it was restored into.
 
-            An empty cluster gets everything. Another one with keys of its own needs --revive or --no-revive. In the \
-            cluster of the backup, a value that the members do not know was probably deleted if they have reaped \
-            tombstones since. It then goes to the quarantine of the node that --node names: see toystore quarantine.
+            A new cluster gets everything. Another one that has keys of its own, or has reaped tombstones, needs \
+            --revive or --no-revive. In the cluster of the backup, a value that the members do not know was probably \
+            deleted if they have reaped tombstones since. It then goes to the quarantine of the node that --node \
+            names: see toystore quarantine.
 
             Exits with 1 if a key is too large for its owners, or if damage has left something unread.
 

@@ -5,6 +5,12 @@ import StateMachines
 ///
 /// It only saves time. The partitions are pulled afterwards like any others, and those pulls find nearly all entries
 /// known. So a bulk copy may leave out entries, and is given up whenever it does not go well.
+///
+/// ```
+///   listing ──► begin ── ranges ──► for each range, a lane: read ──► merge ──► read … ──► over
+///      │          └───── no ranges: the holder declines ───────────────────────────────────▲
+///      └──────────────── this node has more than a page already ───────────────────────────┘
+/// ```
 struct BulkCopy: Sendable {
     /// A sequence of requests, of which one at a time is under way.
     struct Lane: Sendable {
@@ -65,6 +71,7 @@ struct BulkCopy: Sendable {
     mutating func advance(_ lane: Int, with response: BulkResponse, byteLimit: Int) -> Bool {
         switch (lanes[lane].step, response) {
         case (.begin, .ranges(let ranges, let byteCount)):
+            // A holder declines with no ranges, which ends the copy.
             lanes = ranges.prefix(BulkRequest.rangeLimit).map { Lane(step: .read($0, byteLimit: byteLimit)) }
             self.byteCount = byteCount
         case (.read(let range, _), .batch(_, let next)) where next >= range.upperBound:

@@ -40,17 +40,8 @@ extension InboundTransfer {
     /// Applies a view: determines what is needed and from whom, and discards progress that is no longer valid.
     mutating func change(to view: TransferView, at now: Instant) {
         let before = needed
-        // Damage matters only if this node owns or holds the partition. It can be repaired only if another node holds
-        // it. A former owner repairs its copy too while the new owners need it, because it does not count otherwise,
-        // and while it has records that it cannot hand over.
-        damaged.formUnion(unrestored)
-        damaged = damaged.filtered { view.owned.contains($0) || view.held.contains($0) }
-        needed = view.owned.subtracting(view.held)
-        needed.formUnion(
-            damaged.filtered { partition in
-                (!view.releasable.contains(partition) || unrestored.contains(partition))
-                    && view.holders(of: partition).contains { $0 != view.own }
-            })
+        needed = repairableDamage(under: view)
+        needed.formUnion(view.owned.subtracting(view.held))
         // A holder may not have known this node as an owner when it sent its copy for a repair.
         let released = self.view?.held.subtracting(view.held) ?? .none(of: view.partitionCount)
         for index in sources.indices {
@@ -73,6 +64,20 @@ extension InboundTransfer {
         claimable = unclaimed.filtered { isComplete($0, view) }
         for index in sources.indices {
             sources[index].skip(claimable)
+        }
+    }
+
+    /// Returns the damaged partitions that have to be pulled again, and forgets those that no longer matter.
+    ///
+    /// Damage matters only if this node owns or holds the partition. It can be repaired only if another node holds it.
+    /// A former owner repairs its copy too while the new owners need it, because it does not count otherwise, and while
+    /// it has records that it cannot hand over.
+    private mutating func repairableDamage(under view: TransferView) -> PartitionSet {
+        damaged.formUnion(unrestored)
+        damaged = damaged.filtered { view.owned.contains($0) || view.held.contains($0) }
+        return damaged.filtered { partition in
+            (!view.releasable.contains(partition) || unrestored.contains(partition))
+                && view.holders(of: partition).contains { $0 != view.own }
         }
     }
 

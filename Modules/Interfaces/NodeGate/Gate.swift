@@ -47,7 +47,17 @@ package final class Gate: Sendable {
     /// Admits a request for one key.
     package func admit(_ request: Request, in context: RequestContext) throws(GateRefusal) -> AdmittedRequest {
         try admit(ClientOperation(request), in: context)
-        return AdmittedRequest(request: request, interface: context.interface, node: node)
+        return AdmittedRequest(request: try understandable(request), interface: context.interface, node: node)
+    }
+
+    /// Returns a request that the service understands. For one of another program, an atomic operation gives way to a
+    /// read if it may, as it does beside members of an earlier release.
+    private func understandable(_ request: Request) throws(GateRefusal) -> Request {
+        guard writeTerms == nil, case .put(let put) = request, let operation = put.atomic else { return request }
+        guard operation.fallback != .never else {
+            throw .denied("the service behind this port has no atomic operations")
+        }
+        return .get(GetRequest(key: put.key))
     }
 
     /// Admits and serves a request for one key. The response to one that is refused is the ``GateRefusal/failure``.

@@ -42,11 +42,19 @@ public struct RestoreBatch: Sendable {
         }
     }
 
+    /// What the next step does. A merge has one step, and a quarantine the other two.
+    private enum Phase {
+        case merging(readUnder: ReapGeneration?)
+        case askingOwners
+        case quarantining
+    }
+
     private let keeper: NodeID
     private let time: UInt64
     /// The entries that the next step is about.
     private var entries: [TransferEntry]
-    private var isCompared = false
+    /// Whether ``entries`` has only those that the owners do not know.
+    private var isFiltered = false
     /// The mode, which changes to ``RestoreMode/quarantine`` if the backup has become too old.
     public private(set) var mode: RestoreMode
     /// What has happened so far.
@@ -69,17 +77,23 @@ public struct RestoreBatch: Sendable {
     /// Whether nothing is left to do.
     public var isDone: Bool { entries.isEmpty }
 
+    private var phase: Phase {
+        if case .merge(let generation) = mode { return .merging(readUnder: generation) }
+        return isFiltered ? .quarantining : .askingOwners
+    }
+
     /// Returns the requests of the next step, which can be sent at the same time.
     public func requests(in ring: HashRing) -> [BackupRequest] {
         step(in: ring).shares.map { share in
             let entries = share.indices.map { self.entries[$0] }
-            guard case .merge(let generation) = mode else {
-                return BackupRequest(
-                    isCompared ? .quarantine(entries) : .contexts(entries.map(\.key)), to: share.member)
+            switch phase {
+            case .merging(let generation):
+                var request = BackupRequest(.merge(entries, readUnder: generation), to: share.member)
+                request.heldCount = share.held.count
+                return request
+            case .askingOwners: return BackupRequest(.contexts(entries.map(\.key)), to: share.member)
+            case .quarantining: return BackupRequest(.quarantine(entries), to: share.member)
             }
-            var request = BackupRequest(.merge(entries, readUnder: generation), to: share.member)
-            request.heldCount = share.held.count
-            return request
         }
     }
 
@@ -91,7 +105,7 @@ public struct RestoreBatch: Sendable {
             return true
         }
         let step = step(in: ring)
-        if mode == .quarantine, !isCompared {
+        if case .askingOwners = phase {
             guard let contexts = step.contexts(in: responses) else { return false }
             keepUnknown(to: contexts)
             return true
@@ -108,7 +122,7 @@ public struct RestoreBatch: Sendable {
             if !quorum.isMet(by: stored[index]) {
                 tally.tooLarge.append(entry.copiedKey)
                 tally.belowQuorum.append(entry.copiedKey)
-            } else if isCompared {
+            } else if case .quarantining = phase {
                 tally.quarantined += 1
             } else {
                 tally.merged += 1
@@ -123,12 +137,15 @@ public struct RestoreBatch: Sendable {
             entry.object.liveSiblings(at: time).contains { !context.contains($0.dot) }
         }
         tally.known += entries.count - unknown.count
-        (entries, isCompared) = (unknown.map(\.0), true)
+        (entries, isFiltered) = (unknown.map(\.0), true)
     }
 
     private func step(in ring: HashRing) -> RestoreStep {
-        guard mode == .quarantine else { return RestoreStep(merging: entries, in: ring) }
-        return isCompared ? RestoreStep(storing: entries, at: keeper) : RestoreStep(comparing: entries, in: ring)
+        switch phase {
+        case .merging: RestoreStep(merging: entries, in: ring)
+        case .askingOwners: RestoreStep(comparing: entries, in: ring)
+        case .quarantining: RestoreStep(storing: entries, at: keeper)
+        }
     }
 }
 

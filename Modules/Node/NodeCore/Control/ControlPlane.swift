@@ -189,7 +189,7 @@ public final class ControlPlane: StateMachine {
         if view.generation != background.reaping.generation {
             publication.publish(at: now, into: &effects)
         }
-        // A view can end further doubts.
+        // The view says for which partitions the node is catching up, and a new one can end that for further ones.
         while cluster.startup.hasStarted, view.standing != background.machines.standing {
             publication.publish(at: now, into: &effects)
         }

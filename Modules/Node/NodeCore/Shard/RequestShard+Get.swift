@@ -45,7 +45,6 @@ extension RequestShard {
     mutating func replicaAnsweredGet(
         _ call: CallID, _ response: ReplicaResponse, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        if let copy = response.unvouchedCopy { return replicaSentUnvouchedCopy(call, copy, at: now, into: &effects) }
         switch response {
         case .copy(let object):
             replicaSentCopy(call, object, at: now, into: &effects)
@@ -64,7 +63,11 @@ extension RequestShard {
             writeBackStored(call, at: now, into: &effects)
         case .damaged:
             replicaIsDamaged(call.slot, call.position, at: now, into: &effects)
-        case .busy, .failed, .coordinated, .tooLate, .time:
+        case .coordinated:
+            // The cases are frozen, so `ReplicaResponse.unvouched` borrows this one.
+            guard let copy = response.unvouchedCopy else { fallthrough }
+            replicaSentUnvouchedCopy(call, copy, at: now, into: &effects)
+        case .busy, .failed, .tooLate, .time:
             replicaFailedGet(call.slot, call.position, at: now, into: &effects)
         }
     }

@@ -96,8 +96,8 @@ extension RequestShard {
         switch operation {
         case .written(let object, let dot):
             guard !work.local.hasDot else {
-                // The write was restarted under another view, and the local copy has reported like any other.
-                puts.change(call.slot) { $0.plain.note(object) }
+                // Not a new write: it was restarted under another view, and the local merge reports like any other.
+                if let unseen = operation.unseen { puts.change(call.slot) { $0.plain.note(unseen) } }
                 return
             }
             let step = puts.change(call.slot) { work in

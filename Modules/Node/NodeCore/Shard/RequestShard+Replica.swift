@@ -51,9 +51,9 @@ extension RequestShard {
                 return
             }
             guard let slot = accept(caller, at: now, into: &effects) else { return }
-            let isPlain = if case .write(let placement) = purpose { placement.asksForUnseen } else { false }
+            let asksForUnseen = if case .write(let placement) = purpose { placement.asksForUnseen } else { false }
             let merge = StoreOperation(
-                merging: object, token: token.value, key: key, generation: generation, reportsUnseen: isPlain)
+                merging: object, token: token.value, key: key, generation: generation, reportsUnseen: asksForUnseen)
             effects.emit(.store(CallID(.served, slot), merge))
             reportIfNotOwner(token, into: &effects)
             if PlantedBug.replicaAnswersBeforeCommit.isPlanted {

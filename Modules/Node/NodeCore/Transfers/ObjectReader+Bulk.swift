@@ -25,6 +25,7 @@ extension ObjectReader {
             let gains =
                 bytes < records * Self.largeRecordByteCount && logByteCount <= bytes * Self.readAmplificationLimit
                 && storedCount <= records / Self.entriesPerStoredEntry
+            // Without a gain, it declines.
             return .ranges(gains ? logRanges(count: BulkRequest.rangeLimit) : [], byteCount: UInt64(bytes))
         case .read(let range, let byteLimit):
             // Before the objects, so that they are not older than their generation says.
