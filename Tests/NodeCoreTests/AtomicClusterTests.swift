@@ -98,6 +98,19 @@ import Testing
         #expect(try set(if: .always).failure?.outcome == .notApplied)
     }
 
+    @Test(arguments: [QuorumSize.quorum, .all])
+    func `a node that writes to more than a majority lets a key without a vote stay plain`(write: QuorumSize) throws {
+        var configuration = ShardConfiguration()
+        configuration.write = write
+        var shard = RequestShard(configuration: configuration, view: try #require(cluster.hosts[owners[0]].node).view)
+        var effects = Effects<ShardEffect>()
+        let put = PutRequest(key: key, atomic: AtomicOperation(.delete, fallback: .withoutMajority))
+        shard.receive(.request(.put(put), from: .client(1)), at: .zero, into: &effects)
+        let reads = effects.takeAll().contains { if case .load = $0 { true } else { false } }
+        let proposes = !shard.atomicEffects.isEmpty
+        #expect(reads == (write == .all) && proposes != reads)
+    }
+
     @Test func `a read that is strict for registers does not return a vote without a majority`() throws {
         #expect(try set("a").dot != nil)
         isolate(0, .known)

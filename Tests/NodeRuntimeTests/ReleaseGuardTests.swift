@@ -53,6 +53,22 @@ struct ReleaseGuardTests {
         await cluster.stop()
     }
 
+    @Test func `such a node can connect if it may be a former member, but not as a member`() async throws {
+        let cluster = try await LocalCluster(2) { $0.replicas = 1 }
+        try await createRegister(in: cluster)
+        let node = try #require(cluster.nodes.first { $0.server.control.storage.reader.hasRegisters })
+        let member = node.server.control.publishedView.withLock { view in
+            view.ring.members.map(\.id).first { $0 != view.own }
+        }
+        for sender in [try #require(member), id] {
+            let hello = try Hello(role: .peer, nodeID: sender, clusterName: "toystore", features: .extensions)
+            let client = InquiryClient(as: hello, with: PeerDialer(as: hello), on: node.group.next())
+            let finding = await client.ask([node.endpoint])[0].finding
+            #expect("\(finding)".contains("has used atomic operations") == (sender == member))
+        }
+        await cluster.stop()
+    }
+
     @Test func `a member with registers does not keep a connection that such a node has accepted`() async throws {
         let (logger, lines) = LogRecorder.logger(level: .debug)
         let cluster = try await LocalCluster(2, logger: logger) { $0.replicas = 1 }

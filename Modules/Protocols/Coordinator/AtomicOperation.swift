@@ -72,7 +72,8 @@ package final class AtomicOperation: Equatable, Sendable {
     package enum Fallback: UInt8, Sendable {
         case never
         /// If a member lacks the capability, or if no majority answers within half of the timeout. With a condition,
-        /// the response can be `absent` only because too few holders have answered.
+        /// the response can be `absent` only because too few holders have answered. At a node whose W is above a
+        /// majority, this is ``withoutVote``.
         case withoutMajority
         /// Whenever the read finds no vote.
         case withoutVote

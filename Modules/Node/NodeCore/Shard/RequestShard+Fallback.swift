@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import Hashing
 import Ring
 import StateMachines
 
@@ -14,7 +15,10 @@ extension RequestShard {
         _ put: PutRequest, givingWay operation: AtomicOperation, from caller: Caller, deadline: Instant,
         at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        if operation.fallback == .withoutMajority {
+        // If the node's writes wait for more than a majority, its readers may count on that.
+        let owners = view.ring.replicas(of: view.ring.partition(of: view.ring.tokenSpace.token(of: put.key))).ownerCount
+        let isEnough = configuration.write.resolved(owners: owners) <= QuorumSize.quorum.resolved(owners: owners)
+        if operation.fallback == .withoutMajority, isEnough {
             // The other half is for the read, and for the sender's plain write.
             let half = now.advanced(byNanoseconds: now.nanoseconds(to: deadline) / 2)
             beginPut(put, from: caller, began: now, deadline: half, at: now, into: &effects)

@@ -41,8 +41,12 @@ extension ControlRunner {
 
     /// Exchanges memberships with a node that cannot read registers, unless a member has some. This node's own store
     /// may have none of those keys, so it asks. If one has, the exchange times out, and the next handshake is rejected.
+    /// A former member is always answered, or it could not end its departure.
     func handle(exchangeOfEarlierRelease frame: Frame, of node: NodeID, over connection: UInt32) {
         eventLoop.execute {
+            if self.machine.membership[node]?.effectiveState.isInRing == false {
+                return self.handle(question: frame, of: node, over: connection)
+            }
             let view = self.machine.view
             let mayHaveRegisters = view.ring.members.allSatisfy { $0.supports(.atomicOperations) }
             let asked = view.ring.members.filter { mayHaveRegisters && view.isReachable($0.id) }

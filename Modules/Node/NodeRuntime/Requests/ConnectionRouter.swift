@@ -1,5 +1,6 @@
 import NodeCore
 import RPC
+import Ring
 import Synchronization
 import WireFormat
 
@@ -24,8 +25,11 @@ final class ConnectionRouter: Sendable {
 
     /// Returns why a connection is rejected, or `nil` to admit it.
     func refusal(of hello: Hello) -> HandshakeRefusal? {
-        if let releases = runningNode.withLock({ $0?.control.releases }) {
-            return hello.role == .peer ? releases.refusal(ofNodeWith: hello.features) : nil
+        if let control = runningNode.withLock({ $0?.control }) {
+            // Any other node may be a former member, which has to learn of that, and to hand over its copies.
+            let isMember = control.publishedView.withLock { $0.ring.index(of: hello.nodeID) != nil }
+            guard hello.role == .peer, isMember || hello.features.contains(.inquiry) else { return nil }
+            return control.releases.refusal(ofNodeWith: hello.features)
         }
         guard !hello.features.contains(.inquiry) else { return nil }
         return .other("it is starting, and does not take part in its cluster yet")
