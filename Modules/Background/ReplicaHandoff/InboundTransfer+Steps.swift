@@ -234,29 +234,40 @@ extension InboundTransfer {
         sources[index].readyAt = sources[index].backoff.fail(at: now, configuration.backoff, using: &generator)
     }
 
-    /// Starts requests while there are free streams, and claims complete partitions if it is time.
+    /// Claims what is complete, and starts the requests for the rest.
     mutating func proceed(at now: Instant, into effects: inout Effects<TransferEffect>) {
         guard let view else { return }
-        let isEverythingComplete = needed.subtracting(claimed).subtracting(claimable).isEmpty
-        if !claimable.isEmpty, isEverythingComplete || nextClaimAt <= now {
-            let restored = claimable.intersection(damaged)
-            let gained = claimable.subtracting(view.held)
-            claimable = .none(of: claimable.capacity)
-            nextClaimAt = now.advanced(by: configuration.claimInterval)
-            if !gained.isEmpty {
-                effects.emit(.claim(gained))
-                claimed.formUnion(gained)
-                claimDeadline = now.advanced(by: configuration.claimTimeout)
-            }
-            if !restored.isEmpty {
-                effects.emit(.restored(restored))
-                damaged.subtract(restored)
-                unrestored.subtract(restored)
-                // The ring does not show that a copy is damaged, so no view will follow.
-                change(to: view, at: now)
-            }
-        }
+        claimIfDue(view, at: now, into: &effects)
         requestBulkBatches(view, at: now, into: &effects)
+        startPulls(view, at: now, into: &effects)
+    }
+
+    /// Claims the complete partitions if it is time, or reports them as restored if they were only damaged.
+    private mutating func claimIfDue(_ view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>)
+    {
+        let isEverythingComplete = needed.subtracting(claimed).subtracting(claimable).isEmpty
+        guard !claimable.isEmpty, isEverythingComplete || nextClaimAt <= now else { return }
+        let restored = claimable.intersection(damaged)
+        let gained = claimable.subtracting(view.held)
+        claimable = .none(of: claimable.capacity)
+        nextClaimAt = now.advanced(by: configuration.claimInterval)
+        if !gained.isEmpty {
+            effects.emit(.claim(gained))
+            claimed.formUnion(gained)
+            claimDeadline = now.advanced(by: configuration.claimTimeout)
+        }
+        if !restored.isEmpty {
+            effects.emit(.restored(restored))
+            damaged.subtract(restored)
+            unrestored.subtract(restored)
+            // The ring does not show that a copy is damaged, so no view will follow.
+            change(to: view, at: now)
+        }
+    }
+
+    /// Starts pulls while there are free streams. They leave out the partitions of a bulk copy until it is over.
+    private mutating func startPulls(_ view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>)
+    {
         var free = configuration.streams - activeStreams
         while throttle.readyAt <= now, let index = nextSource(at: now, hasFreeStream: free > 0) {
             if !sources[index].isActive { free -= 1 }

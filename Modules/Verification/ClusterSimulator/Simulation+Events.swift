@@ -77,6 +77,7 @@ extension Simulation {
         if atomic != nil, try handleAtomic(event) { return }
         switch event {
         case nil, .host, .frame, .replay, .wake, .notice, .connect:
+            // `consume` has passed these to their node, or to the network.
             break
         case .reply(let operation, let response):
             try reply(operation, response)

@@ -108,7 +108,7 @@ final class HTTPConnection: ChannelDuplexHandler {
 
     // MARK: - Pipelined requests
 
-    private func receive(_ item: Item) {
+    private func enqueue(_ item: Item) {
         if backlog.isEmpty, !mustWait {
             handle(item)
         } else {
@@ -204,13 +204,13 @@ extension HTTPConnection {
         case .head(let head):
             let head = RequestHead(head)
             if head.offer == .upgrade { decoder.upgradeOffered() }
-            receive(.head(head))
+            enqueue(.head(head))
         case .body(let bytes):
-            receive(.body(bytes))
+            enqueue(.body(bytes))
         case .end:
             // Not when the item is handled: the decoder continues before that.
             decoder.requestEnded()
-            receive(.end)
+            enqueue(.end)
         }
     }
 
@@ -222,7 +222,7 @@ extension HTTPConnection {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         if let error = error as? HTTPParserError {
-            receive(.malformed(error))
+            enqueue(.malformed(error))
             flushUnlessReading()
         } else if !(error is ByteToMessageDecoderError) {
             close(.transport("\(error)"))
@@ -232,7 +232,7 @@ extension HTTPConnection {
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if case ChannelEvent.inputClosed = event {
-            receive(.inputClosed)
+            enqueue(.inputClosed)
             flushUnlessReading()
         } else if event is ChannelShouldQuiesceEvent {
             stop()

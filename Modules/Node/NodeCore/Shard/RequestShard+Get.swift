@@ -45,9 +45,11 @@ extension RequestShard {
     mutating func replicaAnsweredGet(
         _ call: CallID, _ response: ReplicaResponse, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        switch response {
+        switch AnswerToGet(response) {
         case .copy(let object):
             replicaSentCopy(call, object, at: now, into: &effects)
+        case .unvouchedCopy(let object):
+            replicaSentUnvouchedCopy(call, object, at: now, into: &effects)
         case .differentView:
             // Such a replica is waited for as long as a slow one.
             if let began = gets[call.slot]?.began, began.nanoseconds(to: now) >= configuration.fallbackDelay {
@@ -59,15 +61,11 @@ extension RequestShard {
             // Enough other replicas may agree with this view.
             let step = gets.change(call.slot) { $0.coordination.hedge() }
             apply(step, of: call.slot, at: now, into: &effects)
-        case .stored:
+        case .wroteBack:
             writeBackStored(call, at: now, into: &effects)
         case .damaged:
             replicaIsDamaged(call.slot, call.position, at: now, into: &effects)
-        case .coordinated:
-            // The cases are frozen, so `ReplicaResponse.unvouched` borrows this one.
-            guard let copy = response.unvouchedCopy else { fallthrough }
-            replicaSentUnvouchedCopy(call, copy, at: now, into: &effects)
-        case .busy, .failed, .tooLate, .time:
+        case .failed:
             replicaFailedGet(call.slot, call.position, at: now, into: &effects)
         }
     }

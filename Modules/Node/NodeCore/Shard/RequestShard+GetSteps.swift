@@ -14,6 +14,7 @@ extension RequestShard {
     ) {
         // Check first, because copying the entry is expensive.
         guard let step, !step.isEmpty, let work = gets[slot] else { return }
+        // Only for a key with atomic writes: its proposer may have to answer in place of the read.
         if work.coordination.merged?.hasRegister == true, let put = operation(replacing: work, before: step, at: now) {
             gets.remove(slot)
             return beginPut(

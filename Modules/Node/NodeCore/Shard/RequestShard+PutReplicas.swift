@@ -25,7 +25,7 @@ extension RequestShard {
     mutating func replicaAnsweredPut(
         _ call: CallID, _ response: ReplicaResponse, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        switch response {
+        switch AnswerToPut(response) {
         case .stored(let isDurable):
             let step = puts.change(call.slot) { $0.coordination.acknowledge(call.position, isDurable: isDurable) }
             apply(step, of: call.slot, at: now, into: &effects)
@@ -35,16 +35,14 @@ extension RequestShard {
             effects.emit(.exchangeNeeded(with: work.plan.node(at: call.position)))
             puts.change(call.slot) { $0.isStale = true }
             puts.setAlarm(retryTime(of: work.put.began, before: work.put.deadline, now: now), of: call.slot)
-        case .copy:
-            // The cases are frozen, so `ReplicaResponse.storedReporting` borrows this one.
-            guard let unseen = response.reportedUnseen else { fallthrough }
+        case .storedReporting(let unseen):
             // Durability does not matter: if this answer counts, a second write follows.
             let step = puts.change(call.slot) { work in
                 work.plain.note(unseen)
                 return work.coordination.acknowledge(call.position, isDurable: true)
             }
             apply(step, of: call.slot, at: now, into: &effects)
-        case .busy, .failed, .damaged, .coordinated, .tooLate, .time:
+        case .failed:
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         }
     }
