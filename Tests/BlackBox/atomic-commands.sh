@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Conditional writes of the command line are atomic unless their options rule that out, and increments add up. Without a
 # majority, increments and writes with --atomic are not applied, and other conditional writes are plain.
+# shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 start_cluster 3 0
 

@@ -32,7 +32,10 @@ extension RequestShardTests {
         var pulled = Object()
         let dot = pulled.write(
             .tombstone, timestamp: .zero, seeing: .everythingHere, as: ActorID(node: Self.ids[1], epoch: 1))
-        var effects = run.receive(.prepared(merge, .written(object: pulled, dot: dot)))
+        var written = Object()
+        written.write(.tombstone, timestamp: .zero, seeing: .everythingHere, as: ActorID(node: Self.ids[0], epoch: 1))
+        let report = try #require(pulled.unseen(by: written))
+        var effects = run.receive(.prepared(merge, .written(object: report, dot: dot)))
         effects += run.receive(.committed(merge, nil))
         effects += run.receive(.replicaResponse(try #require(Self.calls(again).first), .stored(durable: true)))
         guard effects.count == 1, case .store(let second, .write(let write)) = effects[0],

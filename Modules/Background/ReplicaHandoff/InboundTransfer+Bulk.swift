@@ -49,10 +49,10 @@ extension InboundTransfer {
         if let lane = bulk.lane(waitingFor: ticket) {
             handle(response: event, to: lane, of: &bulk, from: index, at: now, into: &effects)
         } else if case .stored(_, let answer) = event {
-            if let merge = bulk.merges.firstIndex(where: { $0.ticket == ticket }) {
+            if bulk.listing == ticket {
+                Self.handle(listing: answer, of: &bulk)
+            } else if let merge = bulk.merges.firstIndex(where: { $0.ticket == ticket }) {
                 finish(merge: merge, of: &bulk, with: answer, from: index, at: now)
-            } else {
-                Self.begin(&bulk, afterListing: answer)
             }
         }
         sources[index].bulk = bulk.isOver ? nil : bulk
@@ -81,7 +81,7 @@ extension InboundTransfer {
     }
 
     /// Handles the listing of what this node has already. If that is more than a page, there is no bulk copy.
-    private static func begin(_ bulk: inout BulkCopy, afterListing answer: StorageAnswer) {
+    private static func handle(listing answer: StorageAnswer, of bulk: inout BulkCopy) {
         bulk.listing = nil
         guard case .scanned(let entries, next: nil) = answer else { return }
         bulk.lanes = [BulkCopy.Lane(step: .begin(storedCount: entries.count))]

@@ -31,28 +31,45 @@ extension OutboundTransfer {
         }
         for index in 0..<UInt32(pending.capacity) {
             let partition = PartitionID(index: index)
-            if formerStrays.contains(partition) {
+            switch role(for: partition, in: view, before: before) {
+            case .releasing where !pending.contains(partition):
+                schedule(partition, at: now)
+            case .sharingFormerStrays, .releasing:
                 reconsider(partition, view, before: before, at: now)
-            } else if releasable.contains(partition), !relinquished.contains(partition) {
-                if pending.contains(partition) {
-                    reconsider(partition, view, before: before, at: now)
-                } else {
-                    schedule(partition, at: now)
-                }
-            } else if view.owned.contains(partition) || view.held.contains(partition) {
-                // This includes relinquished partitions, until the view shows that this node does not hold them.
+            case .keeping:
                 forget(partition)
-            } else if let before, before.owned.contains(partition) || before.held.contains(partition) {
+            case .newlyStray:
                 // A push that began while this node owned or held the partition does not drop entries. There must be
                 // only one push for each partition, since only one is informed of new entries.
                 pushes.removeAll { $0.push.partition == partition }
                 schedule(partition, at: now)
-            } else if pending.contains(partition) {
-                reconsider(partition, view, before: before, at: now)
+            case .stray:
+                if pending.contains(partition) { reconsider(partition, view, before: before, at: now) }
             }
         }
         if !relinquished.isEmpty { scheduleRelinquish(view, at: now) }
         emitRelinquish(at: now, into: &effects)
+    }
+
+    /// What this node has to do with its entries of a partition.
+    private enum Role {
+        /// It has become an owner, and the other owners may lack what it had as strays.
+        case sharingFormerStrays
+        /// Every owner holds the partition, and this node hands over in order to relinquish it.
+        case releasing
+        /// It owns or holds the partition. That includes one that it has relinquished, until the view shows this.
+        case keeping
+        /// It has just stopped owning or holding the partition.
+        case newlyStray
+        case stray
+    }
+
+    private func role(for partition: PartitionID, in view: TransferView, before: TransferView?) -> Role {
+        if formerStrays.contains(partition) { return .sharingFormerStrays }
+        if view.releasable.contains(partition), !relinquished.contains(partition) { return .releasing }
+        if view.owned.contains(partition) || view.held.contains(partition) { return .keeping }
+        guard let before else { return .stray }
+        return before.owned.contains(partition) || before.held.contains(partition) ? .newlyStray : .stray
     }
 
     /// Handles a change of the owners of a pending partition, or of their reachability.

@@ -170,7 +170,7 @@ extension Simulation {
     }
 
     /// Reads each key from all of its owners, which repairs their copies.
-    func auditAtomicKeys() throws(Violation) {
+    func readAtomicKeys() throws(Violation) {
         guard let atomic else { return }
         for index in atomic.workload.keys.indices { try insist(on: .strictRead(.all), for: index, atomic) }
     }

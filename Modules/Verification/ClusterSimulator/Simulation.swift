@@ -101,7 +101,7 @@ public final class Simulation {
             try checkFinalState()
             try divergeAndRepair()
             try reapAll()
-            try auditAtomicKeys()
+            try readAtomicKeys()
             try checkAtomicCalls()
         } catch {
             violation = error
@@ -214,7 +214,7 @@ public final class Simulation {
         try finishAtomicKeys()
         try awaitRepair()
         try audit()
-        try auditAtomicKeys()
+        try readAtomicKeys()
         // Repairs that are in flight do not count as work of any node.
         try run(for: FaultInjector.second)
         guard try run(for: Self.restLimit, until: isAtRest) else {

@@ -45,7 +45,7 @@ public struct RestoreBatch: Sendable {
     /// What the next step does. A merge has one step, and a quarantine the other two.
     private enum Phase {
         case merging(readUnder: ReapGeneration?)
-        case askingOwners
+        case askingHolders
         case quarantining
     }
 
@@ -53,7 +53,7 @@ public struct RestoreBatch: Sendable {
     private let time: UInt64
     /// The entries that the next step is about.
     private var entries: [TransferEntry]
-    /// Whether ``entries`` has only those that the owners do not know.
+    /// Whether ``entries`` has only those that the holders do not know.
     private var isFiltered = false
     /// The mode, which changes to ``RestoreMode/quarantine`` if the backup has become too old.
     public private(set) var mode: RestoreMode
@@ -79,7 +79,7 @@ public struct RestoreBatch: Sendable {
 
     private var phase: Phase {
         if case .merge(let generation) = mode { return .merging(readUnder: generation) }
-        return isFiltered ? .quarantining : .askingOwners
+        return isFiltered ? .quarantining : .askingHolders
     }
 
     /// Returns the requests of the next step, which can be sent at the same time.
@@ -91,7 +91,7 @@ public struct RestoreBatch: Sendable {
                 var request = BackupRequest(.merge(entries, readUnder: generation), to: share.member)
                 request.heldCount = share.held.count
                 return request
-            case .askingOwners: return BackupRequest(.contexts(entries.map(\.key)), to: share.member)
+            case .askingHolders: return BackupRequest(.contexts(entries.map(\.key)), to: share.member)
             case .quarantining: return BackupRequest(.quarantine(entries), to: share.member)
             }
         }
@@ -105,7 +105,7 @@ public struct RestoreBatch: Sendable {
             return true
         }
         let step = step(in: ring)
-        if case .askingOwners = phase {
+        if case .askingHolders = phase {
             guard let contexts = step.contexts(in: responses) else { return false }
             keepUnknown(to: contexts)
             return true
@@ -143,7 +143,7 @@ public struct RestoreBatch: Sendable {
     private func step(in ring: HashRing) -> RestoreStep {
         switch phase {
         case .merging: RestoreStep(merging: entries, in: ring)
-        case .askingOwners: RestoreStep(comparing: entries, in: ring)
+        case .askingHolders: RestoreStep(comparing: entries, in: ring)
         case .quarantining: RestoreStep(storing: entries, at: keeper)
         }
     }

@@ -99,7 +99,8 @@ package struct RestoreSession: Sendable {
             return survey.handle(responses, for: entries, in: ring) ? .done : retry(at: now)
         case .restoring(var batch):
             // If the ring has changed, a quorum of the former one would leave out the new owners.
-            let isOutdated = deadline == nil && responses.contains(.notOwner)
+            let isFirstAttempt = deadline == nil
+            let isOutdated = isFirstAttempt && responses.contains(.notOwner)
             guard !isOutdated, batch.handle(responses, in: ring) else { return retry(at: now) }
             // A batch changes its mode if the owners reject its generation.
             let hasClusterReaped = batch.mode != mode

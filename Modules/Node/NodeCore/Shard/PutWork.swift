@@ -18,10 +18,10 @@ struct ReceivedPut {
     /// Whether another node has forwarded the write to this one. If this node rejects it, that node looks for another
     /// coordinator.
     let isFromPeer: Bool
-    /// If this is the second write of a ``PlainWrite``, the timestamp of the first.
+    /// If this is a second write (``UnseenReports``), the timestamp of the first.
     var firstTimestamp: HybridTimestamp?
 
-    /// Whether this is the second write of a ``PlainWrite``. The first has taken effect, whatever becomes of this one.
+    /// Whether this is a second write (``UnseenReports``). The first has taken effect, whatever becomes of this one.
     var isSecond: Bool { firstTimestamp != nil }
 
     /// Whether this is a read that has become an atomic operation, and so can be repeated.
@@ -38,12 +38,12 @@ struct PutWork {
     var own: Int
     var coordination: PutCoordination
     var local = LocalWrite.preparing
-    var plain = PlainWrite()
+    var reports = UnseenReports()
     /// Whether a replica had a different view of the partition. The write is sent again with the next view.
     var isStale = false
     /// The nodes that rejected the write before, when they were asked to coordinate it.
     let rejectedBy: PositionSet
 
-    /// Whether replicas have to report what the object lacks (``PlainWrite``).
-    var needsReports: Bool { put.request.replacesUnseen && !PlantedBug.staleCoordinatorIsTrusted.isPlanted }
+    /// Whether replicas have to report what the object lacks (``UnseenReports``).
+    var asksForUnseen: Bool { put.request.replacesUnseen && !PlantedBug.staleCoordinatorIsTrusted.isPlanted }
 }

@@ -29,7 +29,7 @@ enum AnswerToGet {
 /// A replica's answer to the object of a write.
 enum AnswerToPut {
     case stored(isDurable: Bool)
-    /// It is stored, and has lacked this context (``PlainWrite``).
+    /// It is stored, and has lacked this context (``UnseenReports``).
     case storedReporting(unseen: Object)
     case differentView
     case failed

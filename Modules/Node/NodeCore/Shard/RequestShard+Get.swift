@@ -111,6 +111,7 @@ extension RequestShard {
     mutating func replicaSentCopy(
         _ call: CallID, _ object: Object?, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
+        // Only for reads that follow atomic operations: this may be the last answer that deferred copies wait for.
         var isWaitingInVain = false
         let step = gets.change(call.slot) { work in
             defer { isWaitingInVain = work.registers.isWaitingInVain(for: work.coordination, in: work.plan.map) }
@@ -124,12 +125,17 @@ extension RequestShard {
     mutating func ownStoreSentCopy(
         _ call: CallID, _ object: Object?, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        let forgettings = forgettings
-        if gets.change(call.slot, { $0.plan.view.isCatchingUp($0.plan.partition, forgettings: forgettings) }) == true {
+        if isOwnCopyUnvouched(for: call.slot) {
             replicaSentUnvouchedCopy(call, object, at: now, into: &effects)
         } else {
             replicaSentCopy(call, object, at: now, into: &effects)
         }
+    }
+
+    /// Returns whether this node is catching up, which matters only to reads that follow atomic operations.
+    private mutating func isOwnCopyUnvouched(for slot: SlotID) -> Bool {
+        let forgettings = forgettings
+        return gets.change(slot) { $0.plan.view.isCatchingUp($0.plan.partition, forgettings: forgettings) } == true
     }
 
     /// Handles a copy that is not evidence of a vote. A strict read prefers those of the other holders.

@@ -77,7 +77,7 @@ extension RequestShard {
         reportIfNotOwner(put.token, into: &effects)
     }
 
-    /// Coordinates the second write of a ``PlainWrite``, under the current view. No other node can take it over.
+    /// Coordinates a second write (``UnseenReports``), under the current view. No other node can take it over.
     mutating func coordinate(second put: ReceivedPut, at now: Instant, into effects: inout Effects<ShardEffect>) {
         var plan = ReplicaPlan(view: view, token: put.token, down: down)
         guard let own = plan.addOwnPosition(down: down) else {
@@ -93,13 +93,13 @@ extension RequestShard {
         _ call: CallID, _ operation: PreparedOperation, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         guard let work = puts[call.slot], call.position == work.own else { return }
+        if work.local.hasDot, let unseen = operation.unseen {
+            // The write was restarted under another view, so the store has merged it, and reports like any replica.
+            puts.change(call.slot) { $0.reports.note(unseen) }
+            return
+        }
         switch operation {
         case .written(let object, let dot):
-            guard !work.local.hasDot else {
-                // Not a new write: it was restarted under another view, and the local merge reports like any other.
-                if let unseen = operation.unseen { puts.change(call.slot) { $0.plain.note(unseen) } }
-                return
-            }
             let step = puts.change(call.slot) { work in
                 work.local = .prepared((object, dot))
                 return work.coordination.prepared()

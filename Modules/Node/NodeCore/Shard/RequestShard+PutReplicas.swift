@@ -38,7 +38,7 @@ extension RequestShard {
         case .storedReporting(let unseen):
             // Durability does not matter: if this answer counts, a second write follows.
             let step = puts.change(call.slot) { work in
-                work.plain.note(unseen)
+                work.reports.note(unseen)
                 return work.coordination.acknowledge(call.position, isDurable: true)
             }
             apply(step, of: call.slot, at: now, into: &effects)
@@ -103,7 +103,7 @@ extension RequestShard {
         guard let slot = puts.insert(again, alarm: alarm) else { return }
         let step = puts.change(slot) { $0.coordination.resume() }
         apply(step, of: slot, at: now, into: &effects)
-        if case .committed = work.local, !work.needsReports {
+        if case .committed = work.local, !work.asksForUnseen {
             let isDurable = configuration.isDurable
             let step = puts.change(slot) { $0.coordination.acknowledge(own, isDurable: isDurable) }
             apply(step, of: slot, at: now, into: &effects)
@@ -112,7 +112,7 @@ extension RequestShard {
             // a report for the new one. And if this node has only now become a holder, it may have more than it had.
             let merge = StoreOperation(
                 merging: object, token: work.put.token.value, key: work.put.request.key, generation: work.generation,
-                reportsUnseen: work.needsReports)
+                reportsUnseen: work.asksForUnseen)
             effects.emit(.store(CallID(.puts, slot, position: own), merge))
             reportIfNotOwner(work.put.token, into: &effects)
         }

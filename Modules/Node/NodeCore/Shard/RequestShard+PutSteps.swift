@@ -16,7 +16,7 @@ extension RequestShard {
             let key = work.put.request.key
             for position in step.send {
                 var placement = work.plan.placement
-                placement.asksForUnseen = work.needsReports && work.plan.skipsUnknownFields(at: position)
+                placement.asksForUnseen = work.asksForUnseen && work.plan.skipsUnknownFields(at: position)
                 let request = ReplicaRequest.store(
                     key: key, object: object, purpose: .write(placement), generation: work.generation)
                 effects.emit(
@@ -44,7 +44,7 @@ extension RequestShard {
         }
         guard let outcome = step.reply else { return }
         if outcome == .written, let object = work.local.made?.object,
-            let second = work.plain.second(after: work.put, made: object)
+            let second = work.reports.second(after: work.put, made: object)
         {
             // The first write keeps its entry until its other replicas have answered or got their hints.
             coordinate(second: second, at: now, into: &effects)

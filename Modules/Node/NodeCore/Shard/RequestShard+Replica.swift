@@ -10,7 +10,7 @@ import Storage
 /// completed it.
 struct ServedWork {
     let caller: Caller
-    /// What the object of a write without a context has lacked (``PlainWrite``).
+    /// What the object of a write without a context has lacked (``UnseenReports``).
     var unseen: Object?
     /// For a read: whether this node is catching up, and whether the reader has its membership, with all boot IDs.
     var isCatchingUp = false

@@ -87,6 +87,7 @@ struct NodeCondition {
         return "\(text); it waits for \(names.joined(separator: ", ")): start what is down, or remove it"
     }
 
+    /// Returns why it is not yet safe to stop this node for good, or `nil` if it is.
     func unfinishedDeparture(damagedRecords: UInt64, quarantinedKeys: Int) -> String? {
         if cluster.ownRecord?.isHeldBack == true { return "its departure is held back; toystore status says why" }
         switch cluster.ownRecord?.effectiveState {

@@ -11,7 +11,7 @@ import StateMachines
 /// A replica stores the object, and reports the dots that it lacked. So the write costs nothing more while the copies
 /// agree. Reports that arrive after the quorum are ignored, because a write must not take effect after its response.
 /// The page of `Coordinator` has the argument, and the simpler forms that fail.
-struct PlainWrite {
+struct UnseenReports {
     /// All that replicas have reported.
     private var unseen = CausalContext()
 
