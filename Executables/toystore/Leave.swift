@@ -131,7 +131,7 @@ struct Leave: Verb {
             let progress = current.flatMap { status.progress(of: $0) }.map { " (\($0.text))" } ?? ""
             let text = "\(member.name): \(answer.detail)\(progress)"
             display.show(text, line: text, at: .now)
-            // The member does not announce that it has left, so it is asked again.
+            // The member does not notify this command, so it is asked again.
             guard (try? await Task.sleep(for: Self.interval)) != nil else {
                 throw CommandFailure(.cannotServe, "the wait was cancelled: \(answer.detail)")
             }

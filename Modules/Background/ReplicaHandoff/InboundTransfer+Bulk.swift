@@ -83,7 +83,7 @@ extension InboundTransfer {
     /// Handles the listing of what this node has already. If that is more than a page, there is no bulk copy.
     private static func handle(listing answer: StorageAnswer, of bulk: inout BulkCopy) {
         bulk.listing = nil
-        guard case .scanned(let entries, next: nil) = answer else { return }
+        guard case .scanned(let entries, next: nil) = answer else { return bulk.giveUp() }
         bulk.lanes = [BulkCopy.Lane(step: .begin(storedCount: entries.count))]
     }
 

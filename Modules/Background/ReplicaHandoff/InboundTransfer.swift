@@ -44,7 +44,9 @@ public struct InboundTransferConfiguration: Sendable {
 /// partition when it is complete.
 ///
 /// ```
-///  each holder with partitions that this node needs:
+///  a partition:   needed ──► bulk copy (``BulkCopy``, optional) ──► pulled from each holder ──► complete ──► claimed
+///
+///  the pulls from each holder with partitions that this node needs:
 ///
 ///          free stream, holder reachable,
 ///          no backoff or throttling              known entries are listed            batch
@@ -127,6 +129,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
     public mutating func receive(
         _ event: consuming TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {
+        // The results of bulk copies come first. All events below are about views and pulls.
         if handleBulkResult(event, at: now, into: &effects) { return proceed(at: now, into: &effects) }
         switch consume event {
         case .viewChanged(let view):

@@ -22,7 +22,7 @@ struct KeyOperation {
         case write
         case atomic(Update)
         /// The plain write in place of an update, and the result if it succeeds.
-        case fallback(Update, Reply)
+        case gaveWay(Update, Reply)
     }
 
     /// The request that the node has to serve next.
@@ -64,7 +64,7 @@ struct KeyOperation {
             return switch stage {
             case .read, .write: .ok
             case .atomic(let update): update.reply(isWritten: true, with: returned?.latest(at: sent)?.value)
-            case .fallback(_, let result): result
+            case .gaveWay(_, let result): result
             }
         case .failed(let failure):
             if failure.outcome == .unknown { mayHaveWritten = true }
@@ -76,7 +76,7 @@ struct KeyOperation {
         switch stage {
         case .read(let property):
             return property.reply(for: object, at: sent, now: now)
-        case .write, .fallback:
+        case .write, .gaveWay:
             return .error("ERR the node has answered a write like a read")
         case .atomic(let update) where update.operation.fallback == .never:
             return update.reply(isWritten: false, with: object.latest(at: sent)?.value)
@@ -89,7 +89,7 @@ struct KeyOperation {
                 PutRequest(
                     key: request.key, content: write.content, seeing: .seen(object.context),
                     precondition: isConditional ? .unchanged(since: object.context) : .none, expiry: write.expiry))
-            stage = .fallback(update, result)
+            stage = .gaveWay(update, result)
             return nil
         }
     }
@@ -100,9 +100,9 @@ struct KeyOperation {
             return update.reply(isWritten: false, with: nil)
         case (.atomic, _):
             return Reply(ofAtomicOperation: failure)
-        case (.fallback, .preconditionFailed) where attempts == Self.expiryAttempts:
+        case (.gaveWay, .preconditionFailed) where attempts == Self.expiryAttempts:
             return .error("TRYAGAIN the key changes too often to set its expiry")
-        case (.fallback(let update, _), .preconditionFailed):
+        case (.gaveWay(let update, _), .preconditionFailed):
             // The write that came between may have been an atomic one.
             (request, stage) = (.put(PutRequest(key: request.key, atomic: update.operation)), .atomic(update))
             return nil

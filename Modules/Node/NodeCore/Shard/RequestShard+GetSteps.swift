@@ -15,7 +15,9 @@ extension RequestShard {
         // Check first, because copying the entry is expensive.
         guard let step, !step.isEmpty, let work = gets[slot] else { return }
         // Only for a key with atomic writes: its proposer may have to answer in place of the read.
-        if work.coordination.merged?.hasRegister == true, let put = operation(replacing: work, before: step, at: now) {
+        if work.coordination.merged?.hasRegister == true,
+            let put = atomicOperation(inPlaceOf: work, before: step, at: now)
+        {
             gets.remove(slot)
             return beginPut(
                 put.request, from: put.caller, began: work.began, deadline: put.deadline, at: now, into: &effects)
@@ -56,8 +58,8 @@ extension RequestShard {
     }
 
     /// Returns the atomic operation that a read becomes because of what it has found, if any.
-    private func operation(
-        replacing work: GetWork, before step: GetStep, at now: Instant
+    private func atomicOperation(
+        inPlaceOf work: GetWork, before step: GetStep, at now: Instant
     ) -> (request: PutRequest, caller: Caller, deadline: Instant)? {
         guard let result = work.coordination.result ?? work.coordination.merged, result.hasAtomicWrite else {
             return nil

@@ -64,7 +64,7 @@ struct HandoffRouter {
             }
             if view.canAnswer(query) || view.canAnswer(query, asHolderUnder: epoch) { task = query.task }
         case .reap(let request, let epoch):
-            task = reaping.admit(request, under: epoch, at: now, into: &effects)
+            task = reaping.admitAndAdvance(request, under: epoch, at: now, into: &effects)
         case .direct(let command, _):
             background.notify(.directed(command), at: now, into: &effects)
             return effects.emit(.answerHandoff(.delivered, caller))

@@ -59,7 +59,7 @@ final class ReapingService {
     ///
     /// A poll also advances the generation. The start of a node changes its record, so only one of several nodes with
     /// copies of a disk can take part.
-    func admit(
+    func admitAndAdvance(
         _ request: ReapRequest, under epoch: RingEpoch, at now: Instant, into effects: inout Effects<ControlEffect>
     ) -> StorageTask? {
         if case .poll(let generation, _) = request {

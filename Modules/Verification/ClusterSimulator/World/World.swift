@@ -288,7 +288,6 @@ final class World {
 
     /// Encodes and decodes a request, as on its way from a client to a node, if the encoding can carry it.
     private static func recoded(_ request: Request) -> Request {
-        if case .get(let get) = request, get.isStrictForRegisters { return request }
         // Only interfaces in the node's own process send these.
         if case .get(let get) = request, get.isStrictForRegisters { return request }
         var bytes = ByteBuffer()
