@@ -40,7 +40,7 @@ final class ReapingService {
         _ effect: TransferEffect, of kind: TransferKind, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         if case .send(.reap(let request, let epoch), cluster.own, let ticket) = effect {
-            guard let task = admit(request, under: epoch, at: now, into: &effects) else {
+            guard let task = admitAndAdvance(request, under: epoch, at: now, into: &effects) else {
                 return notify(.failed(ticket), kind, at: now, into: &effects)
             }
             return handoff.submit(task, .transfer(kind, ticket), at: now, into: &effects)
