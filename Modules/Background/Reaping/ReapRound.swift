@@ -171,23 +171,32 @@ struct ReapRound: Sendable {
         var generations: [NodeID: ReapGeneration] = [:]
         for case (let node, .surveyed(let survey)?) in replies {
             highest = max(highest, survey.generation)
-            let baseline = baselines[node] ?? survey
-            baselines[node] = baseline
-            guard survey.condition == .sound, survey.incidents == baseline.incidents,
-                survey.used.capacity == view.partitionCount
-            else { continue }
+            guard hasForgottenNothing(node, by: survey) else { continue }
             generations[node] = survey.generation
-            if PlantedBug.straysDoNotDelayReaping.isPlanted { continue }
-            for partition in survey.used.intersection(partitions) where !view.isOwner(node, of: partition) {
-                partitions.remove(partition)
-                blockers.insert(node)
-            }
+            leaveOutPartitions(usedBy: node, in: survey)
         }
         // A member that is further behind must not catch up in single steps, without a revalidation.
         let isInStep = { [highest] (generation: ReapGeneration) in generation >= least && generation.overlaps(highest) }
         if partitions.isEmpty { phase = .over }
         guard require(replies, { generations[$0.node].map(isInStep) ?? false }), !isOver else { return nil }
         return generations.values.min()
+    }
+
+    /// Returns whether a member's store is sound, and has had no restart or other incident since its first survey.
+    private mutating func hasForgottenNothing(_ node: NodeID, by survey: StoreSurvey) -> Bool {
+        let baseline = baselines[node] ?? survey
+        baselines[node] = baseline
+        return survey.condition == .sound && survey.incidents == baseline.incidents
+            && survey.used.capacity == view.partitionCount
+    }
+
+    /// Takes the partitions out of the round in which a member has objects without owning them.
+    private mutating func leaveOutPartitions(usedBy node: NodeID, in survey: StoreSurvey) {
+        if PlantedBug.straysDoNotDelayReaping.isPlanted { return }
+        for partition in survey.used.intersection(partitions) where !view.isOwner(node, of: partition) {
+            partitions.remove(partition)
+            blockers.insert(node)
+        }
     }
 
     /// Ends the round unless all answers meet a condition, and returns whether they do.

@@ -7,7 +7,7 @@ import StateMachines
 /// known. So a bulk copy may leave out entries, and is given up whenever it does not go well.
 ///
 /// ```
-///   listing ──► begin ── ranges ──► for each range, a lane: read ──► merge ──► read … ──► over
+///   count ────► begin ── ranges ──► for each range, a lane: read ──► merge ──► read … ──► over
 ///      │          └───── no ranges: the holder declines ───────────────────────────────────▲
 ///      └──────────────── this node has more than a page already ───────────────────────────┘
 /// ```
@@ -23,8 +23,8 @@ struct BulkCopy: Sendable {
     static let failureLimit: UInt64 = 6
 
     var partitions: PartitionSet
-    /// The listing of what this node has already, with which the copy starts.
-    var listing: TransferTicket?
+    /// The scan that counts what this node has already, with which the copy starts.
+    var counting: TransferTicket?
     var lanes: [Lane] = []
     /// The batches that are being stored.
     var merges: [(ticket: TransferTicket, byteCount: Int)] = []
@@ -35,7 +35,7 @@ struct BulkCopy: Sendable {
     var backoff = Backoff()
 
     /// Whether nothing is left to do or to wait for.
-    var isOver: Bool { listing == nil && lanes.isEmpty && merges.isEmpty }
+    var isOver: Bool { counting == nil && lanes.isEmpty && merges.isEmpty }
 
     /// The number of batches that are requested or being stored.
     var batchCount: Int { merges.count + lanes.count { $0.request != nil } }
@@ -58,12 +58,12 @@ struct BulkCopy: Sendable {
 
     /// Whether the copy waits for the result with this ticket.
     func awaits(_ ticket: TransferTicket) -> Bool {
-        listing == ticket || lane(waitingFor: ticket) != nil || merges.contains { $0.ticket == ticket }
+        counting == ticket || lane(waitingFor: ticket) != nil || merges.contains { $0.ticket == ticket }
     }
 
     /// Requests nothing more.
     mutating func giveUp() {
-        listing = nil
+        counting = nil
         lanes = []
     }
 

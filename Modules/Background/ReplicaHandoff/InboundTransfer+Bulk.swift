@@ -8,22 +8,34 @@ extension InboundTransfer {
     private static let storedLimit = 1024
 
     /// Applies a view to the bulk copies, and starts them for partitions that have just become needed.
-    ///
-    /// A holder reads its whole log, however few partitions it sends. So each gets as many as possible.
     mutating func planBulkCopies(_ view: TransferView, into effects: inout Effects<TransferEffect>) {
         guard configuration.bulkBatches > 0 else { return }
+        pruneBulkCopies(view)
         var new = PartitionSet.none(of: view.partitionCount)
-        for index in sources.indices {
-            let source = sources[index]
-            if view.isReachable(source.node) { new.formUnion(source.wanted) }
-            guard let partitions = source.bulk?.partitions.intersection(source.wanted) else { continue }
-            sources[index].bulk?.partitions = partitions
-            if partitions.isEmpty || !view.isReachable(source.node) { sources[index].bulk = nil }
-        }
+        for source in sources where view.isReachable(source.node) { new.formUnion(source.wanted) }
         planned = planned.intersection(needed)
         copied = copied.intersection(needed)
         new = new.subtracting(planned).subtracting(view.held)
         planned.formUnion(new)
+        startBulkCopies(of: new, view, into: &effects)
+    }
+
+    /// Takes the partitions that are no longer wanted out of the bulk copies, and ends those from unreachable holders.
+    private mutating func pruneBulkCopies(_ view: TransferView) {
+        for index in sources.indices {
+            let source = sources[index]
+            guard let partitions = source.bulk?.partitions.intersection(source.wanted) else { continue }
+            sources[index].bulk?.partitions = partitions
+            if partitions.isEmpty || !view.isReachable(source.node) { sources[index].bulk = nil }
+        }
+    }
+
+    /// Assigns partitions to holders, and counts for each what this node has already. A holder reads its whole log,
+    /// however few partitions it sends, so each gets as many as possible.
+    private mutating func startBulkCopies(
+        of partitions: PartitionSet, _ view: TransferView, into effects: inout Effects<TransferEffect>
+    ) {
+        var new = partitions
         while !new.isEmpty, sources.count(where: { $0.bulk != nil }) < configuration.streams {
             let candidates = sources.indices.filter { index in
                 sources[index].bulk == nil && view.isReachable(sources[index].node)
@@ -33,7 +45,7 @@ extension InboundTransfer {
             guard let best = shares.max(by: { $0.partitions.count < $1.partitions.count }), !best.partitions.isEmpty
             else { return }
             let ticket = tickets.next()
-            sources[best.index].bulk = BulkCopy(partitions: best.partitions, listing: ticket)
+            sources[best.index].bulk = BulkCopy(partitions: best.partitions, counting: ticket)
             effects.emit(.store(.scan(best.partitions, from: 0, limit: Self.storedLimit), ticket))
             new.subtract(best.partitions)
         }
@@ -49,8 +61,8 @@ extension InboundTransfer {
         if let lane = bulk.lane(waitingFor: ticket) {
             handle(response: event, to: lane, of: &bulk, from: index, at: now, into: &effects)
         } else if case .stored(_, let answer) = event {
-            if bulk.listing == ticket {
-                Self.handle(listing: answer, of: &bulk)
+            if bulk.counting == ticket {
+                Self.handle(count: answer, of: &bulk)
             } else if let merge = bulk.merges.firstIndex(where: { $0.ticket == ticket }) {
                 finish(merge: merge, of: &bulk, with: answer, from: index, at: now)
             }
@@ -80,9 +92,9 @@ extension InboundTransfer {
         effects.emit(.store(.mergeBulk(entries, of: bulk.partitions), merge))
     }
 
-    /// Handles the listing of what this node has already. If that is more than a page, there is no bulk copy.
-    private static func handle(listing answer: StorageAnswer, of bulk: inout BulkCopy) {
-        bulk.listing = nil
+    /// Handles the count of what this node has already. If that is more than a page, there is no bulk copy.
+    private static func handle(count answer: StorageAnswer, of bulk: inout BulkCopy) {
+        bulk.counting = nil
         guard case .scanned(let entries, next: nil) = answer else { return bulk.giveUp() }
         bulk.lanes = [BulkCopy.Lane(step: .begin(storedCount: entries.count))]
     }

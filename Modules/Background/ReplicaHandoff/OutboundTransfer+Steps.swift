@@ -282,6 +282,7 @@ extension OutboundTransfer {
             active.targetsEveryOwner && !active.push.hasFailed && !active.push.hasChanged
             && (!active.push.hasUnconfirmedEntries || active.push.hasUnreadable)
         if isFullyConfirmed, view.releasable.contains(partition) {
+            // The handover of a former owner is complete.
             forget(partition)
             relinquish(partition, view, at: now)
         } else if isFullyConfirmed, formerStrays.contains(partition) {
@@ -295,6 +296,7 @@ extension OutboundTransfer {
             }
             delay(partition, at: now)
         } else if !active.targetsEveryOwner {
+            // The owners that could be reached have everything, and the rest waits for the others.
             let canReachAnotherOwner = active.owners.contains { owner in
                 view.isReachable(owner) && !active.push.targets.contains { $0.node == owner }
             }
@@ -304,6 +306,7 @@ extension OutboundTransfer {
                 parked.insert(partition)
             }
         } else {
+            // The strays are dropped.
             forget(partition)
         }
     }

@@ -11,7 +11,7 @@ public import StateMachines
 ///   owners and        holders                       one member
 ///    holders
 /// ```
-/// A step needs a quorum for each key (`RestoreStep`), and can be repeated until it has that.
+/// A step needs a quorum for each key (`RestoreRecipients`), and can be repeated until it has that.
 public struct RestoreBatch: Sendable {
     /// The keys by what has happened to them.
     public struct Tally: Equatable, Sendable {
@@ -140,11 +140,11 @@ public struct RestoreBatch: Sendable {
         (entries, isFiltered) = (unknown.map(\.0), true)
     }
 
-    private func step(in ring: HashRing) -> RestoreStep {
+    private func step(in ring: HashRing) -> RestoreRecipients {
         switch phase {
-        case .merging: RestoreStep(merging: entries, in: ring)
-        case .askingHolders: RestoreStep(comparing: entries, in: ring)
-        case .quarantining: RestoreStep(storing: entries, at: keeper)
+        case .merging: RestoreRecipients(merging: entries, in: ring)
+        case .askingHolders: RestoreRecipients(comparing: entries, in: ring)
+        case .quarantining: RestoreRecipients(storing: entries, at: keeper)
         }
     }
 }

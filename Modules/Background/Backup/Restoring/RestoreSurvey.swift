@@ -19,7 +19,7 @@ package struct RestoreSurvey: Equatable, Sendable {
 
     /// Returns the requests for some keys of the backup, which can be sent at the same time.
     package func requests(for entries: [TransferEntry], in ring: HashRing) -> [BackupRequest] {
-        RestoreStep(comparing: entries, in: ring).shares.map { share in
+        RestoreRecipients(comparing: entries, in: ring).shares.map { share in
             BackupRequest(.contexts(share.indices.map { entries[$0].key }), to: share.member)
         }
     }
@@ -28,7 +28,9 @@ package struct RestoreSurvey: Equatable, Sendable {
     /// that the requests have to be repeated.
     package mutating func handle(_ responses: [BackupResponse], for entries: [TransferEntry], in ring: HashRing) -> Bool
     {
-        guard let contexts = RestoreStep(comparing: entries, in: ring).contexts(in: responses) else { return false }
+        guard let contexts = RestoreRecipients(comparing: entries, in: ring).contexts(in: responses) else {
+            return false
+        }
         for (entry, known) in zip(entries, contexts) where !known.isEmpty {
             if known.descends(from: entry.object.context) || entry.object.context.descends(from: known) {
                 relatedCount += 1

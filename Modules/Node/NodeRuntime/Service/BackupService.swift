@@ -67,6 +67,7 @@ final class BackupService: Sendable {
         if case .respond(let response) = step { return completion(response) }
         switch request.operation {
         case .snapshot(_, .read):
+            // The control plane paces these reads together with its transfers.
             control.handle(.backupRead(byteCount: BackupRequest.chunkByteCount))
             control.finishBatch()
             afterPause { self.carryOut(step, completion) }

@@ -6,7 +6,7 @@ import Ring
 import StateMachines
 
 /// One round of requests of a restore: which members are asked about each entry, and whose answers suffice.
-struct RestoreStep {
+struct RestoreRecipients {
     /// The members that are asked about one entry.
     struct Quorum {
         /// A majority of these has to answer: the owners for a merge, the holders for a comparison.
