@@ -52,14 +52,18 @@ struct Leave: Verb {
         }
     }
 
-    func run(on console: Console) async throws(CommandFailure) {
-        guard !whenRemoved else { return try await leaveIfRemoved(on: console) }
-        let members = stop ? try await changing.cluster.status(on: console).members : []
-        // Members that have left already can still be stopped.
-        let former = members.filter { candidate in
+    /// Returns those of the named members that have left, unless a present one has the same name.
+    private func alreadyLeft(among members: [MemberStatus]) -> [MemberStatus] {
+        members.filter { candidate in
             candidate.state == "left" && member.contains { $0 == candidate.name || $0 == candidate.id }
                 && !members.contains { $0.isPresent && $0.name == candidate.name }
         }
+    }
+
+    func run(on console: Console) async throws(CommandFailure) {
+        guard !whenRemoved else { return try await leaveIfRemoved(on: console) }
+        // Members that have left already can still be stopped.
+        let former = stop ? alreadyLeft(among: try await changing.cluster.status(on: console).members) : []
         let others = member.filter { text in !former.contains { text == $0.name || text == $0.id } }
         var leaving = former
         if !others.isEmpty {

@@ -66,7 +66,7 @@ struct ReapRound: Sendable {
         switch phase {
         case .advance: configuration.generationTime
         case .confirmAgain(isFirstBatch: true):
-            // Another round may have taken the first step.
+            // The advances have waited for three generations at least: another round may have taken the first step.
             max(configuration.leastAge - configuration.generationTime * (Self.distance - 1), .zero)
         default: .zero
         }

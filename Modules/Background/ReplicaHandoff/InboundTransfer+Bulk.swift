@@ -14,7 +14,7 @@ extension InboundTransfer {
         var new = PartitionSet.none(of: view.partitionCount)
         for source in sources where view.isReachable(source.node) { new.formUnion(source.wanted) }
         planned = planned.intersection(needed)
-        copied = copied.intersection(needed)
+        copiedForProgress = copiedForProgress.intersection(needed)
         new = new.subtracting(planned).subtracting(view.held)
         planned.formUnion(new)
         startBulkCopies(of: new, view, into: &effects)
@@ -70,7 +70,7 @@ extension InboundTransfer {
         sources[index].bulk = bulk.isOver ? nil : bulk
         // It may have ended early, or left out large records. The sizes are only estimates.
         let leastFractionToCount = 0.75
-        if bulk.isOver, bulk.fractionMerged >= leastFractionToCount { copied.formUnion(bulk.partitions) }
+        if bulk.isOver, bulk.fractionMerged >= leastFractionToCount { copiedForProgress.formUnion(bulk.partitions) }
         return true
     }
 

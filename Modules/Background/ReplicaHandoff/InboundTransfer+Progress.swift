@@ -68,7 +68,7 @@ extension InboundTransfer {
         }
         return Progress(
             partitionsDone: transferredCount, partitionsTotal: transferredCount + needed.count,
-            partitionsCopied: copied.count + Int(beingCopied.reduce(0, +)),
+            partitionsCopied: copiedForProgress.count + Int(beingCopied.reduce(0, +)),
             partitionsDamaged: damaged.count,
             bytesDone: list.reduce(0) { $0 &+ $1.bytesDone }, bytesLeft: bytesLeft, bytesPerSecond: rate,
             remaining: isKnown && !needed.isEmpty ? .milliseconds(Int64(seconds * 1000)) : nil, sources: list)
@@ -86,7 +86,7 @@ extension InboundTransfer {
 
     /// For each partition of which no holder has sent everything, the one that probably will.
     private var expectedSenders: [NodeID] {
-        var missing = needed.subtracting(claimed).subtracting(copied)
+        var missing = needed.subtracting(claimed).subtracting(copiedForProgress)
         for source in sources {
             if let bulk = source.bulk { missing.subtract(bulk.partitions) }
             missing.subtract(source.done)

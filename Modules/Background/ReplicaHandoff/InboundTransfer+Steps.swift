@@ -134,9 +134,9 @@ extension InboundTransfer {
         let owners = view.owners(of: partition).count
         // A holder's own copy is damaged, so it does not count as read. If that of a removed member is missing too, a
         // write may have been on just these two, and no copy that is left can show that.
-        return merged
-            >= Self.requiredCopies(
-                owners: owners, holders: view.held.contains(partition) ? max(holders, owners - 1) : holders)
+        let isRepair = view.held.contains(partition)
+        // In a join with N=3, that is two of the three holders.
+        return merged >= Self.requiredCopies(owners: owners, holders: isRepair ? max(holders, owners - 1) : holders)
     }
 
     mutating func handle(

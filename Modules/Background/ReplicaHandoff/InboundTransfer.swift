@@ -96,7 +96,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
     /// The needed partitions for which a bulk copy was considered. That happens only once.
     var planned: PartitionSet
     /// The needed partitions of which a bulk copy has brought most of the bytes.
-    var copied: PartitionSet
+    var copiedForProgress: PartitionSet
     /// The complete partitions, which the next claim will include.
     var claimable: PartitionSet
     /// The partitions that were claimed, but that the view does not show as held yet.
@@ -120,7 +120,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
         damaged = .none(of: partitionCount)
         unrestored = .none(of: partitionCount)
         planned = .none(of: partitionCount)
-        copied = .none(of: partitionCount)
+        copiedForProgress = .none(of: partitionCount)
         claimable = .none(of: partitionCount)
         claimed = .none(of: partitionCount)
     }

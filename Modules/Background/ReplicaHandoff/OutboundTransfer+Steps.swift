@@ -280,7 +280,7 @@ extension OutboundTransfer {
         // Damaged entries do not prevent this, since a read would not find them here either. A failed read does.
         let isFullyConfirmed =
             active.targetsEveryOwner && !active.push.hasFailed && !active.push.hasChanged
-            && (!active.push.hasUnconfirmedEntries || active.push.hasUnreadable)
+            && (!active.push.hasUnconfirmedEntries || active.push.hasDamagedEntries)
         if isFullyConfirmed, view.releasable.contains(partition) {
             // The handover of a former owner is complete.
             forget(partition)
@@ -291,7 +291,7 @@ extension OutboundTransfer {
             || (active.push.hasUnconfirmedEntries && active.targetsEveryOwner)
         {
             // Unreadable entries stay unreadable for some time, so the delay increases.
-            if active.targetsEveryOwner, !active.push.hasFailed, !active.push.hasUnreadable {
+            if active.targetsEveryOwner, !active.push.hasFailed, !active.push.hasDamagedEntries {
                 backoffs[partition] = nil
             }
             delay(partition, at: now)

@@ -72,7 +72,7 @@ struct PartitionPush: Sendable {
     /// Whether the disk has failed to read an entry that a target lacks.
     private(set) var hasFailedRead = false
     /// Whether an entry that a target lacks is damaged. Until it is repaired, another push has the same result.
-    private(set) var hasUnreadable = false
+    private(set) var hasDamagedEntries = false
     /// Whether an entry that a target lacks was changed or dropped since it was listed.
     private(set) var hasChanged = false
     /// The size of the loaded entries for which the throttle has not been charged.
@@ -248,7 +248,7 @@ struct PartitionPush: Sendable {
         toLoad = toLoad.dropFirst(loaded.count)
         phase = .delivering
         destroyed += zip(positions, loaded).filter { $1 == .unreadable }.map { listing[$0.0] }
-        hasUnreadable = hasUnreadable || loaded.contains(.unreadable)
+        hasDamagedEntries = hasDamagedEntries || loaded.contains(.unreadable)
         if loaded.contains(.failedRead) { (hasFailed, hasFailedRead) = (true, true) }
         hasChanged = hasChanged || loaded.contains(.gone)
         for index in targets.indices {

@@ -101,6 +101,7 @@ public final class Simulation {
             try checkFinalState()
             try divergeAndRepair()
             try reapAll()
+            // Once more, because reaping must not have changed them.
             try readAtomicKeys()
             try checkAtomicCalls()
         } catch {

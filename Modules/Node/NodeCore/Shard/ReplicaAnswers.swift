@@ -1,8 +1,10 @@
 import Causality
 import Coordinator
+import Storage
 
-// What a `ReplicaResponse` means to the request that has asked. Its cases are frozen, so two newer answers travel as
-// cases that do not otherwise occur for their request. Only this file has to know that.
+// What the answer of a replica, or of the local store, means to the request that has asked. The cases of the public
+// enums are frozen, so three newer answers travel as cases that do not otherwise occur for their request
+// (`ReplicaMessage.swift` in `Coordinator`, `StoreOperation.swift` in `Storage`). Here they get cases of their own.
 
 /// A replica's answer to a read, or to the write-back of its result.
 enum AnswerToGet {
@@ -40,6 +42,24 @@ enum AnswerToPut {
         case .copy: self = response.reportedUnseen.map(Self.storedReporting) ?? .failed
         case .differentView: self = .differentView
         case .busy, .failed, .damaged, .coordinated, .tooLate, .time: self = .failed
+        }
+    }
+}
+
+/// The local store's answer to a write that this node coordinates.
+enum StoreAnswerToPut {
+    /// The write has its dot.
+    case written(Object, Dot)
+    /// The write was restarted under another view, so the store has merged its object. It reports like any replica.
+    case mergedReporting(unseen: Object)
+    case merged
+    case refused(StoreRefusal)
+
+    init(_ operation: PreparedOperation) {
+        switch operation {
+        case .written(let object, let dot): self = operation.unseen.map(Self.mergedReporting) ?? .written(object, dot)
+        case .refused(let refusal): self = .refused(refusal)
+        case .accepted, .partitionDirtied: self = .merged
         }
     }
 }

@@ -111,14 +111,9 @@ extension RequestShard {
     mutating func replicaSentCopy(
         _ call: CallID, _ object: Object?, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        // Only for reads that follow atomic operations: this may be the last answer that deferred copies wait for.
-        var isWaitingInVain = false
-        let step = gets.change(call.slot) { work in
-            defer { isWaitingInVain = work.registers.isWaitingInVain(for: work.coordination, in: work.plan.map) }
-            return work.coordination.receive(object, from: call.position)
-        }
+        let step = gets.change(call.slot) { $0.coordination.receive(object, from: call.position) }
         apply(step, of: call.slot, at: now, into: &effects)
-        if isWaitingInVain { releaseDeferredCopies(of: call.slot, at: now, into: &effects) }
+        releaseIfWaitingInVain(call.slot, at: now, into: &effects)
     }
 
     /// Handles the copy from this node's store.
@@ -129,37 +124,6 @@ extension RequestShard {
             replicaSentUnvouchedCopy(call, object, at: now, into: &effects)
         } else {
             replicaSentCopy(call, object, at: now, into: &effects)
-        }
-    }
-
-    /// Returns whether this node is catching up, which matters only to reads that follow atomic operations.
-    private mutating func isOwnCopyUnvouched(for slot: SlotID) -> Bool {
-        let forgettings = forgettings
-        return gets.change(slot) { $0.plan.view.isCatchingUp($0.plan.partition, forgettings: forgettings) } == true
-    }
-
-    /// Handles a copy that is not evidence of a vote. A strict read prefers those of the other holders.
-    private mutating func replicaSentUnvouchedCopy(
-        _ call: CallID, _ object: Object?, at now: Instant, into effects: inout Effects<ShardEffect>
-    ) {
-        guard gets.change(call.slot, { $0.registers.note(unvouched: object, from: call.position) }) == true,
-            let work = gets[call.slot]
-        else { return replicaSentCopy(call, object, at: now, into: &effects) }
-        if work.coordination.hasReplied || work.coordination.isWritingBack
-            || work.registers.isWaitingInVain(for: work.coordination, in: work.plan.map)
-        {
-            return releaseDeferredCopies(of: call.slot, at: now, into: &effects)
-        }
-        let step = gets.change(call.slot) { $0.coordination.hedge() }
-        apply(step, of: call.slot, at: now, into: &effects)
-    }
-
-    /// Lets the deferred copies of a read count, because another holder fails or is slow, or all have answered.
-    private mutating func releaseDeferredCopies(
-        of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
-    ) {
-        for deferred in gets.change(slot, { $0.registers.release() }) ?? [] {
-            replicaSentCopy(CallID(.gets, slot, position: deferred.position), deferred.copy, at: now, into: &effects)
         }
     }
 

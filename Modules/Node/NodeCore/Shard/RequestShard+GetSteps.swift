@@ -14,14 +14,9 @@ extension RequestShard {
     ) {
         // Check first, because copying the entry is expensive.
         guard let step, !step.isEmpty, let work = gets[slot] else { return }
-        // Only for a key with atomic writes: its proposer may have to answer in place of the read.
-        if work.coordination.merged?.hasRegister == true,
-            let put = atomicOperation(inPlaceOf: work, before: step, at: now)
-        {
-            gets.remove(slot)
-            return beginPut(
-                put.request, from: put.caller, began: work.began, deadline: put.deadline, at: now, into: &effects)
-        }
+        // Only a key with a register can need its proposer to answer in place of the read.
+        let hasRegister = work.coordination.merged?.hasRegister == true
+        if hasRegister, handOverToProposer(slot, work, before: step, at: now, into: &effects) { return }
         for position in step.ask {
             let call = CallID(.gets, slot, position: position)
             let node = work.plan.node(at: position)
@@ -54,31 +49,6 @@ extension RequestShard {
             // with reads whose clients have their replies.
             gets.setAlarm(
                 .repair, at: min(work.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay)), of: slot)
-        }
-    }
-
-    /// Returns the atomic operation that a read becomes because of what it has found, if any.
-    private func atomicOperation(
-        inPlaceOf work: GetWork, before step: GetStep, at now: Instant
-    ) -> (request: PutRequest, caller: Caller, deadline: Instant)? {
-        guard let result = work.coordination.result ?? work.coordination.merged, result.hasAtomicWrite else {
-            return nil
-        }
-        switch work.recipient {
-        case .callerUnlessVoted(let caller, let operation, let deadline) where step.reply != nil:
-            if PlantedBug.fallbackOverlooksVote.isPlanted { return nil }
-            return (PutRequest(key: work.request.key, atomic: operation.insisting), caller, deadline)
-        case .caller(let caller) where step.hasResult:
-            let wall = work.request.arrival + UInt64(max(work.began.nanoseconds(to: now), 0) / 1_000_000)
-            guard work.registers.needsProposer(for: result, of: work.coordination, work.plan.map, at: wall) else {
-                return nil
-            }
-            return (
-                PutRequest(key: work.request.key, atomic: AtomicOperation(.none, readerTime: wall)), caller,
-                work.deadline
-            )
-        case .caller, .callerUnlessVoted, .write:
-            return nil
         }
     }
 
@@ -192,12 +162,5 @@ extension RequestShard {
                     required: required, available: available,
                     missing: work.plan.members(at: work.coordination.missing), outcome: .notApplied))
         }
-    }
-}
-
-extension GetStep {
-    /// Whether the step returns what was read, or begins to write it back.
-    fileprivate var hasResult: Bool {
-        if case .found = reply { true } else { !writeBack.isEmpty }
     }
 }

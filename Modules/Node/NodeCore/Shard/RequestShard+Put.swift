@@ -93,12 +93,7 @@ extension RequestShard {
         _ call: CallID, _ operation: PreparedOperation, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         guard let work = puts[call.slot], call.position == work.own else { return }
-        if work.local.hasDot, let unseen = operation.unseen {
-            // The write was restarted under another view, so the store has merged it, and reports like any replica.
-            puts.change(call.slot) { $0.reports.note(unseen) }
-            return
-        }
-        switch operation {
+        switch StoreAnswerToPut(operation) {
         case .written(let object, let dot):
             let step = puts.change(call.slot) { work in
                 work.local = .prepared((object, dot))
@@ -112,7 +107,9 @@ extension RequestShard {
             }
         case .refused(let refusal):
             putRefused(call, work, refusal, at: now, into: &effects)
-        case .accepted, .partitionDirtied:
+        case .mergedReporting(let unseen):
+            puts.change(call.slot) { $0.reports.note(unseen) }
+        case .merged:
             break
         }
     }

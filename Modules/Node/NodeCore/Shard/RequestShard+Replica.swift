@@ -17,6 +17,12 @@ struct ServedWork {
     var hasSameMembership = true
     /// For a read: the store's count up to which this node has caught up, or is doing so.
     var forgettings: UInt64 = 0
+
+    /// Returns whether the copy of a read is evidence of a vote, given the store's count after it was read.
+    func vouches(for copy: Object?, forgettings count: UInt64) -> Bool {
+        guard !isCatchingUp, count <= forgettings else { return false }
+        return hasSameMembership || copy?.hasRegister != true
+    }
 }
 
 extension RequestShard {
@@ -88,9 +94,7 @@ extension RequestShard {
     ) {
         guard let work = served.remove(slot) else { return }
         switch result {
-        case .success(let object)
-        where work.isCatchingUp || forgettings > work.forgettings
-            || !work.hasSameMembership && object?.hasRegister == true:
+        case .success(let object) where !work.vouches(for: object, forgettings: forgettings):
             effects.emit(.answerPeer(.unvouched(object), to: work.caller))
         case .success(let object): effects.emit(.answerPeer(.copy(object), to: work.caller))
         case .failure(.damaged): effects.emit(.answerPeer(.damaged, to: work.caller))

@@ -22,8 +22,9 @@ final class HandoffService {
     /// Whether no copies and no hints are left for other nodes.
     var hasHandedOver: Bool {
         if PlantedBug.leavesBeforeHandover.isPlanted { return true }
-        return inventory != nil && !awaitsRestart && cluster.publisher.isAdopted && cluster.durable.isOnDisk
-            && machines.outbound.pending.isEmpty && machines.hints.pending.isEmpty
+        // Until then, the machines may not know of everything that is to be handed over.
+        let isSettled = inventory != nil && !awaitsRestart && cluster.publisher.isAdopted && cluster.durable.isOnDisk
+        return isSettled && machines.outbound.pending.isEmpty && machines.hints.pending.isEmpty
     }
 
     /// Whether another start may find copies that this one could not read. Only a removal gives them up.

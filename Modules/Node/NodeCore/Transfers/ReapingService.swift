@@ -63,13 +63,16 @@ final class ReapingService {
         _ request: ReapRequest, under epoch: RingEpoch, at now: Instant, into effects: inout Effects<ControlEffect>
     ) -> StorageTask? {
         if case .poll(let generation, _) = request {
-            let agrees = cluster.membership.epoch == epoch && cluster.durable.pending.epoch == epoch
-            guard agrees || PlantedBug.roundIgnoresMembership.isPlanted else { return nil }
-            guard handover.member == nil else { return nil }
-            // The store answers after it has stored the generation.
+            guard mayAnswerPoll(under: epoch) else { return nil }
+            // The `GenerationKeeper` queues the step to this generation, so the store answers after it has stored that.
             notify(.generationSeen(generation), .generations, at: now, into: &effects)
         }
         return request.task
+    }
+
+    private func mayAnswerPoll(under epoch: RingEpoch) -> Bool {
+        let agrees = cluster.membership.epoch == epoch && cluster.durable.pending.epoch == epoch
+        return (agrees || PlantedBug.roundIgnoresMembership.isPlanted) && handover.member == nil
     }
 
     /// Returns the store's answer as other nodes get it. The store counts its incidents from 0 at each start, so a

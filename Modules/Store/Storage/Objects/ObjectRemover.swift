@@ -9,11 +9,33 @@ struct ObjectRemover {
     var willRemove: ((_ key: ByteBuffer, Object, ObjectStore.Removal) -> Void)?
 
     /// Drops the copy with this hash, unless it was changed by an operation of the batch.
-    ///
-    /// - Parameter reaping: If the copy is reaped, the check of that, and the time in milliseconds since 1970. A copy
-    ///   that is stamped after this time is not dropped, but replaced (`Object.restamped`).
-    func dropIfUnchanged(
-        token: UInt64, hash: UInt64, reaping: (check: ReapCheck, wall: UInt64)? = nil, in batch: inout Batch
+    func dropIfUnchanged(token: UInt64, hash: UInt64, in batch: inout Batch) throws(StorageFailure) {
+        try forEachUnchanged(token: token, hash: hash, isReaping: false, in: &batch) { record, batch in
+            batch.drop(token: token, key: record.key, replacing: record.sequence)
+        }
+    }
+
+    /// Drops a confirmed tombstone in the same way, at a time in milliseconds since 1970. One that has to wait for the
+    /// next round is replaced instead (`forNextRound`).
+    func reap(token: UInt64, hash: UInt64, check: ReapCheck, wall: UInt64, in batch: inout Batch) throws(StorageFailure)
+    {
+        try forEachUnchanged(token: token, hash: hash, isReaping: true, in: &batch) { record, batch in
+            check.countIfUnproven(record, at: reader)
+            var value = record.value
+            if let stored = try? ObjectRecord(decoding: &value) {
+                if let object = stored.object.forNextRound(at: wall, hash: hash) {
+                    batch.put(object, epoch: stored.epoch, token: token, key: record.key, replacing: record.sequence)
+                    return
+                }
+                willRemove?(record.key, stored.object, .reaped)
+            }
+            batch.drop(token: token, key: record.key, replacing: record.sequence)
+        }
+    }
+
+    /// Calls `body` for the record with this hash, unless the batch changes it. Drops one that cannot be read.
+    private func forEachUnchanged(
+        token: UInt64, hash: UInt64, isReaping: Bool, in batch: inout Batch, _ body: (Record, inout Batch) -> Void
     ) throws(StorageFailure) {
         let all = reader.entries(of: token)
         if hash == ObjectStore.hashOfDestroyed {
@@ -22,7 +44,7 @@ struct ObjectRemover {
         }
         let entries = all.filter {
             if PlantedBug.changedStrayIsDropped.isPlanted { return true }
-            if PlantedBug.rewrittenKeyIsReaped.isPlanted, reaping != nil { return true }
+            if PlantedBug.rewrittenKeyIsReaped.isPlanted, isReaping { return true }
             return $0.hash == hash
         }
         let records = try reader.engine.read(entries, in: .objects)
@@ -35,19 +57,7 @@ struct ObjectRemover {
                 // Recovery could not read the key of this older record. Dropping the key would hide the newest one.
                 continue
             }
-            if let reaping {
-                reaping.check.countIfUnproven(record, at: reader)
-                var value = record.value
-                if let stored = try? ObjectRecord(decoding: &value) {
-                    if let object = stored.object.forNextRound(at: reaping.wall, hash: hash) {
-                        batch.put(
-                            object, epoch: stored.epoch, token: token, key: record.key, replacing: record.sequence)
-                        continue
-                    }
-                    willRemove?(record.key, stored.object, .reaped)
-                }
-            }
-            batch.drop(token: token, key: record.key, replacing: record.sequence)
+            body(record, &batch)
         }
     }
 

@@ -204,7 +204,7 @@ public final class ObjectStore {
             generation.suspend(overriding: &batch)
         case .reap(let token, let hash):
             // One record that cannot be read must not end every round.
-            try? remover.dropIfUnchanged(token: token, hash: hash, reaping: (generation.reapCheck, wall), in: &batch)
+            try? remover.reap(token: token, hash: hash, check: generation.reapCheck, wall: wall, in: &batch)
         case .replace(let token, let hash, let others):
             reader.countForgetting()
             return try remover.replace(token: token, hash: hash, by: others, epochs: &writer.epochs, in: &batch)
