@@ -34,9 +34,6 @@ struct ExploreRegistersCommand: ParsableCommand {
     @Option(help: "A rule to do without, to see its counterexample.")
     var without: [RegisterScenario.Rule] = []
 
-    @Flag(help: "Let a restored node pull only from holders that know of its start. Nodes do not wait for that.")
-    var awaitStart = false
-
     @Option(parsing: .unconditional, help: "Stop after this many states; each takes up to 100 bytes.")
     var states = 100_000_000
 
@@ -51,10 +48,9 @@ struct ExploreRegistersCommand: ParsableCommand {
         guard increments > 1 || read else { throw ValidationError("--increments: one cannot fail without --read") }
         guard (0...3).contains(repairs) else { throw ValidationError("--repairs: 0 to 3") }
         guard states > 0 else { throw ValidationError("--states: at least 1") }
-        var scenario = RegisterScenario(
+        let scenario = RegisterScenario(
             Array(repeating: .increment(), count: increments), hasStrictRead: read, change: change, loss: loss,
             victim: node, repairs: UInt8(repairs), without: Set(without))
-        scenario.pullsAwaitStart = awaitStart
         let result = RegisterExploration.run(scenario, stateLimit: states)
         if let counterexample = result.counterexample {
             print(counterexample)

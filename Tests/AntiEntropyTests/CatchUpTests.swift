@@ -55,6 +55,10 @@ private final class Starter {
         carryOut { machine.restart(at: now, into: &$0) }
     }
 
+    func forsakeAll() {
+        machine.forsake(.all(of: machine.doubted.capacity))
+    }
+
     func run(for duration: Duration) {
         let end = now.advanced(by: duration)
         while let deadline = machine.nextDeadline, deadline <= end {
@@ -197,6 +201,25 @@ private final class Starter {
         node.run(for: .seconds(5))
         #expect(node.machine.doubted.count == 1)
         node.run(for: .seconds(6))
+        #expect(node.isCaughtUp)
+    }
+
+    @Test(arguments: [[], [1]])
+    func `a partition is complete only if no holder was left out`(down: [Int]) throws {
+        let node = try Starter()
+        node.show(down: down)
+        node.run(for: .seconds(11))
+        #expect(node.isCaughtUp && node.machine.complete.count == (down.isEmpty ? node.machine.doubted.capacity : 0))
+    }
+
+    @Test func `a partition that is being given up stays in doubt until it is no longer held`() throws {
+        let node = try Starter()
+        node.forsakeAll()
+        node.show()
+        node.run(for: .seconds(60))
+        #expect(node.machine.doubted.count == node.machine.doubted.capacity)
+        node.show(holders: [1, 2])
+        node.show()
         #expect(node.isCaughtUp)
     }
 

@@ -81,6 +81,18 @@ import Testing
         #expect(get.missing == [0, 1])
     }
 
+    @Test(arguments: [2, 3])
+    func `while an owner does not hold the partition, a strict read leaves out only one replica`(third: Int) {
+        let map = ReplicaMap(owners: [0, 1, 2], holders: [0, 1, 3], fallbacks: [], reachable: [0, 1, 2, 3])
+        var get = GetCoordination(
+            map: map, requirement: .read(.quorum, primaries: nil, map: map), isSloppy: false, reach: .enough(first: 0))
+        #expect(get.begin() == GetStep(ask: [0, 1, 2, 3]))
+        #expect(get.receive(nil, from: 0) == GetStep())
+        #expect(get.receive(nil, from: 1) == GetStep())
+        #expect(get.missing == [2, 3])
+        #expect(get.receive(nil, from: third) == GetStep(reply: .absent))
+    }
+
     @Test func `a read that requires more answers than there are holders fails at once`() {
         var get = coordination(World(), 4)
         #expect(get.begin() == GetStep(reply: .unavailable(required: 4, available: 3), isFinished: true))

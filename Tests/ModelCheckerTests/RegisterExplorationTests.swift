@@ -50,6 +50,17 @@ import Testing
                 increments(at: .a), hasStrictRead: true, change: .join, loss: .removed, without: [.holderKnowsPuller]),
             "C pulls from B"
         ),
+        (
+            RegisterScenario(
+                increments(at: .b), hasStrictRead: true, change: .join, loss: .wiped, without: [.readAsksNewOwners]),
+            "E answers"
+        ),
+        (
+            RegisterScenario(
+                increments(at: .a), hasStrictRead: true, change: .join, loss: .restored, victim: .c,
+                without: [.rollbackKeepsVotes]),
+            "C finds the rollback"
+        ),
     ])
     func `the search fails without any one rule`(scenario: RegisterScenario, step: String) throws {
         let counterexample = try #require(RegisterExploration.run(scenario).counterexample)

@@ -1,8 +1,10 @@
 import Causality
 import Coordinator
 import NodeCore
+import Ring
 import StateMachines
 import Testing
+import WireFormat
 
 @testable import ClusterSimulator
 
@@ -115,6 +117,24 @@ import Testing
         #expect(try set("a").dot != nil)
         isolate(0, .known)
         #expect(try read().failure?.outcome == .notApplied)
+    }
+
+    @Test(arguments: [false, true])
+    func `a node that finds a rollback after it has voted keeps its partitions`(hasVoted: Bool) throws {
+        if hasVoted { #expect(try set("a").dot != nil) }
+        let host = cluster.hosts[owners[0]]
+        var exchange = try #require(host.node?.exchange)
+        exchange.membership.amend(host.id) { _ in }
+        cluster.announce(exchange, to: owners[0])
+        let givesUp = cluster.run(within: .seconds(5)) {
+            host.node?.exchange.membership[host.id]?.holdings.isEmpty == true
+        }
+        #expect(
+            cluster.observations.contains { if case .control(.rolledBack) = $0.observation { true } else { false } })
+        #expect(givesUp == !hasVoted)
+        cluster.rest()
+        isolate(2, .known)
+        #expect(try set("b").dot != nil)
     }
 
     @Test func `a copy that was rebuilt from a stale one does not make a quorum with it`() throws {

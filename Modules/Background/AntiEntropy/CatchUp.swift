@@ -52,10 +52,15 @@ package struct CatchUp: Sendable {
     private var tickets = TicketSource(after: 1 << 62)
     private var view: TransferView?
     private var holders: [Holder] = []
+    /// The partitions of which a holder was left out.
+    private var trusted: PartitionSet
+    /// The partitions that this node is about to give up. They stay in doubt until a view shows that.
+    private var forsaken: PartitionSet
 
     /// Creates a machine that doubts all partitions. With a `patience` of `nil`, it waits for every holder.
     package init(partitionCount: Int, configuration: RepairConfiguration, patience: Duration?, seed: UInt64) {
         doubted = PlantedBug.restartedReplicaIsTrusted.isPlanted ? .none(of: partitionCount) : .all(of: partitionCount)
+        (trusted, forsaken) = (.none(of: partitionCount), .none(of: partitionCount))
         var configuration = configuration
         configuration.requestTimeout = min(configuration.requestTimeout, max(patience ?? .seconds(60), .seconds(1)))
         self.configuration = configuration
@@ -66,9 +71,20 @@ package struct CatchUp: Sendable {
     /// The holders that have failed for longer than ``standardPatience``, and are still waited for.
     package var overdue: [NodeID] { holders.filter { $0.isOverdue && !$0.wanted.isEmpty }.map(\.node) }
 
+    /// The partitions for which the votes of this node count without any holder having been left out.
+    package var complete: PartitionSet {
+        view?.held.subtracting(doubted).subtracting(trusted) ?? .none(of: doubted.capacity)
+    }
+
+    /// Doubts partitions for as long as this node still holds them.
+    package mutating func forsake(_ partitions: PartitionSet) {
+        forsaken.formUnion(partitions)
+        doubted.formUnion(partitions)
+    }
+
     /// Doubts all partitions again.
     package mutating func restart(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        (doubted, holders) = (.all(of: doubted.capacity), [])
+        (doubted, trusted, holders) = (.all(of: doubted.capacity), .none(of: doubted.capacity), [])
         review(at: now)
         expire(at: now, into: &effects)
     }
@@ -103,7 +119,9 @@ package struct CatchUp: Sendable {
 
     /// Finds out what is still wanted of whom, and ends the doubts about the other partitions. O(partitions).
     private mutating func review(at now: Instant) {
-        guard let view, !doubted.isEmpty else { return }
+        guard let view else { return }
+        (trusted, forsaken) = (trusted.intersection(view.held), forsaken.intersection(view.held))
+        guard !doubted.isEmpty else { return }
         guard view.members(lacking: .atomicOperations).isEmpty else { return holders = [] }
         let none = PartitionSet.none(of: doubted.capacity)
         holders.removeAll { !view.isMember($0.node) }
@@ -113,8 +131,8 @@ package struct CatchUp: Sendable {
             holders[index].wanted = none
         }
         // A partition that this node does not hold is pulled before its copy counts.
-        let candidates = doubted.intersection(view.held)
-        doubted = none
+        let candidates = doubted.intersection(view.held).subtracting(forsaken)
+        doubted = forsaken
         for partition in candidates {
             for node in view.holders(of: partition) where node != view.own {
                 let index = holders.firstIndex { $0.node == node } ?? holders.count
@@ -158,6 +176,7 @@ package struct CatchUp: Sendable {
         guard let view else { return }
         switch holders[index].phase {
         case .resting where endOfPatience(with: holders[index]) <= now:
+            trusted.formUnion(holders[index].wanted)
             holders[index].note(merged: holders[index].wanted, at: now)
         case .resting where overdueTime(of: holders[index]) <= now:
             holders[index].isOverdue = true

@@ -6,10 +6,16 @@ import PlantedBugs
 extension GetCoordination {
     private var contributors: PositionSet { result == nil ? answered : informed }
 
+    /// The number of owners and holders together that have to answer, and to have the result.
+    private var requiredReplicas: Int { writesBack ? requirement.replicas : 0 }
+
+    /// Whether the owners that do not hold the partition yet are asked too.
+    var asksOwners: Bool { requirement.owners > 0 || requiredReplicas > 0 }
+
     /// The holders, and owners if their answers count, that have not answered; during a write-back, those that are not
     /// known to have the result. If no replica was asked, those that cannot be reached.
     public var missing: PositionSet {
-        let owners = max(requirement.owners, requirement.primaries, result == nil ? 0 : requirement.replicas)
+        let owners = max(requirement.owners, requirement.primaries, requiredReplicas)
         return (owners > 0 ? map.replicas : map.holders) - (asked.isEmpty ? map.reachable : contributors)
     }
 
@@ -23,22 +29,24 @@ extension GetCoordination {
 
     /// The first count of answers that is not reached, with the current number; `nil` if all are reached.
     var answerShortfall: (required: Int, available: Int)? {
-        shortfall(counted: counted, owners: (answered & map.owners).count)
+        shortfall(counted: counted, among: answered)
     }
 
     /// The first count that is not reached by the replicas that are known to have the result; `nil` if all are reached.
     var copyShortfall: (required: Int, available: Int)? {
-        shortfall(counted: (informed & map.holders).count, owners: (informed & map.owners).count)
-            ?? (informed.count < requirement.replicas ? (requirement.replicas, informed.count) : nil)
+        shortfall(counted: (informed & map.holders).count, among: informed)
     }
 
     /// Returns the first count that is not reached, with the current number; `nil` if all are reached.
-    func shortfall(counted: Int, owners: Int) -> (required: Int, available: Int)? {
+    func shortfall(counted: Int, among replicas: PositionSet) -> (required: Int, available: Int)? {
         if counted < requirement.holders {
             return (requirement.holders, counted)
         }
-        let required = max(requirement.owners, requirement.primaries)
-        return owners < required ? (required, owners) : nil
+        let (required, owners) = (max(requirement.owners, requirement.primaries), (replicas & map.owners).count)
+        if owners < required {
+            return (required, owners)
+        }
+        return replicas.count < requiredReplicas ? (requiredReplicas, replicas.count) : nil
     }
 
     /// The number of answers that count. Without a value these are only the holders'.

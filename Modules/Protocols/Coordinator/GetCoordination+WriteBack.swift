@@ -15,8 +15,6 @@ extension GetCoordination {
         if PlantedBug.readRepairMendsItsCoordinatorOnly.isPlanted { return [] }
         guard answerShortfall == nil, let merged else { return [] }
         result = merged
-        // Owners that do not hold the partition yet cannot answer, but they can store the result.
-        if requirement.replicas > 0 { reserve = reserve | ((map.replicas & map.reachable) - asked) }
         let stale = staleReplicas()
         informed = (answered & map.replicas) - stale
         return copyShortfall == nil ? [] : writeBack(to: stale)

@@ -17,7 +17,8 @@ public import Causality
 ///   Fallbacks are only asked after the reserve.
 /// - A value counts from any replica that was asked. "Not found" needs R *holders*, because a fallback without a copy
 ///   proves nothing.
-/// - Owners that do not hold the partition yet are only asked if ``QuorumRequirement`` needs answers of owners as well.
+/// - Owners that do not hold the partition yet are only asked if ``QuorumRequirement`` needs answers of owners as well,
+///   or by a strict read of a majority.
 /// - A fallback without a copy only counts if another replica has a value and no holder can still answer, so it never
 ///   displaces a holder.
 /// - A replica that cannot be reached, or does not answer within the fallback delay, is replaced by the next fallback
@@ -49,7 +50,7 @@ public struct GetCoordination: Sendable {
     let requirement: QuorumRequirement
     private let isSloppy: Bool
     private let reach: GetReach
-    private let writesBack: Bool
+    let writesBack: Bool
 
     var asked: PositionSet = []
     /// The replicas that have answered.
@@ -109,17 +110,17 @@ public struct GetCoordination: Sendable {
 
     /// Asks all reachable holders, and a fallback for each unreachable one; or just enough of the holders.
     public mutating func begin() -> GetStep {
-        let wanted = requirement.owners > 0 ? map.replicas : map.holders
+        let wanted = asksOwners ? map.replicas : map.holders
         let available = wanted & map.reachable
         let fallbackCount = isSloppy ? (map.fallbacks & map.reachable).count : 0
         let counted = min((available & map.holders).count + fallbackCount, map.holders.count)
-        if let (required, available) = shortfall(counted: counted, owners: (available & map.owners).count) {
+        if let (required, available) = shortfall(counted: counted, among: available) {
             hasReplied = true
             return GetStep(reply: .unavailable(required: required, available: available), isFinished: true)
         }
         failed = wanted - map.reachable
         unreplaced = (failed & map.holders).count
-        if case .enough(let first) = reach, requirement.owners == 0, let enough = enough(of: available, first: first) {
+        if case .enough(let first) = reach, !asksOwners, let enough = enough(of: available, first: first) {
             asked = enough
             reserve = available - enough
         } else {
@@ -217,7 +218,7 @@ public struct GetCoordination: Sendable {
 
     /// Returns as many holders as the counts need if all of them answer, or `nil` if that is all of them.
     private func enough(of available: PositionSet, first: Int?) -> PositionSet? {
-        let count = max(requirement.holders, writesBack ? requirement.replicas : 0, 1)
+        let count = max(requirement.holders, 1)
         guard available.count > count else { return nil }
         var chosen = PositionSet()
         if let first, available.contains(first) {

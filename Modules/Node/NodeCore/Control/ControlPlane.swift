@@ -70,7 +70,7 @@ public final class ControlPlane: StateMachine {
 
         commits = Commits(cluster)
         eviction = Eviction(cluster)
-        rollback = RollbackRecovery(cluster)
+        rollback = RollbackRecovery(cluster, machines: machines)
         notices = MemberNotices(cluster)
         listing = ListingService(cluster)
         pacing = BackgroundPacing(floor: configuration.transferFloor)

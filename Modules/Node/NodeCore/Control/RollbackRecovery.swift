@@ -5,10 +5,12 @@ import StateMachines
 /// Acts on what the ``RollbackDetector`` finds: corrects this node's record, and distrusts a disk that was rolled back.
 final class RollbackRecovery {
     private let cluster: ClusterState
+    private let machines: TransferHost
     private var detector: RollbackDetector
 
-    init(_ cluster: ClusterState) {
+    init(_ cluster: ClusterState, machines: TransferHost) {
         self.cluster = cluster
+        self.machines = machines
         detector = RollbackDetector(correctionInterval: cluster.configuration.correctionInterval)
     }
 
@@ -45,7 +47,7 @@ final class RollbackRecovery {
 
     /// Handles the discovery that the disk was rolled back, or that another node runs on a copy of it. Dots and
     /// acknowledgements may exist that this node has forgotten, so it uses a new actor for its writes. It also gives up
-    /// the partitions that others hold, and pulls them again.
+    /// the partitions that others hold, and pulls them again, unless it has caught up with their registers already.
     func recover(into effects: inout Effects<ControlEffect>) {
         if PlantedBug.restoredNodeGoesOn.isPlanted { return }
         guard detector.noteRollback() else { return }
@@ -55,6 +57,8 @@ final class RollbackRecovery {
         for record in cluster.durable.pending.records where record.id != cluster.own && record.effectiveState.isInRing {
             heldByOthers.formUnion(record.holdings)
         }
-        cluster.amendOwnRecord(into: &effects) { $0.holdings.subtract(heldByOthers) }
+        let held = cluster.durable.pending[cluster.own]?.holdings ?? heldByOthers
+        let forsaken = machines.forsake(afterRollback: held.intersection(heldByOthers))
+        cluster.amendOwnRecord(into: &effects) { $0.holdings.subtract(forsaken) }
     }
 }

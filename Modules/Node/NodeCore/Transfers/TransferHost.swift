@@ -86,6 +86,16 @@ final class TransferHost {
         return effects.takeAll()
     }
 
+    /// Returns those of some partitions that a node gives up when it finds a rollback, and stops voting for them.
+    ///
+    /// It keeps those with which it has caught up. It may have voted for them since, and to give them up without a
+    /// handover would take these votes out of the quorums.
+    func forsake(afterRollback partitions: PartitionSet) -> PartitionSet {
+        let forsaken = store?.hasRegisters == true ? partitions.subtracting(catchUp.complete) : partitions
+        catchUp.forsake(forsaken)
+        return forsaken
+    }
+
     /// Passes an event to one machine, and returns the machine's effects.
     func receive(_ event: TransferEvent, by kind: TransferKind, at now: Instant) -> [TransferEffect] {
         switch kind {

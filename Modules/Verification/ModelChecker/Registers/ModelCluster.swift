@@ -15,7 +15,7 @@ final class ModelCluster {
     private let copiesPromise: Bool
     private let catchesUp: Bool
     private let reachesHolders: Bool
-    private let pullsAwaitStart: Bool
+    private let keepsVotes: Bool
 
     init(_ scenario: RegisterScenario) {
         let views = ViewTable(scenario)
@@ -25,7 +25,7 @@ final class ModelCluster {
         copiesPromise = !scenario.brokenRules.contains(.promiseIsCopied)
         catchesUp = !scenario.brokenRules.contains(.startCatchesUp)
         reachesHolders = !scenario.brokenRules.contains(.restoredNodeReachesHolders)
-        pullsAwaitStart = scenario.pullsAwaitStart
+        keepsVotes = !scenario.brokenRules.contains(.rollbackKeepsVotes)
     }
 
     /// Returns the state after a node has adopted a view.
@@ -77,7 +77,6 @@ final class ModelCluster {
             } _: { view in
                 views.forEachLeast(from: state[source].view, in: state.published) {
                     $0.pullers.contains(node) && $0.holders.contains(source)
-                        && !(pullsAwaitStart && isRestored && !$0.restarted.contains(node))
                 } _: { sourceView in
                     var next = adopting(sourceView, at: source, in: adopting(view, at: node, in: state))
                     guard !next[source].isCatchingUp else { return }
@@ -152,7 +151,7 @@ final class ModelCluster {
         case .restored:
             // As `RollbackRecovery`. Whether and when the node finds out depends on what its peers know.
             let holders = views[state[node].view].holders
-            guard holders.contains(node), holders.count > 1 else { return }
+            guard holders.contains(node), holders.count > 1, state[node].isCatchingUp || !keepsVotes else { return }
             next.disk = .rollbackFound
             emit(.giveUp(node), amending(node, holds: false, under: state[node].view, in: next))
         case .rollbackFound:

@@ -46,8 +46,15 @@ final class ReadTable {
     subscript(index: Index) -> Read? { index > Self.ended ? reads[index - 2] : nil }
 
     /// Returns the replicas that a read asks.
-    static func asked(in map: ReplicaMap) -> PositionSet {
-        QuorumRequirement.read(.quorum, primaries: nil, map: map).owners > 0 ? map.replicas : map.holders
+    func asked(in map: ReplicaMap) -> PositionSet {
+        var coordination = GetCoordination(map: map, requirement: requirement(in: map), isSloppy: false)
+        return coordination.begin().ask
+    }
+
+    private func requirement(in map: ReplicaMap) -> QuorumRequirement {
+        var requirement = QuorumRequirement.read(.quorum, primaries: nil, map: map)
+        if brokenRules.contains(.readAsksNewOwners) { requirement.replicas = 0 }
+        return requirement
     }
 
     /// Handles the answer of a replica, and returns the next state. Adds the result to `returned`, if there is one.
@@ -65,12 +72,14 @@ final class ReadTable {
             read.deferred.insert(node)
             if copies[copy].vote.sibling == nil { read.deferredAbsent.insert(node) }
         }
-        let requirement = QuorumRequirement.read(.quorum, primaries: nil, map: map)
+        let requirement = requirement(in: map)
         func suffice(_ nodes: PositionSet) -> Bool {
             (nodes & map.holders).count >= requirement.holders && (nodes & map.owners).count >= requirement.owners
+                && nodes.count >= requirement.replicas
         }
         if !suffice(read.counted) {
-            guard (Self.asked(in: map) - read.answered).isEmpty else { return reads.index(of: read) + 2 }
+            let isComplete = (map.holders - read.answered).isEmpty && suffice(read.answered)
+            guard isComplete || (asked(in: map) - read.answered).isEmpty else { return reads.index(of: read) + 2 }
             // The deferred copies count now, one after the other. An atomic write among them needs a proposer.
             guard read.deferred == read.deferredAbsent || brokenRules.contains(.deferredRegisterIsFirst),
                 suffice(read.counted | read.deferredAbsent)

@@ -8,6 +8,7 @@ final class RegisterRelation {
     private let proposers: ProposerTable
     private let reads: ReadTable
     private let comparesViews: Bool
+    private let roundsEndBeforePull: Bool
 
     init(_ scenario: RegisterScenario) {
         self.scenario = scenario
@@ -16,6 +17,7 @@ final class RegisterRelation {
         proposers = ProposerTable(scenario, cluster.copies)
         reads = ReadTable(scenario, cluster.copies)
         comparesViews = !scenario.brokenRules.contains(.roundHasOneView)
+        roundsEndBeforePull = !scenario.brokenRules.contains(.roundEndsBeforePull)
     }
 
     var initial: RegisterState {
@@ -65,12 +67,26 @@ final class RegisterRelation {
             }
         }
         cluster.forEachStep(from: state) { transition, next in
-            guard case .restore(let node) = transition else { return emit(transition, next) }
             var next = next
-            for operation in scenario.operations.indices where proposers[next[operation: operation]].node == node {
+            for operation in scenario.operations.indices
+            where ends(proposers[next[operation: operation]], by: transition, in: next) {
                 next[operation: operation] = ProposerTable.ended
             }
             emit(transition, next)
+        }
+    }
+
+    /// Returns whether an attempt is over after a step of the cluster that has led to a state.
+    private func ends(_ proposer: ProposerTable.Proposer, by step: RegisterTransition, in state: RegisterState) -> Bool
+    {
+        switch step {
+        case .restore(let node):
+            return proposer.node == node
+        case .pull(let node, _) where roundsEndBeforePull && views[state[node].view].restarted.contains(node):
+            return proposer.fingerprint.map { ($0.replicas - $0.restarted - proposer.outstanding).contains(node) }
+                == true
+        default:
+            return false
         }
     }
 
@@ -121,7 +137,7 @@ final class RegisterRelation {
     /// register only if it has the same membership.
     private func answer(_ read: ReadTable.Read, _ state: RegisterState, _ emit: ModelCluster.Emit) {
         let wanted = views[read.view].fingerprint
-        for node in ReadTable.asked(in: wanted.map) - read.answered {
+        for node in reads.asked(in: wanted.map) - read.answered {
             func answer(under view: ViewTable.Index) {
                 var next = cluster.adopting(view, at: node, in: state)
                 let copy = next[node].copy

@@ -68,8 +68,14 @@ package struct RegisterScenario: Sendable {
         case viewHasBootIDs
         /// A holder refuses the pull of a node that it takes for a holder.
         case holderKnowsPuller
+        /// A strict read needs as many owners and holders together as a strict write.
+        case readAsksNewOwners
+        /// A node that finds a rollback keeps the partitions with which it has caught up.
+        case rollbackKeepsVotes
         /// Not a rule but a limit of the guarantee: a restored node that pulls can reach every holder.
         case restoredNodeReachesHolders
+        /// Another limit: a round that counts on a node's answer is over when that node is restored and pulls.
+        case roundEndsBeforePull
     }
 
     /// At most three, in the order of their ballots. They begin in any order.
@@ -81,8 +87,6 @@ package struct RegisterScenario: Sendable {
     /// How often any node may merge the copy of any other, as it does for a repair, a hint or a late message.
     let repairs: UInt8
     let brokenRules: Set<Rule>
-    /// Whether a restored node pulls only from holders that know its new boot ID. Production does not wait for that.
-    package var pullsAwaitStart = false
 
     package init(
         _ operations: [Operation], hasStrictRead: Bool = false, change: Change = .none, loss: Loss = .none,
