@@ -145,6 +145,7 @@ struct AtomicTests {
         #expect(asked.response["Content-Type"] == "text/plain" && asked.response["ETag"] == Self.tag(sum))
         #expect(try await ask("POST", "increment=7", script: [Self.written(Self.object(nil))]).response.text == "7")
         #expect(try await ask("POST", "increment=1&atomic=false").response.problem().parameter == "atomic")
+        #expect(try await ask("POST", "ttl=2").response.status == 405)
         #expect(try await ask("POST", "increment=1", body: "5").response.problem().parameter == "body")
     }
 

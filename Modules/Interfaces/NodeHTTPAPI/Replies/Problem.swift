@@ -105,6 +105,15 @@ extension Problem {
         problem.allowed = allowed
         return problem
     }
+
+    /// The problem with a POST to a key that is no increment.
+    static var postWithoutIncrement: Problem {
+        var problem = Problem(
+            .methodNotAllowed, "method-not-allowed",
+            "write a value with PUT; a POST needs an amount, as in ?increment=1")
+        problem.allowed = [.GET, .HEAD, .PUT, .DELETE]
+        return problem
+    }
 }
 
 extension Problem {

@@ -154,7 +154,7 @@ enum ParsedRequest {
             }
         let parameters = try QueryParameters(query: target.query, known: known, limits: limits)
         if head.method == .POST, parameters.increment == nil {
-            throw .invalid("increment", "a POST needs an amount, as in ?increment=1; write a value with PUT")
+            throw .postWithoutIncrement
         }
         let type = head.method == .PUT ? try contentType(of: head) : ""
         let fields = KeyWrite.Fields(
