@@ -15,14 +15,21 @@ struct Evaluation {
     private let timestamp: HybridTimestamp
     private let wall: UInt64
     private let limits: SiblingLimits
+    private let interpreter: ProgramInterpreter?
+    /// What the programs have cost so far.
+    private var work = 0
 
     /// Begins with a copy, at a time in milliseconds since 1970. All writes get `timestamp`.
-    init(of copy: Object, as actor: ActorID, timestamp: HybridTimestamp, wall: UInt64, limits: SiblingLimits) {
+    init(
+        of copy: Object, as actor: ActorID, timestamp: HybridTimestamp, wall: UInt64, limits: SiblingLimits,
+        interpreter: ProgramInterpreter? = nil
+    ) {
         object = copy.visible
         self.actor = actor
         self.timestamp = timestamp
         self.wall = wall
         self.limits = limits
+        self.interpreter = interpreter
     }
 
     /// Replaces expired values by a tombstone, so that a proposer with a slower clock does not find them again.
@@ -36,9 +43,11 @@ struct Evaluation {
         if !PlantedBug.expiryIsNotVoted.isPlanted { buryExpiredValues(readerTime: operation.readerTime) }
         let values = operation.siblings == .all ? object.liveSiblings(at: wall) : lastValue
         do throws(RequestFailure) {
-            if operation.needsBytes, values.count > 1 { throw Self.hasSiblings }
+            if operation.needsOneValue, values.count > 1 { throw Self.hasSiblings }
             let old = values.first
+            if operation.readsBytes, old?.isStructured == true { throw .valueIsStructured }
             let isMet = holds(operation.condition, for: old)
+            if isMet, case .program(let program) = operation.change { return try run(program, on: old) }
             if isMet, operation.change == .none { return object.isEmpty ? .absent : .found(object.ended(at: wall)) }
             guard isMet, let result = try result(of: operation.change, on: old) else {
                 guard operation.returned == .oldValue else { throw .preconditionFailed }
@@ -56,6 +65,23 @@ struct Evaluation {
         } catch {
             return .failed(error)
         }
+    }
+
+    private mutating func run(_ program: ByteBuffer, on old: Sibling?) throws(RequestFailure) -> Response {
+        guard let interpreter else { throw .invalid("the node that coordinates this key runs no programs") }
+        let value = old?.value.map {
+            ProgramState.Value($0.bytes, contentType: $0.contentType, expiry: old?.expiry ?? 0)
+        }
+        var state = ProgramState(value, wall: wall, valueByteLimit: limits.valueBytes, work: work)
+        defer { work = state.work }
+        let output = Sibling.Content.value(try interpreter(program, &state), contentType: "")
+        guard state.isWritten, state.value != nil || !object.isDeleted(at: wall) else {
+            return .found(returning(output, of: Dot(actor: actor, counter: 1)))
+        }
+        let content = state.value.map { Sibling.Content.value($0.bytes, contentType: $0.contentType) } ?? .tombstone
+        try checkLimits(of: content)
+        let dot = write(content, expiry: state.value?.expiry ?? 0)
+        return .written(dot: dot, object: returning(output, of: dot))
     }
 
     private static let hasSiblings = RequestFailure.invalid(
@@ -80,7 +106,7 @@ struct Evaluation {
     ) throws(RequestFailure) -> (content: Sibling.Content, expiry: UInt64, number: String?)? {
         let (contentType, expiry) = (old?.value?.contentType ?? "", old?.expiry ?? 0)
         switch change {
-        case .none:
+        case .none, .program:
             return nil
         case .set(let bytes, let contentType, let next):
             return (.value(bytes, contentType: contentType), next?.time(from: wall) ?? expiry, nil)
@@ -139,17 +165,29 @@ struct Evaluation {
 
 extension AtomicOperation {
     /// Whether the operation depends on which of several values it is given.
-    fileprivate var needsBytes: Bool {
-        if case .equals = condition { return true }
+    fileprivate var needsOneValue: Bool {
         if case .expires = condition { return true }
         return switch change {
-        case .none, .delete, .set(_, _, .some): returned == .oldValue
-        case .set(_, _, nil), .expire, .increment, .add, .append, .overwrite: true
+        case .set(_, _, nil), .expire, .program: true
+        default: readsBytes
+        }
+    }
+
+    /// Whether the operation takes the value for a string of bytes.
+    fileprivate var readsBytes: Bool {
+        if case .equals = condition { return true }
+        return switch change {
+        case .none, .delete, .set, .expire, .program: returned == .oldValue
+        case .increment, .add, .append, .overwrite: true
         }
     }
 }
 
 extension Sibling {
+    fileprivate var isStructured: Bool {
+        value?.contentType.utf8.starts(with: ProgramState.Value.structuredTypePrefix.utf8) == true
+    }
+
     fileprivate var value: (bytes: ByteBuffer, contentType: String)? {
         if case .value(let bytes, let contentType) = content { (bytes, contentType) } else { nil }
     }

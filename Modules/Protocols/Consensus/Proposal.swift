@@ -60,7 +60,7 @@ package struct Proposal: Sendable {
         case .none:
             var evaluation = Evaluation(
                 of: copy, as: store.actor, timestamp: timestamp(after: copy, wall: store.wall), wall: store.wall,
-                limits: store.limits)
+                limits: store.limits, interpreter: store.interpreter)
             let responses = entries.map { entry in
                 entry.latest.flatMap { store.now <= $0 ? evaluation.apply(entry.operation) : nil }
             }

@@ -1,4 +1,5 @@
 import Causality
+import Coordinator
 import PlantedBugs
 import StateMachines
 
@@ -11,13 +12,18 @@ package struct StoreContext: Sendable {
     /// The cluster's time, in milliseconds since 1970.
     let wall: UInt64
     let now: Instant
+    let interpreter: ProgramInterpreter?
 
-    package init(actor: ActorID, generation: ReapGeneration, limits: SiblingLimits, wall: UInt64, now: Instant) {
+    package init(
+        actor: ActorID, generation: ReapGeneration, limits: SiblingLimits, wall: UInt64, now: Instant,
+        interpreter: ProgramInterpreter? = nil
+    ) {
         self.actor = actor
         self.generation = generation
         self.limits = limits
         self.wall = wall
         self.now = now
+        self.interpreter = interpreter
     }
 }
 

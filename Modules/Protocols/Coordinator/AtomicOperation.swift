@@ -47,6 +47,9 @@ package final class AtomicOperation: Equatable, Sendable {
         /// The value with these bytes from an offset on, and zeros before them if it is shorter. The result is the
         /// new length.
         case overwrite(ByteBuffer, at: UInt32)
+        /// What the proposer's ``ProgramInterpreter`` makes of the value. The result is the program's output, which
+        /// the response has even if nothing is written: it is `found` then.
+        case program(ByteBuffer)
     }
 
     /// How an operation reads a key that has concurrent values. A write replaces all of them.
@@ -98,6 +101,11 @@ package final class AtomicOperation: Equatable, Sendable {
         self.returned = returned
         self.fallback = fallback
         self.readerTime = readerTime
+    }
+
+    /// Whether the change is a program.
+    package var isProgram: Bool {
+        if case .program = change { true } else { false }
     }
 
     /// The same operation without its fallback.

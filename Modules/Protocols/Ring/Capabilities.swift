@@ -38,6 +38,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let offerDigests = Self(rawValue: 1 << 10)
     /// Reads objects with a register, and takes part in atomic operations.
     package static let atomicOperations = Self(rawValue: 1 << 11)
+    /// Runs atomic operations that are programs.
+    package static let programs = Self(rawValue: 1 << 12)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -46,7 +48,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .balancedWeights, .antiEntropy, .reaping, .listing, .explanation, .bulkCopy, .offerDigests,
     ]
     /// What this build can do. A new capability is added here, and not to what a release implies.
-    package static let own: Self = [.sinceRelease2, .sinceRelease3, .atomicOperations]
+    package static let own: Self = [.sinceRelease2, .sinceRelease3, .atomicOperations, .programs]
 }
 
 extension Capabilities {

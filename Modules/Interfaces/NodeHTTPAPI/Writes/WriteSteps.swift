@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import NIOHTTP1
+import NodeCore
 import NodeGate
 import StateMachines
 
@@ -143,7 +144,7 @@ struct WriteSteps {
     private func answer(_ failure: RequestFailure) -> Step {
         var problem = Problem(failure, of: put)
         switch failure {
-        case .invalid(let reason) where write.increment != nil && !reason.hasPrefix("atomic operations"):
+        case .invalid(let reason) where write.increment != nil && !failure.refusesAtomicOperations:
             problem = Problem(.conflict, "cannot-increment", "the key cannot be incremented: \(reason)").notApplied()
         case .unavailable, .timeout, .storage:
             // Some clients repeat every request that gets a 503, even a POST.

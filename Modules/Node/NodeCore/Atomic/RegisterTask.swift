@@ -1,5 +1,6 @@
 import Causality
 import Consensus
+import Coordinator
 import StateMachines
 import Storage
 
@@ -18,14 +19,16 @@ package struct RegisterTask: Sendable {
     var byteCount: Int { 128 + key.readableBytes + step.incoming.encodedByteLimit }
 
     /// Adds the step to the store's batch.
-    func perform(on store: ObjectStore, wall: UInt64, now: Instant) -> Result {
+    func perform(on store: ObjectStore, wall: UInt64, now: Instant, interpreter: ProgramInterpreter?) -> Result {
         let (current, limits) = (store.reader.generation, store.limits)
         return store.changeRegister(
             token: token, key: key, merging: step.incoming, generation: generation, isOfClient: step.isOfClient,
             wall: wall
         ) { copy, actor in
             step.perform(
-                on: &copy, StoreContext(actor: actor, generation: current, limits: limits, wall: wall, now: now))
+                on: &copy,
+                StoreContext(
+                    actor: actor, generation: current, limits: limits, wall: wall, now: now, interpreter: interpreter))
         }
     }
 }

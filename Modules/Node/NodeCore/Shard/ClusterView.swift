@@ -20,6 +20,7 @@ public final class ClusterView: Sendable {
     let hasEverythingAlone: Bool
     /// Whether all members have atomic operations.
     let hasAtomicOperations: Bool
+    private let hasPrograms: Bool
     let standing: Standing
 
     private let reachable: [Bool]
@@ -47,6 +48,7 @@ public final class ClusterView: Sendable {
     ) {
         self.standing = standing
         hasAtomicOperations = ring.members.allSatisfy { $0.supports(.atomicOperations) }
+        hasPrograms = ring.members.allSatisfy { $0.supports(.programs) }
         self.generation = generation
         self.gossipAddresses = gossipAddresses
         self.ring = ring
@@ -66,10 +68,11 @@ public final class ClusterView: Sendable {
         isReachable(at: Int(member))
     }
 
-    /// Why no atomic operation can begin, or `nil` if one can.
-    var refusalOfAtomicOperations: RequestFailure? {
-        guard !hasAtomicOperations else { return nil }
-        return Capabilities.atomicOperations.refusal(by: ring.members).map { .invalid(atomicRefusal + $0) }
+    /// Returns why an atomic operation cannot begin, or `nil` if it can.
+    func refusal(of operation: AtomicOperation) -> RequestFailure? {
+        guard !hasAtomicOperations || operation.isProgram && !hasPrograms else { return nil }
+        let needed: Capabilities = operation.isProgram ? [.atomicOperations, .programs] : .atomicOperations
+        return needed.refusal(by: ring.members).map { .invalid(atomicRefusal + $0) }
     }
 
     /// Returns whether this node's copies of a partition may lack votes that it has cast.
@@ -127,8 +130,8 @@ extension ClusterView {
 private let atomicRefusal = "atomic operations: "
 
 extension RequestFailure {
-    /// Whether this is a ``ClusterView/refusalOfAtomicOperations``, perhaps of a coordinator with another view.
-    var refusesAtomicOperations: Bool {
+    /// Whether this is a ``ClusterView/refusal(of:)``, perhaps of a coordinator with another view.
+    package var refusesAtomicOperations: Bool {
         if case .invalid(let reason) = self { reason.utf8.starts(with: atomicRefusal.utf8) } else { false }
     }
 }

@@ -73,7 +73,7 @@ extension RequestShard {
         _ operation: AtomicOperation, _ work: SubmittedWork, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         let put = work.put
-        if let failure = view.refusalOfAtomicOperations { return fail(failure, put, at: now, into: &effects) }
+        if let failure = view.refusal(of: operation) { return fail(failure, put, at: now, into: &effects) }
         guard let slot = submitted.insert(work) else {
             return fail(
                 .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), put, at: now, into: &effects)

@@ -26,7 +26,7 @@ extension RequestShard {
         let put = ReceivedPut(
             request: request, caller: caller, token: token, began: began, deadline: deadline, latest: deadline,
             isFromPeer: false)
-        if request.atomic != nil, let failure = view.refusalOfAtomicOperations {
+        if let operation = request.atomic, let failure = view.refusal(of: operation) {
             return fail(failure, put, at: now, into: &effects)
         }
         guard let chosen = chooseCoordinator(of: &plan, besides: [], isSloppy: isSloppy, at: now) else {

@@ -1,4 +1,5 @@
 import Causality
+import Coordinator
 import PlantedBugs
 public import ReplicaHandoff
 import StateMachines
@@ -41,6 +42,7 @@ public struct StorePass {
     private var rejectedHints: [StoreQueue.RejectedHint: any StoreClient]
     private var operations: (rest: ArraySlice<StoreQueue.Operation>, receiver: any StoreClient)?
     private var task: Writing?
+    private let interpreter: ProgramInterpreter?
     private var registers: (rest: ArraySlice<RegisterTask>, receiver: any RegisterClient)?
 
     // The current batch:
@@ -54,7 +56,11 @@ public struct StorePass {
     /// Whether the last batch was prepared.
     private var isLast = false
 
-    init(_ work: [StoreQueue.Entry], rejectedHints: [StoreQueue.RejectedHint: any StoreClient]) {
+    init(
+        _ work: [StoreQueue.Entry], rejectedHints: [StoreQueue.RejectedHint: any StoreClient],
+        interpreter: ProgramInterpreter?
+    ) {
+        self.interpreter = interpreter
         self.work = work[...]
         self.rejectedHints = rejectedHints
     }
@@ -171,7 +177,7 @@ public struct StorePass {
     ) -> ArraySlice<RegisterTask> {
         var (rest, events, calls) = (tasks, [AtomicEvent](), [CallID]())
         while !isFull(count), let task = rest.popFirst() {
-            let result = task.perform(on: store, wall: wall, now: clock())
+            let result = task.perform(on: store, wall: wall, now: clock(), interpreter: interpreter)
             events.append(.performed(task.call, result))
             if case .success = result { calls.append(task.call) }
             count += 1

@@ -1,4 +1,5 @@
 import Causality
+import Coordinator
 public import ReplicaHandoff
 public import Ring
 import StateMachines
@@ -58,6 +59,8 @@ public struct StoreQueue: Sendable {
     private(set) var waiting: [Entry] = []
     /// The limits of the waiting operations.
     public var admission = StoreAdmission()
+    /// What runs the atomic operations that are programs. Without it, they fail.
+    package var interpreter: ProgramInterpreter?
     /// Whether the queue rejects everything, because the store is closed.
     public var isClosed = false
     /// Whether the store is overloaded: an operation was rejected, and the queue has not halved since. Reported when it
@@ -129,7 +132,7 @@ public struct StoreQueue: Sendable {
             waiting = []
             rejectedHints = [:]
         }
-        return StorePass(waiting, rejectedHints: rejectedHints)
+        return StorePass(waiting, rejectedHints: rejectedHints, interpreter: interpreter)
     }
 
     /// Removes committed operations from the limits. Returns `true` if this ends an overload.

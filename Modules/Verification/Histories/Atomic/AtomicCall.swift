@@ -124,6 +124,7 @@ extension AtomicCall: CustomStringConvertible {
             case .append(let bytes): "appends \(Self.text(bytes))"
             case .add(let amount): "adds \(Self.text(amount))"
             case .overwrite(let bytes, let offset): "writes \(Self.text(bytes)) at \(offset)"
+            case .program(let bytes): "runs \(Self.text(bytes))"
             }
         return switch operation.condition {
         case .always: change
