@@ -108,7 +108,7 @@ struct WriteBackRun {
             reply = outcome
             check(outcome)
         } else if reply == nil {
-            require(answer == nil || !isSafe(informed), "waits for more than it needs")
+            require(answer == nil || !isEnough(informed), "waits for more than it needs")
         }
         guard step.isFinished else { return }
         isFinished = true
@@ -123,8 +123,8 @@ struct WriteBackRun {
         case .found(let object):
             require(object == answer, "returns \(object)")
             let having = PositionSet((0..<world.count).filter { covers(copies[$0], object) })
-            require(isSafe(having), "only \(having) have what it returns")
-            require(isSafe(informed), "only \(informed) are known to have it")
+            require(isEnough(having), "only \(having) have what it returns")
+            require(isEnough(informed), "only \(informed) are known to have it")
         case .absent:
             require(merged == nil && isEnough(answered), "\(answered) say that the key is absent")
         case .unavailable(let required, let available):
@@ -140,11 +140,7 @@ struct WriteBackRun {
     private func isEnough(_ positions: PositionSet) -> Bool {
         (positions & map.holders).count >= required.holders
             && (positions & map.owners).count >= max(required.owners, required.primaries)
-    }
-
-    /// Returns whether it is enough that these replicas have the result: also if a new owner lacks it.
-    private func isSafe(_ positions: PositionSet) -> Bool {
-        isEnough(positions) && (positions & map.replicas).count >= required.replicas
+            && (positions & map.replicas).count >= required.replicas
     }
 
     private func covers(_ copy: Object?, _ object: Object?) -> Bool {
