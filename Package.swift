@@ -250,17 +250,19 @@ let package = Package(
                 serviceLifecycle, nioCore, nioPosix, nioEmbedded, logging, "RequestTracing", "TraceExport", tracing,
                 "NodeDashboard", "NodeGate",
             ]),
+        module("RedisCommands", in: "Interfaces", ["StateMachines", "Causality", "Coordinator", "Consensus"]),
+        tests("RedisCommands", ["StateMachines", "Coordinator"]),
         module(
             "NodeRedisAPI", in: "Interfaces",
             [
-                "StateMachines", "Causality", "Coordinator", "NodeCore", "NodeMetrics",
+                "StateMachines", "Causality", "Coordinator", "NodeCore", "NodeMetrics", "RedisCommands",
                 "ConnectionAdmission", "NodeGate", nioCore, serviceLifecycle, "RequestTracing", tracing,
             ]),
         tests(
             "NodeRedisAPI",
             [
                 "StateMachines", "Causality", "Coordinator", "NodeCore", "ConnectionAdmission", nioCore, nioEmbedded,
-                "RequestTracing", tracing, inMemoryTracing, "NodeGate", "Consensus",
+                "RequestTracing", tracing, inMemoryTracing, "NodeGate", "Consensus", "RedisCommands",
             ], excluding: ["Cases"]),
         module("ProcessOutput", in: "Foundation", [deque, logging]),
         tests("ProcessOutput", [logging]),

@@ -1,4 +1,5 @@
 import NodeCore
+import RedisCommands
 import StateMachines
 
 /// The cluster in the terms of Redis Cluster.

@@ -1,4 +1,5 @@
 import Coordinator
+import RedisCommands
 
 /// What a node has to do for a valid command.
 enum Command {

@@ -1,3 +1,5 @@
+import RedisCommands
+
 /// The commands that a node serves.
 enum CommandName: String, CaseIterable {
     case get, set, setex, psetex, getset, getdel, getex, mget, mset, strlen

@@ -1,4 +1,5 @@
 import NIOCore
+import RedisCommands
 
 /// An incremental parser of commands: arrays of bulk strings, and inline commands as people type them.
 ///

@@ -1,4 +1,5 @@
 import NIOCore
+import RedisCommands
 import RequestTracing
 import Tracing
 

@@ -1,4 +1,5 @@
 import NIOCore
+import RedisCommands
 
 /// The syntax of a command on one line: words between blanks, with quotes and escapes as in `redis-cli`.
 enum InlineCommand {

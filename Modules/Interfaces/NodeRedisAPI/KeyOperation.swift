@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import NIOCore
+import RedisCommands
 
 /// What a command does with one key, as a state machine: a read, a plain write, or an atomic operation.
 ///

@@ -1,5 +1,6 @@
 import Causality
 import NIOCore
+import RedisCommands
 
 /// What a command that only reads tells about a key.
 enum KeyProperty {

@@ -1,3 +1,5 @@
+import RedisCommands
+
 /// A group of commands that Redis has, and that are left out here for the same reason.
 enum Omission: CaseIterable {
     case severalKeys, bits, transactions, scripts, collections, messaging, wholeKeyspace, administration
@@ -50,4 +52,11 @@ enum Omission: CaseIterable {
         uniqueKeysWithValues: allCases.flatMap { group in
             group.commands.split(separator: " ").map { (String($0), group) }
         })
+}
+
+extension CommandError {
+    /// Creates the error for a command or an option that Redis has, and that is left out here.
+    static func unsupported(_ name: String, _ omission: Omission) -> CommandError {
+        CommandError("\(name.uppercased()) is not supported: \(omission.reason)")
+    }
 }

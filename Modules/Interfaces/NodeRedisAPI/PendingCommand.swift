@@ -1,4 +1,5 @@
 import Coordinator
+import RedisCommands
 
 /// A command from when it is parsed until its reply is written.
 final class PendingCommand {

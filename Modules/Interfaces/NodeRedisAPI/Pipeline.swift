@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import NIOCore
+import RedisCommands
 
 /// The commands of one connection that have no reply on the wire yet. It decides what may begin, and does no I/O.
 ///

@@ -4,6 +4,7 @@ public import NIOCore
 public import NodeCore
 import NodeGate
 import NodeMetrics
+import RedisCommands
 public import RequestTracing
 import StateMachines
 import Synchronization

@@ -2,6 +2,7 @@ import ConnectionAdmission
 import NIOCore
 import NodeCore
 import NodeGate
+import RedisCommands
 import StateMachines
 import Synchronization
 

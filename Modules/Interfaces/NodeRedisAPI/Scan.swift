@@ -1,5 +1,6 @@
 import Coordinator
 import NIOCore
+import RedisCommands
 
 /// A `SCAN`: one page of a listing, and the pattern that filters it.
 struct Scan: Sendable {

@@ -1,4 +1,5 @@
 import NodeCore
+import RedisCommands
 import StateMachines
 
 /// The figures in the reply to `INFO`.

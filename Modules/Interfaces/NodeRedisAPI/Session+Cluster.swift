@@ -1,4 +1,5 @@
 import NIOCore
+import RedisCommands
 
 extension Session {
     func cluster(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {

@@ -1,4 +1,5 @@
 import NIOCore
+import RedisCommands
 
 // The commands about the connection and the server.
 extension Session {

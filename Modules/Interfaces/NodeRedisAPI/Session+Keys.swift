@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import NIOCore
+import RedisCommands
 
 // The commands that name keys. All arguments are checked first, so an invalid command writes nothing.
 extension Session {
@@ -38,7 +39,7 @@ extension Session {
     func set(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
         let options = try SetOptions(arguments.dropFirst(3))
         let expiry: Expiry? =
-            options.expiry.hasAlternative ? nil : try options.expiry.expiry(of: .set, at: wallClock()) ?? .never
+            options.expiry.hasAlternative ? nil : try options.expiry.expiry(of: "set", at: wallClock()) ?? .never
         if let expiry, options.condition == .always, !options.returnsOldValue {
             return .keys([try write(arguments[2], to: arguments[1], expiry: expiry)], .any)
         }
@@ -52,7 +53,7 @@ extension Session {
     func set(_ arguments: [ByteBuffer], as name: CommandName, expiring format: ExpiryFormat) throws(CommandError)
         -> Command
     {
-        let expiry = try format.expiry(arguments[2], of: name, at: wallClock())
+        let expiry = try format.expiry(arguments[2], of: name.rawValue, at: wallClock())
         return .keys([try write(arguments[3], to: arguments[1], expiry: expiry)], .any)
     }
 
@@ -76,7 +77,7 @@ extension Session {
         }
         let expiry: Expiry?
         do throws(CommandError) {
-            expiry = options.hasAlternative ? .never : try options.expiry(of: .getex, at: wallClock())
+            expiry = options.hasAlternative ? .never : try options.expiry(of: "getex", at: wallClock())
         } catch {
             // Redis looks at the key first.
             return try read(.errorIfPresent(error.text), of: arguments[1])
@@ -89,7 +90,7 @@ extension Session {
     func expire(_ arguments: [ByteBuffer], as name: CommandName, _ format: ExpiryFormat) throws(CommandError) -> Command
     {
         let (conditions, now) = (try ExpiryConditions(arguments.dropFirst(3)), wallClock())
-        let expiry = try format.expiry(arguments[2], of: name, at: now)
+        let expiry = try format.expiry(arguments[2], of: name.rawValue, at: now)
         let time = expiry.time(from: now)
         let condition = conditions.condition(forSetting: time)
         // A condition has to compare the very time that is set.

@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import NIOCore
+import RedisCommands
 import StateMachines
 
 /// The state of a connection that commands can change. It turns the arguments of each command into a ``Command``.

@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import NIOCore
+import RedisCommands
 
 /// An atomic operation, and the way in which a command reports its outcome.
 struct Update {

@@ -2,11 +2,11 @@ import Coordinator
 import StateMachines
 
 /// Reads and writes the numbers in values as Redis does.
-enum NumberText {
+package enum NumberText {
     #if arch(x86_64)
-    typealias Real = Float80
+    package typealias Real = Float80
     #else
-    typealias Real = Double
+    package typealias Real = Double
     #endif
 
     /// The longest text of a real number, in bytes.
@@ -15,7 +15,7 @@ enum NumberText {
     private static let scale: UInt128 = 100_000_000_000_000_000
 
     /// Returns the sum of a value, or of 0 if there is none, and an integer.
-    static func sum(of value: ByteBuffer?, _ amount: Int64) throws(RequestFailure) -> Int64 {
+    package static func sum(of value: ByteBuffer?, _ amount: Int64) throws(RequestFailure) -> Int64 {
         let text = value.map { $0.readableBytes <= 20 ? String(buffer: $0) : "" } ?? "0"
         // Only the form that is written: no plus, space or leading zero.
         guard let number = Int64(text), String(number) == text else {
@@ -27,18 +27,21 @@ enum NumberText {
     }
 
     /// Returns the sum of a value, or of 0 if there is none, and a real number.
-    static func sum(of value: ByteBuffer?, real amount: ByteBuffer) throws(RequestFailure) -> String {
-        let sum = try (value.map(real) ?? 0) + real(in: amount)
+    package static func sum(of value: ByteBuffer?, real amount: ByteBuffer) throws(RequestFailure) -> String {
+        let sum = try real(in: value ?? ByteBuffer(string: "0"), as: Real.self) + real(in: amount, as: Real.self)
         guard sum.isFinite else { throw .invalid("increment would produce NaN or Infinity") }
         let digits = text(of: sum.magnitude)
         return sum < 0 && digits != "0" ? "-" + digits : digits
     }
 
-    private static func real(in bytes: ByteBuffer) throws(RequestFailure) -> Real {
+    /// Parses a real number, which may be infinite.
+    package static func real<Number: BinaryFloatingPoint & LosslessStringConvertible>(
+        in bytes: ByteBuffer, as type: Number.Type
+    ) throws(RequestFailure) -> Number {
         let text = bytes.readableBytes < realLimit ? String(buffer: bytes).lowercased() : ""
         let exponentMark: Character = text.contains("x") ? "p" : "e"
         // Swift stops at a null byte, and rounds a number that is too large or too small to infinity or zero.
-        guard let number = Real(text), !number.isNaN, !text.utf8.contains(0), number.isFinite || text.contains("i"),
+        guard let number = Number(text), !number.isNaN, !text.utf8.contains(0), number.isFinite || text.contains("i"),
             !number.isZero || text.prefix(while: { $0 != exponentMark }).allSatisfy({ "+-.0x".contains($0) })
         else { throw .invalid("value is not a valid float") }
         return number

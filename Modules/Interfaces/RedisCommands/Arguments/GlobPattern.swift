@@ -1,7 +1,8 @@
-import NIOCore
+import Coordinator
+import StateMachines
 
 /// A pattern for keys, as in `SCAN … MATCH`: `*`, `?`, `[abc]`, `[a-c]`, `[^a]`, and `\` before a literal byte.
-struct GlobPattern: Sendable {
+package struct GlobPattern: Sendable {
     private enum Element: Equatable {
         case anything
         case byte(UInt8)
@@ -11,14 +12,14 @@ struct GlobPattern: Sendable {
 
     /// The maximum length of a pattern from its first wildcard on, in bytes. Matching takes time in proportion to the
     /// product of this and the length of the key.
-    static let wildcardByteLimit = 256
+    package static let wildcardByteLimit = 256
 
     /// The bytes with which every matching key begins.
-    private(set) var prefix: [UInt8] = []
+    package private(set) var prefix: [UInt8] = []
     private var elements: [Element] = []
 
     /// Parses a pattern; fails if it exceeds ``wildcardByteLimit``.
-    init?(_ text: [UInt8]) {
+    package init?(_ text: [UInt8]) {
         var rest = text[...]
         while let byte = rest.popFirst() {
             switch Unicode.Scalar(byte) {
@@ -32,7 +33,21 @@ struct GlobPattern: Sendable {
         }
     }
 
-    func matches(_ key: ByteBuffer) -> Bool {
+    /// Parses the argument of `MATCH`.
+    package init(argument: ByteBuffer) throws(CommandError) {
+        guard argument.readableBytes <= RequestLimits.keyBytes, let pattern = GlobPattern(Array(buffer: argument))
+        else {
+            throw CommandError(
+                "a pattern has at most \(RequestLimits.keyBytes) bytes, and at most "
+                    + "\(Self.wildcardByteLimit) from its first wildcard on")
+        }
+        self = pattern
+    }
+
+    /// The maximum number of steps that matching takes for each byte of a key.
+    var stepsPerByte: Int { max(elements.count, 1) }
+
+    package func matches(_ key: ByteBuffer) -> Bool {
         key.withUnsafeReadableBytes { key in
             guard key.starts(with: prefix) else { return false }
             var (element, position) = (0, prefix.count)

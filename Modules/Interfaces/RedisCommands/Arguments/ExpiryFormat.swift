@@ -1,20 +1,20 @@
 import Causality
-import NIOCore
+import StateMachines
 
 /// The unit of a time in a command or a reply. The raw value is its length in milliseconds.
-enum TimeUnit: Int {
+package enum TimeUnit: Int {
     case milliseconds = 1
     case seconds = 1000
 
     /// Returns a number of milliseconds in this unit, rounded to the nearest.
-    func count(rounding milliseconds: UInt64) -> Int {
+    package func count(rounding milliseconds: UInt64) -> Int {
         let (whole, rest) = Int(clamping: milliseconds).quotientAndRemainder(dividingBy: rawValue)
         return rest * 2 >= rawValue ? whole + 1 : whole
     }
 }
 
 /// A way to write an expiry, named after the option of `SET`.
-enum ExpiryFormat: String {
+package enum ExpiryFormat: String {
     case ex, px, exat, pxat
 
     private var unit: TimeUnit { self == .ex || self == .exat ? .seconds : .milliseconds }
@@ -22,13 +22,13 @@ enum ExpiryFormat: String {
 
     /// Parses the argument of a command at a time in milliseconds since 1970. Only `EXPIRE` and its variants accept
     /// numbers below 1.
-    func expiry(_ argument: ByteBuffer, of command: CommandName, at now: UInt64) throws(CommandError) -> Expiry {
+    package func expiry(_ argument: ByteBuffer, of command: String, at now: UInt64) throws(CommandError) -> Expiry {
         guard let count = argument.decimal else { throw .notAnInteger }
         let milliseconds = count.multipliedReportingOverflow(by: unit.rawValue)
         let time = milliseconds.partialValue.addingReportingOverflow(isRelative ? Int(clamping: now) : 0)
         guard !milliseconds.overflow, !time.overflow,
-            count > 0 || [.expire, .pexpire, .expireat, .pexpireat].contains(command)
-        else { throw CommandError("invalid expire time in '\(command.rawValue)' command") }
+            count > 0 || ["expire", "pexpire", "expireat", "pexpireat"].contains(command)
+        else { throw CommandError("invalid expire time in '\(command)' command") }
         guard count > 0 else { return .at(milliseconds: 1) }
         let amount = UInt64(milliseconds.partialValue)
         return isRelative ? .after(milliseconds: amount) : .at(milliseconds: amount)

@@ -1,14 +1,14 @@
 import Causality
 import Coordinator
-import NIOCore
+import StateMachines
 
 /// `[NX | XX | IFEQ value] [GET] [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | KEEPTTL]`
-struct SetOptions {
-    private(set) var condition = AtomicOperation.Condition.always
-    private(set) var returnsOldValue = false
-    private(set) var expiry = ExpiryOptions(alternative: "keepttl")
+package struct SetOptions {
+    package private(set) var condition = AtomicOperation.Condition.always
+    package private(set) var returnsOldValue = false
+    package private(set) var expiry = ExpiryOptions(alternative: "keepttl")
 
-    init(_ arguments: ArraySlice<ByteBuffer>) throws(CommandError) {
+    package init(_ arguments: ArraySlice<ByteBuffer>) throws(CommandError) {
         var rest = arguments
         while let option = rest.popFirst()?.keyword {
             switch (option, condition) {
@@ -23,16 +23,16 @@ struct SetOptions {
 }
 
 /// The options of `SET` and `GETEX` that exclude each other: the formats of an expiry, and one without an argument.
-struct ExpiryOptions {
+package struct ExpiryOptions {
     private let alternative: String
-    private(set) var hasAlternative = false
+    package private(set) var hasAlternative = false
     private var time: (format: ExpiryFormat, argument: ByteBuffer)?
 
-    init(alternative: String) {
+    package init(alternative: String) {
         self.alternative = alternative
     }
 
-    mutating func read(_ option: String, from rest: inout ArraySlice<ByteBuffer>) throws(CommandError) {
+    package mutating func read(_ option: String, from rest: inout ArraySlice<ByteBuffer>) throws(CommandError) {
         if option == alternative, time == nil {
             hasAlternative = true
         } else if let format = ExpiryFormat(rawValue: option), !hasAlternative, (time?.format ?? format) == format,
@@ -44,17 +44,17 @@ struct ExpiryOptions {
         }
     }
 
-    func expiry(of command: CommandName, at now: @autoclosure () -> UInt64) throws(CommandError) -> Expiry? {
+    package func expiry(of command: String, at now: @autoclosure () -> UInt64) throws(CommandError) -> Expiry? {
         guard let time else { return nil }
         return try time.format.expiry(time.argument, of: command, at: now())
     }
 }
 
 /// `[NX | XX] [GT | LT]` of `EXPIRE` and its variants. To `GT` and `LT`, a value without an expiry has the latest.
-struct ExpiryConditions {
+package struct ExpiryConditions {
     private var options: Set<String> = []
 
-    init(_ arguments: ArraySlice<ByteBuffer>) throws(CommandError) {
+    package init(_ arguments: ArraySlice<ByteBuffer>) throws(CommandError) {
         for argument in arguments {
             guard ["nx", "xx", "gt", "lt"].contains(argument.keyword) else {
                 throw CommandError("Unsupported option \(argument.excerpt)")
@@ -70,7 +70,7 @@ struct ExpiryConditions {
     }
 
     /// Returns the condition for setting an expiry, which is 1 to `Int64.max` milliseconds since 1970.
-    func condition(forSetting time: UInt64) -> AtomicOperation.Condition {
+    package func condition(forSetting time: UInt64) -> AtomicOperation.Condition {
         guard !options.isEmpty else { return .always }
         let first: UInt64 = options.contains("nx") ? .max : options.contains("lt") ? time + 1 : 0
         let last: UInt64 = options.contains("gt") ? time - 1 : options.contains("xx") ? .max - 1 : .max

@@ -1,0 +1,153 @@
+import Consensus
+import StateMachines
+
+/// The commands for sorted sets.
+enum SortedSetCommands {
+    static let all: [ValueCommand] = [
+        .read("zcard", 2) { try MemberCommands.count(&$0, .sortedSet) },
+        .read("zscore", 3) { try $0.members(of: .sortedSet)[$0[2]]?.valueOrScore ?? .null },
+        .read("zmscore", -3) { try MemberCommands.describeEach(&$0, .sortedSet) { $0?.valueOrScore ?? .null } },
+        .read("zrank", 3) { try rank(&$0, isDescending: false) },
+        .read("zrevrank", 3) { try rank(&$0, isDescending: true) },
+        .read("zcount", 4) { try count(&$0, by: .score) },
+        .read("zlexcount", 4) { try count(&$0, by: .name) },
+        .read("zrange", -4) { try range(&$0, by: nil, isDescending: nil) },
+        .read("zrevrange", -4) { try range(&$0, by: .rank, isDescending: true) },
+        .read("zrangebyscore", -4) { try range(&$0, by: .score, isDescending: false) },
+        .read("zrevrangebyscore", -4) { try range(&$0, by: .score, isDescending: true) },
+        .read("zrangebylex", -4) { try range(&$0, by: .name, isDescending: false) },
+        .read("zrevrangebylex", -4) { try range(&$0, by: .name, isDescending: true) },
+        .read("zrandmember", -2) { try MemberCommands.random(&$0, .sortedSet, pairedBy: "withscores") },
+        .read("zscan", -3) { try MemberCommands.scan(&$0, .sortedSet, as: scanned) },
+        .write("zadd", -4) { try add(&$0, options: []) },
+        .write("zincrby", 4) { try add(&$0, options: [.incr]) },
+        .write("zrem", -3) { try MemberCommands.remove(&$0, .sortedSet) },
+        .write("zremrangebyrank", 4) { try removeRange(&$0, by: .rank) },
+        .write("zremrangebyscore", 4) { try removeRange(&$0, by: .score) },
+        .write("zremrangebylex", 4) { try removeRange(&$0, by: .name) },
+        .write("zpopmin", -2) { try pop(&$0, isDescending: false) },
+        .write("zpopmax", -2) { try pop(&$0, isDescending: true) },
+    ]
+
+    private enum AddOption: String {
+        case nx, xx, gt, lt, ch, incr
+    }
+
+    private static func members(_ call: inout Invocation, isDescending: Bool = false) throws -> [Member] {
+        let members = try call.members(of: .sortedSet).ordered
+        return isDescending ? members.reversed() : members
+    }
+
+    private static func rank(_ call: inout Invocation, isDescending: Bool) throws -> Reply {
+        try members(&call, isDescending: isDescending).firstIndex { $0.name == call[2] }.map(Reply.integer) ?? .null
+    }
+
+    private static func count(_ call: inout Invocation, by measure: MemberRange.Measure) throws -> Reply {
+        .integer(try MemberRange(from: call[2], to: call[3], by: measure).select(from: members(&call)).count)
+    }
+
+    /// `ZRANGE key first last [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES]`. The name of an older command
+    /// sets the measure and the direction, and so rules out their options.
+    private static func range(
+        _ call: inout Invocation, by measure: MemberRange.Measure?, isDescending: Bool?
+    ) throws -> Reply {
+        var (measure, direction, hasScores, offset, limit) = (measure, isDescending, false, 0, -1)
+        var rest = call.arguments.dropFirst(4)
+        while let option = rest.popFirst()?.keyword {
+            switch option {
+            case "withscores": hasScores = true
+            case "limit" where rest.count >= 2:
+                (offset, limit) = try (rest.removeFirst().integer(), rest.removeFirst().integer())
+            case "rev" where direction == nil: direction = true
+            case "byscore" where measure == nil: measure = .score
+            case "bylex" where measure == nil: measure = .name
+            default: throw CommandError.syntax
+            }
+        }
+        let (isByRank, isDescending) = (measure ?? .rank == .rank, direction == true)
+        if isByRank, limit != -1 {
+            throw CommandError("syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX")
+        }
+        if hasScores, measure == .name {
+            throw CommandError("syntax error, WITHSCORES not supported in combination with BYLEX")
+        }
+        let (lower, upper) = isDescending && !isByRank ? (call[3], call[2]) : (call[2], call[3])
+        var selected = try MemberRange(from: lower, to: upper, by: measure ?? .rank)
+            .select(from: members(&call, isDescending: isDescending), isDescending: isDescending)
+        if !isByRank { selected = offset < 0 ? [] : selected.dropFirst(offset).prefix(limit < 0 ? .max : limit) }
+        return MemberCommands.reply(selected, isPaired: hasScores)
+    }
+
+    /// A scan has the score as a string, and writes more integers without an exponent than other replies do.
+    private static func scanned(_ member: Member) -> [Reply] {
+        let integer = abs(member.score) <= 0x1p62 ? Int(exactly: member.score) : nil
+        return [.bulk(member.name), .string(integer?.description ?? member.score.replyText)]
+    }
+
+    /// `ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member …]`
+    private static func add(_ call: inout Invocation, options: Set<AddOption>) throws -> Reply {
+        var (options, rest) = (options, call.arguments.dropFirst(2))
+        while let option = rest.first.flatMap({ AddOption(rawValue: $0.keyword) }) {
+            options.insert(option)
+            rest.removeFirst()
+        }
+        try check(options, argumentCount: rest.count)
+        let given = try stride(from: rest.startIndex, to: rest.endIndex, by: 2).map {
+            Member(name: rest[$0 + 1], score: try NumberText.real(in: rest[$0], as: Double.self))
+        }
+        var members = try call.members(of: .sortedSet)
+        var (changeCount, lastScore) = (0, Double?.none)
+        let oldCount = members.count
+        for member in given {
+            let old = members[member.name]?.score
+            lastScore = try score(member.score, over: old, options: options)
+            guard let lastScore, lastScore != old else { continue }
+            members.update(Member(name: member.name, score: lastScore))
+            changeCount += 1
+        }
+        if changeCount > 0 { try call.store(members.ordered, as: .sortedSet) }
+        if options.contains(.incr) { return lastScore.map(Reply.double) ?? .null }
+        return .integer(options.contains(.ch) ? changeCount : members.count - oldCount)
+    }
+
+    private static func check(_ options: Set<AddOption>, argumentCount: Int) throws {
+        guard argumentCount > 0, argumentCount.isMultiple(of: 2) else { throw CommandError.syntax }
+        if options.contains(.nx), options.contains(.xx) {
+            throw CommandError("XX and NX options at the same time are not compatible")
+        }
+        if options.count(where: { $0 == .nx || $0 == .gt || $0 == .lt }) > 1 {
+            throw CommandError("GT, LT, and/or NX options at the same time are not compatible")
+        }
+        if options.contains(.incr), argumentCount > 2 {
+            throw CommandError("INCR option supports a single increment-element pair")
+        }
+    }
+
+    /// Returns the score that `ZADD` gives a member, or `nil` if an option rules that out.
+    private static func score(_ given: Double, over old: Double?, options: Set<AddOption>) throws -> Double? {
+        guard let old else { return options.contains(.xx) ? nil : given }
+        guard !options.contains(.nx) else { return nil }
+        let score = options.contains(.incr) ? old + given : given
+        guard !score.isNaN else { throw CommandError("resulting score is not a number (NaN)") }
+        return options.contains(.gt) && score <= old || options.contains(.lt) && score >= old ? nil : score
+    }
+
+    private static func removeRange(_ call: inout Invocation, by measure: MemberRange.Measure) throws -> Reply {
+        let range = try MemberRange(from: call[2], to: call[3], by: measure)
+        var members = try members(&call)
+        let removed = range.select(from: members).indices
+        members.removeSubrange(removed)
+        if !removed.isEmpty { try call.store(members, as: .sortedSet) }
+        return .integer(removed.count)
+    }
+
+    /// `ZPOPMIN key [count]`, `ZPOPMAX key [count]`
+    private static func pop(_ call: inout Invocation, isDescending: Bool) throws -> Reply {
+        guard call.arguments.count <= 3 else { throw CommandError.syntax }
+        let count = try call.argument(2)?.count()
+        var members = try members(&call)
+        let popped = members.pop(count ?? 1, fromEnd: isDescending)
+        if !popped.isEmpty { try call.store(members, as: .sortedSet) }
+        return count == nil ? .array(MemberCommands.pairs(popped)) : .pairs(MemberCommands.pairs(popped))
+    }
+}
