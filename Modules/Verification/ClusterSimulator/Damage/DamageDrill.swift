@@ -218,9 +218,10 @@ final class DamageDrill {
             world.report("an operator follows the advice for the state \(first)")
             for damage in damages { damage.pass() }
             switch first {
-            case .damaged where keys.contains { !$0.isIntact }:
-                for index in keys.indices where !keys[index].isIntact {
-                    try write(index, isDelete: keys[index].isDeleted)
+            case .damaged:
+                // Nothing restores a record from a quarantine.
+                for (index, key) in keys.enumerated() where !key.isIntact || hasLostGeneration && isQuarantined(key) {
+                    try write(index, isDelete: key.isDeleted)
                 }
             case .lost where damages.allSatisfy(\.isFlip):
                 throw Violation(.damageHealsOrIsNamed, "one wrong byte at each member puts other keys in doubt")
@@ -230,7 +231,7 @@ final class DamageDrill {
                     host.acceptsLoss = first == .lost
                     try cluster.starting { try world.start(host) }
                 }
-            case .damaged, .restoring:
+            case .restoring:
                 break
             }
             settle()
