@@ -119,6 +119,42 @@ import VirtualDisk
         #expect(try store.reader.read(token: 7, key: Stores.key(7)) == newest)
     }
 
+    @Test(arguments: [false, true])
+    mutating func `a write that one start could not read outlives the drop of an older copy`(isStray: Bool) throws {
+        let older = try #require(try store.reader.read(token: 7, key: Stores.key(7)))
+        try Stores.write(nil, at: 7, to: store)
+        let tombstone = try store.reader.read(token: 7, key: Stores.key(7))
+        disk.setUnreadable(512..<1024, in: segment)
+        try restart()
+        _ = store.prepare(.merge(token: 7, key: Stores.key(7), object: older), wall: 1)
+        try store.commit()
+        try perform(isStray ? .dropEntries(partition, [entry]) : .reaping(.replace([entry], by: [])))
+        #expect(store.reader.hasUnreadLog && store.reader.entries(of: 7).isEmpty)
+        disk.setReadable(segment)
+        try restart()
+        #expect(try store.reader.read(token: 7, key: Stores.key(7)) == tombstone)
+    }
+
+    @Test(arguments: [false, true])
+    mutating func `a damaged segment brings back no version of a key that was reaped or destroyed`(isReaped: Bool)
+        throws
+    {
+        try Stores.write("victim", at: 8, to: store)
+        try Stores.damage(isReaped ? "victim" : "newer", on: disk)
+        _ = try store.reader.objects(of: store.reader.entries(of: isReaped ? 8 : 7))
+        try engine.snapshot(into: "sealed")
+        if isReaped {
+            try Stores.write(nil, at: 7, to: store)
+            try perform(.reaping(.enter(ReapGeneration(9))))
+            let tombstone = try #require(store.reader.entries(of: 7).first)
+            try perform(.reaping(.drop([OfferRequest.Entry(token: 7, hash: tombstone.hash)])))
+        } else {
+            try perform(.dropEntries(partition, [OfferRequest.Entry(destroyedAt: 7)]))
+        }
+        try restart()
+        #expect(engine.recovery.hasKnownDamage && store.reader.entries(of: 7).isEmpty)
+    }
+
     @Test mutating func `a start that cannot read the latest generation brings no reaped value back`() throws {
         try Stores.write(nil, at: 7, to: store)
         let tombstone = try #require(store.reader.entries(of: 7).first)

@@ -72,6 +72,18 @@ extension LogEngine {
         }
     }
 
+    /// Returns whether the index has the drop of an object with this token, other than one for a damaged record, which
+    /// hides all older ones on purpose. Never touches the disk.
+    func hasDropWithKey(of token: UInt64) -> Bool {
+        catalog.withLock { catalog in
+            var isFound = false
+            catalog.forEachSlot(of: token, in: .objects) { slot in
+                if slot.isDrop, slot.byteCount > RecordHead.byteCount { isFound = true }
+            }
+            return isFound
+        }
+    }
+
     /// Notes that a record does not match its checks. Compaction reads its segment next, saves the intact records, and
     /// counts the others.
     func noteDamage(_ slot: Slot, token: UInt64, in space: Space) {

@@ -103,7 +103,8 @@ public final class ObjectStore {
     }
 
     /// Merges the objects that an earlier start could not read into the copies that have replaced them since, which
-    /// came from other replicas and may be older.
+    /// came from other replicas and may be older. If that start has dropped such a copy, they take its place: the drop
+    /// was not meant for them.
     ///
     /// It leaves out those that are old enough to have been reaped. A member that has missed a write stops the
     /// generations, so they are not needed for that. Without the whole log, the store's generation may be an old one,
@@ -113,7 +114,8 @@ public final class ObjectStore {
         try log.forEachReplacedObject(since: reader.firstYoungSequence(under: reader.generation)) {
             (record) throws(StorageFailure) in
             guard let old = ObjectReader.object(in: record),
-                let copy = try? batch.localCopy(token: record.token, key: record.key), copy.object?.covers(old) == false
+                let copy = try? batch.localCopy(token: record.token, key: record.key),
+                copy.isNew ? log.hasDropWithKey(of: record.token) : copy.object?.covers(old) == false
             else { return }
             _ = try? writer.merge(old, token: record.token, key: record.key, wall: 0, into: &batch)
             if batch.byteCount >= 1 << 20 { try commit() }
