@@ -252,6 +252,10 @@ let package = Package(
             ]),
         module("RedisCommands", in: "Interfaces", ["StateMachines", "Causality", "Coordinator", "Consensus"]),
         tests("RedisCommands", ["StateMachines", "Coordinator"]),
+        // Loads Lua at run time, and keeps its longjmp away from Swift.
+        .target(name: "CLua", path: "Modules/Foundation/CLua"),
+        module("RedisScripts", in: "Interfaces", ["CLua", "StateMachines", "Coordinator", "RedisCommands", nioPosix]),
+        tests("RedisScripts", ["StateMachines", "Coordinator", "RedisCommands"], excluding: ["replies.txt"]),
         module(
             "NodeRedisAPI", in: "Interfaces",
             [

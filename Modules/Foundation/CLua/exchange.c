@@ -1,0 +1,142 @@
+// Turns Lua's values into the bytes of the exchange, and back. No metamethod runs meanwhile.
+#include <string.h>
+
+#include "sandbox.h"
+
+// The charges include the host's work on a value.
+enum { instructions_per_value = 4, bytes_per_instruction = 64 };
+
+const void *toystore_lua_exchanged(const toystore_lua *sandbox, size_t *count) {
+    *count = sandbox->exchanged;
+    return sandbox->exchange;
+}
+
+bool toystore_lua_exchange(toystore_lua *sandbox, const void *bytes, size_t count) {
+    if (count > toystore_lua_exchange_limit) return false;
+    sandbox->exchanged = 0;
+    toystore_lua_append(sandbox, bytes, count);
+    return true;
+}
+
+void toystore_lua_append(toystore_lua *sandbox, const void *bytes, size_t count) {
+    if (count > toystore_lua_exchange_limit - sandbox->exchanged) end_script(sandbox, toystore_lua_status_memory);
+    if (count) memcpy(sandbox->exchange + sandbox->exchanged, bytes, count);
+    sandbox->exchanged += count;
+}
+
+static void begin_value(toystore_lua *sandbox, toystore_lua_tag tag, const void *bytes, size_t count) {
+    charge(sandbox, instructions_per_value);
+    toystore_lua_append(sandbox, &tag, 1);
+    toystore_lua_append(sandbox, bytes, count);
+}
+
+static void make_room(toystore_lua *sandbox, lua_State *L, int depth) {
+    if (depth >= toystore_lua_nesting_limit || !lua.checkstack(L, 4)) end_script(sandbox, toystore_lua_status_depth);
+}
+
+static void write_value(toystore_lua *sandbox, lua_State *L, int index, int depth);
+
+static void write_table(toystore_lua *sandbox, lua_State *L, int index, int depth) {
+    make_room(sandbox, L, depth);
+    struct {
+        uint32_t elements, fields;
+    } counts = {0, 0};
+    begin_value(sandbox, toystore_lua_tag_table, &counts, sizeof counts);
+    char *place = sandbox->exchange + sandbox->exchanged - sizeof counts;
+    int top = lua.gettop(L);
+    for (; lua.rawgeti(L, index, counts.elements + 1), lua.type(L, -1) != LUA_TNIL; lua_pop(L, 1)) {
+        write_value(sandbox, L, top + 1, depth + 1);
+        counts.elements++;
+    }
+    // The nil that has ended the elements is the first key. A table that was emptied is slow to traverse.
+    for (toystore_lua_note_step(sandbox); lua.next(L, index); lua_pop(L, 1)) {
+        double key = lua.type(L, -2) == LUA_TNUMBER ? lua.tonumber(L, -2) : 0;
+        if (key >= 1 && key <= counts.elements && key == (uint32_t)key) continue;
+        write_value(sandbox, L, top + 1, depth + 1);
+        write_value(sandbox, L, top + 2, depth + 1);
+        counts.fields++;
+    }
+    memcpy(place, &counts, sizeof counts);
+}
+
+static void write_value(toystore_lua *sandbox, lua_State *L, int index, int depth) {
+    switch (lua.type(L, index)) {
+    case LUA_TNIL:
+        return begin_value(sandbox, toystore_lua_tag_null, NULL, 0);
+    case LUA_TBOOLEAN:
+        return begin_value(sandbox, lua.toboolean(L, index) ? toystore_lua_tag_yes : toystore_lua_tag_no, NULL, 0);
+    case LUA_TNUMBER:
+        return begin_value(sandbox, toystore_lua_tag_number, &(double){lua.tonumber(L, index)}, sizeof(double));
+    case LUA_TSTRING: {
+        size_t count;
+        const char *bytes = lua.tolstring(L, index, &count);
+        begin_value(sandbox, toystore_lua_tag_string, &(uint32_t){(uint32_t)count}, sizeof(uint32_t));
+        charge(sandbox, count / bytes_per_instruction);
+        return toystore_lua_append(sandbox, bytes, count);
+    }
+    case LUA_TTABLE:
+        return write_table(sandbox, L, index, depth);
+    default:
+        return begin_value(sandbox, toystore_lua_tag_other, NULL, 0);
+    }
+}
+
+void toystore_lua_export(lua_State *L, int index) {
+    toystore_lua *sandbox = sandbox_of(L);
+    sandbox->exchanged = 0;
+    write_value(sandbox, L, index, 0);
+}
+
+void toystore_lua_export_arguments(lua_State *L) {
+    toystore_lua *sandbox = sandbox_of(L);
+    int count = lua.gettop(L);
+    sandbox->exchanged = 0;
+    begin_value(sandbox, toystore_lua_tag_table, (uint32_t[]){count, 0}, 2 * sizeof(uint32_t));
+    for (int index = 1; index <= count; index++) write_value(sandbox, L, index, 0);
+}
+
+#define READ(type, cursor) (*(type *)memcpy(&(type){0}, (*(cursor) += sizeof(type)) - sizeof(type), sizeof(type)))
+
+// The host has encoded the value, so it is well formed.
+static void push_value(toystore_lua *sandbox, lua_State *L, const char **cursor, int depth) {
+    charge(sandbox, instructions_per_value);
+    toystore_lua_tag tag = READ(toystore_lua_tag, cursor);
+    switch (tag) {
+    case toystore_lua_tag_null:
+    case toystore_lua_tag_other:
+        return lua.pushnil(L);
+    case toystore_lua_tag_no:
+    case toystore_lua_tag_yes:
+        return lua.pushboolean(L, tag == toystore_lua_tag_yes);
+    case toystore_lua_tag_number:
+        return lua.pushnumber(L, READ(double, cursor));
+    case toystore_lua_tag_string: {
+        uint32_t count = READ(uint32_t, cursor);
+        charge(sandbox, count / bytes_per_instruction);
+        toystore_lua_note_step(sandbox);
+        lua.pushlstring(L, *cursor, count);
+        *cursor += count;
+        return;
+    }
+    case toystore_lua_tag_table: {
+        uint32_t elements = READ(uint32_t, cursor), fields = READ(uint32_t, cursor);
+        make_room(sandbox, L, depth);
+        lua.createtable(L, elements, fields);
+        for (uint32_t index = 1; index <= elements; index++) {
+            push_value(sandbox, L, cursor, depth + 1);
+            lua.rawseti(L, -2, index);
+        }
+        while (fields--) {
+            push_value(sandbox, L, cursor, depth + 1);
+            push_value(sandbox, L, cursor, depth + 1);
+            lua.rawset(L, -3);
+        }
+    }
+    }
+}
+
+void toystore_lua_import(lua_State *L) {
+    toystore_lua *sandbox = sandbox_of(L);
+    const char *cursor = sandbox->exchange;
+    push_value(sandbox, L, &cursor, 0);
+}

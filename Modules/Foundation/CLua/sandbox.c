@@ -1,0 +1,258 @@
+// Runs Lua in a heap that is restored before each use, and ends it at its limits.
+#define _GNU_SOURCE
+#include "sandbox.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <time.h>
+
+enum {
+    /// What the heap has beyond the limit, for a function that must finish.
+    heap_reserve = 8 << 20,
+    /// How much of the heap keeps its pages between scripts.
+    heap_kept = 4 << 20,
+    call_limit = 1000,
+    /// Of the C stack, in bytes.
+    stack_limit = 256 << 10,
+    /// Comparing strings, the slowest instruction, takes up to 1 ms for this many bytes.
+    bytes_between_clocks = 64 << 10,
+    source_piece = 256,
+    /// Up to this many nanoseconds, the time that has passed stands for the processor time.
+    short_time = 20000,
+};
+static const char chunk_name[] = "@user_script";
+
+// MARK: Limits
+
+static int64_t now(clockid_t clock) {
+    struct timespec time;
+    clock_gettime(clock, &time);
+    return time.tv_sec * INT64_C(1000000000) + time.tv_nsec;
+}
+
+// Processor time does not pass while the thread waits for a core, but reading it is a system call.
+static void check_time(toystore_lua *sandbox) {
+    struct meter *meter = &sandbox->meter;
+    meter->unclocked_bytes = 0;
+    int64_t time = now(CLOCK_MONOTONIC);
+    if (time < meter->safe_until) return;
+    int64_t left = meter->began + meter->budget.nanoseconds - now(CLOCK_THREAD_CPUTIME_ID);
+    if (left <= 0) end_script(sandbox, toystore_lua_status_time);
+    meter->safe_until = time + left;
+}
+
+static void note_bytes(toystore_lua *sandbox, size_t count) {
+    if ((sandbox->meter.unclocked_bytes += count) > bytes_between_clocks) check_time(sandbox);
+}
+
+void toystore_lua_note_step(toystore_lua *sandbox) { note_bytes(sandbox, sandbox->meter.largest_block); }
+
+// Lua calls this before each instruction and each call of a function.
+static void count_step(lua_State *L, lua_Debug *event) {
+    toystore_lua *sandbox = sandbox_of(L);
+    struct meter *meter = &sandbox->meter;
+    meter->must_finish = false;
+    charge(sandbox, 1);
+    toystore_lua_note_step(sandbox);
+    if (event->call_depth > call_limit || meter->stack - (uintptr_t)__builtin_frame_address(0) > stack_limit) {
+        end_script(sandbox, toystore_lua_status_depth);
+    }
+}
+
+// Frees nothing: a script ends before garbage matters, and without a collector no instruction has hidden work.
+static void *allocate(void *context, void *block, size_t size, size_t new_size) {
+    toystore_lua *sandbox = context;
+    struct meter *meter = &sandbox->meter;
+    if (new_size <= size) return new_size ? block : NULL;
+    size_t limit = toystore_lua_memory_limit + (meter->must_finish ? heap_reserve : 0);
+    if (new_size > limit || sandbox->used + new_size > limit) end_script(sandbox, toystore_lua_status_memory);
+    if (new_size > meter->largest_block) meter->largest_block = new_size;
+    if (!meter->must_finish) note_bytes(sandbox, new_size);
+    char *new_block = sandbox->heap + sandbox->used;
+    sandbox->used += (new_size + 7) & ~(size_t)7;
+    return size ? memcpy(new_block, block, size) : new_block;
+}
+
+struct text {
+    const char *bytes;
+    size_t count;
+    /// Whether Lua has seen a first byte. That of bytecode is ESC.
+    bool has_begun;
+};
+
+/// Performs a job in the pristine state, within a budget.
+static toystore_lua_outcome perform(
+    toystore_lua *sandbox, void (*job)(toystore_lua *, struct text *), struct text text, toystore_lua_budget budget) {
+    struct meter *meter = &sandbox->meter;
+    meter->budget = budget;
+    meter->began = now(CLOCK_THREAD_CPUTIME_ID);
+    int64_t beginning = now(CLOCK_MONOTONIC);
+    meter->safe_until = beginning + budget.nanoseconds;
+    meter->largest_block = 1024;
+    meter->unclocked_bytes = 0;
+    meter->must_finish = false;
+    meter->stack = (uintptr_t)__builtin_frame_address(0);
+    sandbox->outcome = (toystore_lua_outcome){.status = toystore_lua_status_returned};
+    if (sandbox->pristine) memcpy(sandbox->heap, sandbox->pristine, sandbox->used = sandbox->pristine_size);
+
+    if (!setjmp(meter->exit)) job(sandbox, &text);
+
+    if (sandbox->used > heap_kept) madvise(sandbox->heap + heap_kept, sandbox->used - heap_kept, MADV_DONTNEED);
+    int64_t passed = now(CLOCK_MONOTONIC) - beginning;
+    sandbox->outcome.nanoseconds = passed <= short_time ? passed : now(CLOCK_THREAD_CPUTIME_ID) - meter->began;
+    return sandbox->outcome;
+}
+
+// MARK: Compiling and running
+
+// The parser has no hook, and some of its work is quadratic. So it gets small pieces, and the clock is read for each.
+static const char *read_source(lua_State *L, void *context, size_t *count) {
+    struct text *source = context;
+    if (!source->has_begun) {
+        source->has_begun = true;
+        *count = 1;
+        return " ";
+    }
+    check_time(sandbox_of(L));
+    *count = source->count < source_piece ? source->count : source_piece;
+    if (*count == 0) return NULL;
+    source->count -= *count;
+    source->bytes += *count;
+    return source->bytes - *count;
+}
+
+static const char *read_bytecode(lua_State *L, void *context, size_t *count) {
+    (void)L;
+    struct text *bytecode = context;
+    *count = bytecode->count;
+    bytecode->count = 0;
+    return bytecode->bytes;
+}
+
+static int write_bytecode(lua_State *L, const void *bytes, size_t count, void *sandbox) {
+    (void)L;
+    toystore_lua_append(sandbox, bytes, count);
+    return 0;
+}
+
+/// Exports the result or the error on top of the stack.
+static void finish(toystore_lua *sandbox, bool has_failed) {
+    if (has_failed) sandbox->outcome.status = toystore_lua_status_raised;
+    toystore_lua_export(sandbox->state, lua.gettop(sandbox->state));
+}
+
+static void compile(toystore_lua *sandbox, struct text *source) {
+    if (lua.load(sandbox->state, read_source, source, chunk_name)) return finish(sandbox, true);
+    sandbox->exchanged = 0;
+    lua.dump(sandbox->state, write_bytecode, sandbox);
+}
+
+/// Handles an error: notes the script's line, and turns a number into the text that Lua gives it.
+static int note_line(lua_State *L) {
+    lua_Debug frame;
+    for (int level = 1; level < 8 && lua.getstack(L, level, &frame); level++) {
+        if (!lua.getinfo(L, "Sl", &frame) || strcmp(frame.source, chunk_name) != 0) continue;
+        sandbox_of(L)->outcome.line = frame.currentline;
+        break;
+    }
+    lua.tolstring(L, 1, NULL);
+    return 1;
+}
+
+/// Calls the prelude's function with the script, which are the arguments, and with the input.
+static int start(lua_State *L) {
+    toystore_lua_import(L);
+    lua.call(L, 2, 1);
+    return 1;
+}
+
+// The pristine stack has note_line, start, and the prelude's function.
+static void run(toystore_lua *sandbox, struct text *bytecode) {
+    lua_State *L = sandbox->state;
+    finish(sandbox, lua.load(L, read_bytecode, bytecode, chunk_name) || lua.pcall(L, 2, 1, 1));
+}
+
+toystore_lua_outcome toystore_lua_compile(
+    toystore_lua *sandbox, const void *source, size_t count, toystore_lua_budget budget) {
+    return perform(sandbox, compile, (struct text){.bytes = source, .count = count}, budget);
+}
+
+toystore_lua_outcome toystore_lua_run(
+    toystore_lua *sandbox, const void *bytecode, size_t count, toystore_lua_budget budget, void *context) {
+    sandbox->context = context;
+    return perform(sandbox, run, (struct text){.bytes = bytecode, .count = count}, budget);
+}
+
+// MARK: Functions of the host
+
+// The host has returned before anything here can jump.
+static int call_host(lua_State *L) {
+    toystore_lua *sandbox = sandbox_of(L);
+    toystore_lua_export_arguments(L);
+    check_time(sandbox);
+    toystore_lua_status status = sandbox->host(sandbox, sandbox->context, (int)lua.tonumber(L, lua_upvalueindex(1)));
+    if (status != toystore_lua_status_returned && status != toystore_lua_status_raised) end_script(sandbox, status);
+    lua.settop(L, 0);
+    toystore_lua_import(L);
+    if (status == toystore_lua_status_returned) return 1;
+    return lua.type(L, 1) == LUA_TSTRING ? raise_text(L) : lua.error(L);
+}
+
+static int make_host_function(lua_State *L) {
+    lua.pushcclosure(L, call_host, 1);
+    return 1;
+}
+
+// MARK: Life cycle
+
+static int open_libraries(lua_State *L) {
+    const lua_CFunction openers[] = {lua.open_base, lua.open_table, lua.open_string, lua.open_math, lua.open_bit};
+    for (size_t index = 0; index < sizeof openers / sizeof *openers && openers[index]; index++) {
+        lua.pushcclosure(L, openers[index], 0);
+        lua.call(L, 0, 0);
+    }
+    if (lua.open_cjson) {
+        lua.pushcclosure(L, lua.open_cjson, 0);
+        lua.call(L, 0, 1);
+        lua.setfield(L, LUA_GLOBALSINDEX, "cjson");
+    }
+    toystore_lua_install_guards(L);
+    return 0;
+}
+
+static void prepare(toystore_lua *sandbox, struct text *prelude) {
+    lua_State *L = sandbox->state = lua.newstate(allocate, sandbox);
+    lua.gc(L, LUA_GCSTOP, 0);
+    lua.pushcclosure(L, note_line, 0);
+    lua.pushcclosure(L, start, 0);
+    if (lua.cpcall(L, open_libraries, NULL) || lua.load(L, read_source, prelude, "=prelude")) return;
+    lua.pushcclosure(L, make_host_function, 0);
+    if (lua.pcall(L, 1, 1, 0)) return;
+    lua.sethook(L, count_step, LUA_MASKCALL | LUA_MASKCOUNT, 1);
+    sandbox->pristine_size = sandbox->used;
+    if ((sandbox->pristine = malloc(sandbox->used))) memcpy(sandbox->pristine, sandbox->heap, sandbox->used);
+}
+
+static size_t mapped_size(void) { return toystore_lua_memory_limit + heap_reserve + toystore_lua_exchange_limit; }
+
+toystore_lua *toystore_lua_create(const char *prelude, toystore_lua_host host) {
+    toystore_lua *sandbox = calloc(1, sizeof *sandbox);
+    if (!sandbox) return NULL;
+    sandbox->host = host;
+    sandbox->heap = mmap(NULL, mapped_size(), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (sandbox->heap != MAP_FAILED) {
+        sandbox->exchange = sandbox->heap + toystore_lua_memory_limit + heap_reserve;
+        toystore_lua_budget ample = {.instructions = INT32_MAX, .nanoseconds = INT32_MAX};
+        perform(sandbox, prepare, (struct text){.bytes = prelude, .count = strlen(prelude)}, ample);
+    }
+    if (sandbox->pristine) return sandbox;
+    toystore_lua_destroy(sandbox);
+    return NULL;
+}
+
+void toystore_lua_destroy(toystore_lua *sandbox) {
+    if (sandbox->heap != MAP_FAILED) munmap(sandbox->heap, mapped_size());
+    free(sandbox->pristine);
+    free(sandbox);
+}

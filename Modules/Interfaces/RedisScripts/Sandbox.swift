@@ -1,0 +1,100 @@
+import CLua
+import RedisCommands
+import StateMachines
+
+/// A Lua state in which each script finds what the ``Prelude`` has left, and nothing of earlier scripts.
+///
+/// Its methods subtract the processor time that they use from their argument `time`, which is in nanoseconds.
+final class Sandbox {
+    enum Result {
+        case returned(LuaValue)
+        /// The line is 0 if it is not known.
+        case raised(LuaValue, line: Int)
+    }
+
+    static let instructionLimit = 100_000
+    /// The maximum size of a value that goes to or from a script, in bytes.
+    static let exchangeLimit = toystore_lua_exchange_limit
+
+    private let lua: OpaquePointer
+
+    /// Requires that ``Libraries/absence`` is `nil`.
+    init?() {
+        let host: toystore_lua_host = { lua, api, function in
+            Sandbox.call(function, of: &api.assumingMemoryBound(to: ScriptAPI.self).pointee, in: lua)
+        }
+        guard let lua = toystore_lua_create(Prelude.source, host) else { return nil }
+        self.lua = lua
+    }
+
+    deinit { toystore_lua_destroy(lua) }
+
+    /// Returns the bytecode of a script.
+    func compile(_ source: ByteBuffer, within time: inout Int) throws(ScriptFailure) -> ByteBuffer {
+        let outcome = source.withUnsafeReadableBytes {
+            toystore_lua_compile(lua, $0.baseAddress, $0.count, Self.budget(time))
+        }
+        time -= Int(outcome.nanoseconds)
+        if let limit = outcome.status.limit { throw .exceeded(limit) }
+        guard outcome.status == .returned else {
+            throw .rejected(CommandError("Error compiling script (new function): \(Self.value(in: lua).text ?? "")"))
+        }
+        return Self.bytes(in: lua)
+    }
+
+    func run(
+        _ bytecode: ByteBuffer, input: LuaValue, api: inout ScriptAPI, within time: inout Int
+    ) throws(ScriptFailure) -> Result {
+        guard Self.pass(input, to: lua) else { throw .exceeded(.memory) }
+        let outcome = withUnsafeMutablePointer(to: &api) { api in
+            bytecode.withUnsafeReadableBytes { toystore_lua_run(lua, $0.baseAddress, $0.count, Self.budget(time), api) }
+        }
+        time -= Int(outcome.nanoseconds)
+        if let failure = api.failure { throw failure }
+        if let limit = outcome.status.limit { throw .exceeded(limit) }
+        let value = Self.value(in: lua)
+        return outcome.status == .returned ? .returned(value) : .raised(value, line: Int(outcome.line))
+    }
+
+    private static func call(_ number: Int32, of api: inout ScriptAPI, in lua: OpaquePointer) -> toystore_lua_status {
+        switch api.call(ScriptAPI.Function.all[Int(number)], value(in: lua).elements) {
+        case .returning(let value): pass(value, to: lua) ? .returned : .memory
+        case .raising(let error): pass(error, to: lua) ? .raised : .memory
+        case .stopping: .stopped
+        }
+    }
+
+    private static func budget(_ time: Int) -> toystore_lua_budget {
+        toystore_lua_budget(instructions: Int64(instructionLimit), nanoseconds: Int64(time))
+    }
+
+    private static func bytes(in lua: OpaquePointer) -> ByteBuffer {
+        var count = 0
+        let start = toystore_lua_exchanged(lua, &count)
+        return ByteBuffer(bytes: UnsafeRawBufferPointer(start: start, count: count))
+    }
+
+    private static func value(in lua: OpaquePointer) -> LuaValue {
+        var bytes = bytes(in: lua)
+        return LuaValue(readingFrom: &bytes)
+    }
+
+    /// Returns `false` if the value is too large.
+    private static func pass(_ value: LuaValue, to lua: OpaquePointer) -> Bool {
+        var bytes = ByteBuffer(capacity: 256)
+        value.write(to: &bytes)
+        return bytes.withUnsafeReadableBytes { toystore_lua_exchange(lua, $0.baseAddress, $0.count) }
+    }
+}
+
+extension toystore_lua_status {
+    fileprivate var limit: ScriptFailure.Limit? {
+        switch self {
+        case .returned, .raised, .stopped: nil
+        case .instructions: .instructions
+        case .time: .time
+        case .memory: .memory
+        case .depth: .depth
+        }
+    }
+}

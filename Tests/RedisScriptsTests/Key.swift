@@ -1,0 +1,47 @@
+import Coordinator
+import RedisCommands
+import StateMachines
+
+@testable import RedisScripts
+
+/// The key `k`, with an engine that has so much time that only its other limits end a script.
+final class Key {
+    let engine: ScriptEngine
+    var value: ProgramState.Value?
+
+    init(share: TimeShare = TimeShare(limit: 60_000_000_000)) throws {
+        engine = try ScriptEngine(share: share)
+    }
+
+    var text: String? { value.map { String(buffer: $0.bytes) } }
+
+    /// Runs a script in a batch of its own. As a proposer does, it keeps no change if that throws.
+    @discardableResult
+    func eval(_ source: String, _ arguments: String..., keys: [String] = ["k"], isReadOnly: Bool = false)
+        throws(RequestFailure) -> Reply
+    {
+        var state = ProgramState(value, wall: 1_700_000_000_123, valueByteLimit: 1 << 20)
+        let script = script(source, keys: keys, arguments: arguments, isReadOnly: isReadOnly)
+        let reply = try engine.run(script, on: &state, earlierWork: 0)
+        value = state.value
+        return reply
+    }
+
+    /// Returns why a script has no effect, or `nil` if it runs to a reply.
+    func refusal(of source: String, keys: [String] = ["k"]) -> String? {
+        do {
+            try eval(source, keys: keys)
+            return nil
+        } catch {
+            return error.description
+        }
+    }
+}
+
+func script(_ source: String, keys: [String] = ["k"], arguments: [String] = [], isReadOnly: Bool = false)
+    -> Program.Script
+{
+    Program.Script(
+        source: ByteBuffer(string: source), keys: keys.map { ByteBuffer(string: $0) },
+        arguments: arguments.map { ByteBuffer(string: $0) }, isReadOnly: isReadOnly)
+}
