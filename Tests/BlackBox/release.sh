@@ -13,7 +13,7 @@ tar -xzf "$tarball" -C "$jail" --strip-components=1 || fail "$tarball cannot be 
 while read -r library path; do
     [[ $library == /* || $library == *vdso* || $(<"$jail/README.md") == *"\`$library\`"* ]] || fail "the README does not name $library"
     [[ -n $path ]] && install -D "$path" "$jail$path"
-done < <(ldd "$jail"/bin/* | awk '$2 == "=>" { print $1, $3 } $1 ~ /^\// && NF == 2 { print $1, $1 }' | sort -u)
+done < <(ldd "$jail"/{bin,lib/toystore}/* | awk '$2 == "=>" { print $1, $3 } $1 ~ /^\// && NF == 2 { print $1, $1 }' | sort -u)
 
 # inside COMMAND…: runs a program of the release, which can only see the jail and /proc.
 cat >"$folder/inside" <<SCRIPT
