@@ -70,23 +70,31 @@ public struct GenerationKeeper: TransferMachine, Sendable {
         case .answered, .failed, .stored: handle(result: event, at: now, into: &effects)
         default: return
         }
-        expire(at: now, into: &effects)
+        proceed(at: now, into: &effects)
     }
 
     /// Begins the step that is due.
     public mutating func expire(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        while true {
-            switch activity {
-            case .asking(let inquiry) where inquiry.isOver(at: now):
-                endStep(hasSucceeded: revalidation?.handle(inquiry.replies) ?? true, at: now)
-            case .waiting(let end) where end <= now:
-                activity = .none
-            case .none:
-                guard beginStep(at: now, into: &effects) else { return }
-            case .storing, .asking, .waiting:
-                return
-            }
+        proceed(at: now, into: &effects)
+    }
+
+    private mutating func proceed(at now: Instant, into effects: inout Effects<TransferEffect>) {
+        repeat { endWaitingIfOver(at: now) } while continueRevalidation(at: now, into: &effects)
+        enterNextGeneration(into: &effects)
+    }
+
+    /// Has the store enter the next generation if that was seen. Without faults, the keeper does nothing else.
+    private mutating func enterNextGeneration(into effects: inout Effects<TransferEffect>) {
+        guard case .none = activity, revalidation == nil, seen > stored else { return }
+        store(.enter(seen), into: &effects)
+    }
+
+    /// Ends the wait for the members' answers, or for a retry, if it is over.
+    private mutating func endWaitingIfOver(at now: Instant) {
+        if case .asking(let inquiry) = activity, inquiry.isOver(at: now) {
+            endStep(hasSucceeded: revalidation?.handle(inquiry.replies) ?? true, at: now)
         }
+        if case .waiting(let end) = activity, end <= now { activity = .none }
     }
 
     private mutating func handle(result: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>) {
@@ -114,15 +122,13 @@ public struct GenerationKeeper: TransferMachine, Sendable {
         activity = hasSucceeded ? .none : .waiting(until: now.advanced(by: configuration.retryDelay))
     }
 
-    /// Returns `false` if there is nothing to do.
-    private mutating func beginStep(at now: Instant, into effects: inout Effects<TransferEffect>) -> Bool {
+    /// Takes the next step of a revalidation, if the store needs one. Returns whether it has taken a step.
+    private mutating func continueRevalidation(at now: Instant, into effects: inout Effects<TransferEffect>) -> Bool {
+        guard case .none = activity else { return false }
         if revalidation == nil, !stored.overlaps(seen) {
             revalidation = Revalidation(from: stored, to: seen, configuration: configuration)
         }
-        guard let revalidation else {
-            if seen > stored { store(.enter(seen), into: &effects) }
-            return false
-        }
+        guard let revalidation else { return false }
         switch revalidation.step {
         case .store(let task):
             store(task, into: &effects)

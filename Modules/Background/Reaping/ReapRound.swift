@@ -118,6 +118,7 @@ struct ReapRound: Sendable {
     private func polls(_ generation: ReapGeneration) -> [(NodeID, ReapRequest)] {
         var members = view.members
         if PlantedBug.absentMemberIsNotPolled.isPlanted { members = members.filter(view.isReachable) }
+        // The first poll has no baseline, and asks about no earlier writes.
         return members.map { ($0, .poll(generation, since: baselines[$0]?.sequence ?? .max)) }
     }
 

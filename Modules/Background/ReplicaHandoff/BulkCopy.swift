@@ -7,15 +7,37 @@ import StateMachines
 /// known. So a bulk copy may leave out entries, and is given up whenever it does not go well.
 ///
 /// ```
-///   count ────► begin ── ranges ──► for each range, a lane: read ──► merge ──► read … ──► over
-///      │          └───── no ranges: the holder declines ───────────────────────────────────▲
-///      └──────────────── this node has more than a page already ───────────────────────────┘
+///   counting ──► beginning ── ranges ──► reading, a lane for each range: read ──► merge ──► read … ──► over
+///      │             └─────── no ranges: the holder declines ───────────────────────────────────────────▲
+///      └───────────────────── this node has more than a page already ───────────────────────────────────┘
 /// ```
 struct BulkCopy: Sendable {
-    /// A sequence of requests, of which one at a time is under way.
+    /// A request that is under way.
+    typealias Request = (ticket: TransferTicket, deadline: Instant)
+
+    /// The rest of a range of the holder's log. One request for it is under way at a time.
     struct Lane: Sendable {
-        var step: BulkRequest.Step
-        var request: (ticket: TransferTicket, deadline: Instant)?
+        let range: Range<UInt64>
+        var request: Request?
+    }
+
+    enum Phase: Sendable {
+        /// The store lists a page of the entries that this node has already.
+        case counting(TransferTicket)
+        /// The holder is asked for the ranges of its log.
+        case beginning(storedCount: Int, Request?)
+        /// The ranges are read. Without lanes, the copy only waits for its ``merges``.
+        case reading([Lane])
+    }
+
+    /// What the transfer has to do after a result.
+    enum Step {
+        /// Store a batch, and add it to the ``merges``.
+        case merge(EncodedEntries, byteCount: Int)
+        /// Count a batch that is on disk.
+        case countMerged(byteCount: Int)
+        /// Call ``fail(at:_:using:)``. If the holder has a different view, also exchange memberships with it.
+        case backOff(viewsDiffer: Bool)
     }
 
     /// The number of failures without a stored batch between them after which the copy is given up. They take some
@@ -23,9 +45,7 @@ struct BulkCopy: Sendable {
     static let failureLimit: UInt64 = 6
 
     var partitions: PartitionSet
-    /// The scan that counts what this node has already, with which the copy starts.
-    var counting: TransferTicket?
-    var lanes: [Lane] = []
+    private var phase: Phase
     /// The batches that are being stored.
     var merges: [(ticket: TransferTicket, byteCount: Int)] = []
     /// The size of the partitions at the holder, or `nil` before it has reported it.
@@ -34,11 +54,37 @@ struct BulkCopy: Sendable {
     var readyAt = Instant.zero
     var backoff = Backoff()
 
+    /// Creates a copy that waits for the listing with this ticket.
+    init(of partitions: PartitionSet, counting ticket: TransferTicket) {
+        self.partitions = partitions
+        phase = .counting(ticket)
+    }
+
     /// Whether nothing is left to do or to wait for.
-    var isOver: Bool { counting == nil && lanes.isEmpty && merges.isEmpty }
+    var isOver: Bool {
+        if case .reading(let lanes) = phase { lanes.isEmpty && merges.isEmpty } else { false }
+    }
+
+    /// The requests that are under way.
+    var requests: [Request] {
+        switch phase {
+        case .counting: []
+        case .beginning(_, let request): request.map { [$0] } ?? []
+        case .reading(let lanes): lanes.compactMap(\.request)
+        }
+    }
+
+    /// Whether a request has yet to be sent.
+    var hasUnsentRequest: Bool {
+        switch phase {
+        case .counting: false
+        case .beginning(_, let request): request == nil
+        case .reading(let lanes): lanes.contains { $0.request == nil }
+        }
+    }
 
     /// The number of batches that are requested or being stored.
-    var batchCount: Int { merges.count + lanes.count { $0.request != nil } }
+    var batchCount: Int { merges.count + requests.count }
 
     /// The approximate size of the entries that are still to come, or `nil` if it is not known yet.
     var bytesLeft: UInt64? { byteCount.map { $0 - min($0, bytesMerged) } }
@@ -46,44 +92,92 @@ struct BulkCopy: Sendable {
     /// The approximate share of the entries that has been merged, from 0 to 1.
     var fractionMerged: Double { byteCount.map { min(Double(bytesMerged) / Double(max($0, 1)), 1) } ?? 0 }
 
-    /// The index of a lane whose next request has not been sent.
-    var idleLane: Int? { lanes.firstIndex { $0.request == nil } }
-
-    /// The earliest timeout of the requests.
-    var timeout: Instant? { lanes.lazy.compactMap { $0.request?.deadline }.min() }
-
-    func lane(waitingFor ticket: TransferTicket) -> Int? {
-        lanes.firstIndex { $0.request?.ticket == ticket }
+    /// Returns whether the copy waits for the result with this ticket.
+    func awaits(_ ticket: TransferTicket) -> Bool {
+        if case .counting(ticket) = phase { return true }
+        return requests.contains { $0.ticket == ticket } || merges.contains { $0.ticket == ticket }
     }
 
-    /// Whether the copy waits for the result with this ticket.
-    func awaits(_ ticket: TransferTicket) -> Bool {
-        counting == ticket || lane(waitingFor: ticket) != nil || merges.contains { $0.ticket == ticket }
+    /// Notes that the next request is under way, and returns what it asks for; `nil` if all are under way.
+    mutating func send(_ request: Request, byteLimit: Int) -> BulkRequest.Step? {
+        switch phase {
+        case .beginning(let storedCount, nil):
+            phase = .beginning(storedCount: storedCount, request)
+            return .begin(storedCount: storedCount)
+        case .reading(var lanes):
+            guard let index = lanes.firstIndex(where: { $0.request == nil }) else { return nil }
+            lanes[index].request = request
+            phase = .reading(lanes)
+            return .read(lanes[index].range, byteLimit: byteLimit)
+        case .counting, .beginning:
+            return nil
+        }
+    }
+
+    /// Handles a result that the copy ``awaits(_:)``.
+    mutating func receive(_ result: TransferEvent) -> Step? {
+        switch (phase, result) {
+        case (.counting, .stored(_, .scanned(let entries, next: nil))):
+            // The listing has no further page, so these are all entries.
+            phase = .beginning(storedCount: entries.count, nil)
+        case (.beginning, .answered(_, .bulk(.ranges(let ranges, let byteCount)), _)):
+            phase = .reading(ranges.prefix(BulkRequest.rangeLimit).map { Lane(range: $0) })
+            self.byteCount = byteCount
+        case (.reading(let lanes), .answered(let ticket, .bulk(.batch(let entries, let next)), let byteCount)):
+            guard advance(lanes, of: ticket, to: next), entries.count > 0 else { break }
+            return .merge(entries, byteCount: byteCount)
+        case (.reading, .stored(let ticket, let answer)):
+            return finishMerge(ticket, isStored: answer == .done)
+        case (.counting, _), (_, .answered(_, .bulk, _)):
+            // This node has too many entries, or the response does not fit its request.
+            giveUp()
+        case (_, .answered(let ticket, .differentView, _)):
+            forgetRequest(ticket)
+            return .backOff(viewsDiffer: true)
+        default:
+            forgetRequest(result.ticket)
+            return .backOff(viewsDiffer: false)
+        }
+        return nil
+    }
+
+    /// Moves the lane of a request on. If that makes no progress, gives up and returns `false`.
+    private mutating func advance(_ lanes: [Lane], of ticket: TransferTicket, to next: UInt64) -> Bool {
+        guard let range = lanes.first(where: { $0.request?.ticket == ticket })?.range,
+            next >= range.upperBound || next > range.lowerBound
+        else {
+            giveUp()
+            return false
+        }
+        // The rest goes to the end, so that the lanes take turns while few requests are allowed.
+        let rest = next < range.upperBound ? [Lane(range: next..<range.upperBound)] : []
+        phase = .reading(lanes.filter { $0.request?.ticket != ticket } + rest)
+        return true
+    }
+
+    private mutating func finishMerge(_ ticket: TransferTicket, isStored: Bool) -> Step? {
+        guard let index = merges.firstIndex(where: { $0.ticket == ticket }) else { return nil }
+        let byteCount = merges.remove(at: index).byteCount
+        // The batch is not requested again, because the pulls will bring its entries.
+        guard isStored else { return .backOff(viewsDiffer: false) }
+        backoff.reset()
+        bytesMerged += UInt64(clamping: byteCount)
+        return .countMerged(byteCount: byteCount)
+    }
+
+    /// Forgets a request that has failed, so that it is sent again.
+    private mutating func forgetRequest(_ ticket: TransferTicket?) {
+        switch phase {
+        case .counting: break
+        case .beginning(let storedCount, _): phase = .beginning(storedCount: storedCount, nil)
+        case .reading(let lanes):
+            phase = .reading(lanes.map { $0.request?.ticket == ticket ? Lane(range: $0.range) : $0 })
+        }
     }
 
     /// Requests nothing more.
-    mutating func giveUp() {
-        counting = nil
-        lanes = []
-    }
-
-    /// Moves a lane on. Returns `false` if the response does not fit its request, or would make no progress.
-    mutating func advance(_ lane: Int, with response: BulkResponse, byteLimit: Int) -> Bool {
-        switch (lanes[lane].step, response) {
-        case (.begin, .ranges(let ranges, let byteCount)):
-            // A holder declines with no ranges, which ends the copy.
-            lanes = ranges.prefix(BulkRequest.rangeLimit).map { Lane(step: .read($0, byteLimit: byteLimit)) }
-            self.byteCount = byteCount
-        case (.read(let range, _), .batch(_, let next)) where next >= range.upperBound:
-            lanes.remove(at: lane)
-        case (.read(let range, _), .batch(_, let next)) where next > range.lowerBound:
-            // At the end, so that the lanes take turns while few requests are allowed.
-            lanes.remove(at: lane)
-            lanes.append(Lane(step: .read(next..<range.upperBound, byteLimit: byteLimit)))
-        default:
-            return false
-        }
-        return true
+    private mutating func giveUp() {
+        phase = .reading([])
     }
 
     /// Delays further requests after one has failed, or a batch could not be stored.

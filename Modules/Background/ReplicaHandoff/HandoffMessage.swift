@@ -146,19 +146,6 @@ public enum HandoffResponse: Equatable, Sendable {
         default: 0
         }
     }
-
-    /// Creates the answer to a request from the result of its storage task.
-    public init(_ answer: StorageAnswer) {
-        self =
-            switch answer {
-            case .pulled(let batch): .pulled(batch)
-            case .bulk(let response): .bulk(response)
-            case .missing(let indices): .wanted(indices)
-            case .done: .delivered
-            case .inspected(let report): .inspected(report)
-            case .scanned, .loaded, .hints, .scrubbed, .quarantined, .failed: .failed
-            }
-    }
 }
 
 /// One batch of a pull.

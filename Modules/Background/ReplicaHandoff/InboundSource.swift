@@ -11,14 +11,20 @@ import StateMachines
 /// | none | nothing is needed from this holder |
 /// | `wanted` | waits for the next pass |
 /// | `wanted`, `pass` | is read in this pass |
-/// | `wanted`, `pass`, `damagedInPass` | is read in this pass, and the copy has turned out to be damaged |
-/// | `wanted`, `refused` | was refused by the holder, and waits for the next pass |
 /// | `done` | was read completely, and counts |
-/// | `done`, `damaged` | was read completely, but does not count, because the copy is damaged |
 ///
-/// At the end of the pass, a damaged partition is `wanted` again, unless the copies of other holders are enough. It
-/// stays in `done` and `damaged` while it is read once more. The next pass begins with an empty `refused` and
-/// `damagedInPass`.
+/// The other sets are empty unless the holder refuses a partition, or its copy is *unsound*: it is damaged, or may lack
+/// records.
+///
+/// | sets | state of the partition |
+/// |---|---|
+/// | `wanted`, `refused` | was refused by the holder, and waits for the next pass |
+/// | `wanted`, `pass`, `unsoundInPass` | is read in this pass, and the copy has turned out to be unsound |
+/// | `done`, `unsound` | was read completely, but does not count |
+///
+/// At the end of the pass, an unsound partition is `wanted` again, unless the copies of other holders are enough. It
+/// stays in `done` and `unsound` while it is read once more. The next pass begins with an empty `refused` and
+/// `unsoundInPass`.
 struct InboundSource: Sendable {
     /// The request for the next batch.
     enum Phase: Sendable {
@@ -48,11 +54,10 @@ struct InboundSource: Sendable {
     var wanted: PartitionSet
     /// The partitions that have been read completely and merged.
     var done: PartitionSet
-    /// The partitions of `done` whose copy was damaged or may have lacked records. They do not count, and are read
-    /// again from time to time.
-    var damaged: PartitionSet
-    /// The damaged partitions that this pass has found.
-    var damagedInPass: PartitionSet
+    /// The partitions of `done` whose copy at the holder was unsound.
+    var unsound: PartitionSet
+    /// The partitions whose copy this pass has found to be unsound.
+    var unsoundInPass: PartitionSet
     /// The partitions that this pass covers, each from its first token on.
     var pass: PartitionSet
     /// The partitions that the holder has refused in this pass.
@@ -71,18 +76,18 @@ struct InboundSource: Sendable {
         self.node = node
         wanted = .none(of: partitionCount)
         done = .none(of: partitionCount)
-        damaged = .none(of: partitionCount)
-        damagedInPass = .none(of: partitionCount)
+        unsound = .none(of: partitionCount)
+        unsoundInPass = .none(of: partitionCount)
         pass = .none(of: partitionCount)
         refused = .none(of: partitionCount)
     }
 
-    func isListing(_ ticket: TransferTicket) -> Bool {
-        if case .listing(ticket) = phase { true } else { false }
-    }
-
-    func isPulling(_ ticket: TransferTicket) -> Bool {
-        if case .pulling(ticket, _) = phase { true } else { false }
+    /// Returns whether the pass waits for the result with this ticket.
+    func awaits(_ ticket: TransferTicket) -> Bool {
+        switch phase {
+        case .listing(ticket), .pulling(ticket, _): true
+        default: merge?.ticket == ticket
+        }
     }
 
     /// Whether a batch is requested or being stored.
@@ -106,16 +111,16 @@ struct InboundSource: Sendable {
         readyAt = min(readyAt, now)
     }
 
-    /// Records damaged copies. If a copy was damaged before and still is, the rest of it is not read.
-    mutating func record(damaged found: PartitionSet) {
-        damagedInPass.formUnion(pass.intersection(found))
-        pass.subtract(damaged.intersection(damagedInPass))
+    /// Records unsound copies. If a copy was unsound before and still is, the rest of it is not read.
+    mutating func record(unsound found: PartitionSet) {
+        unsoundInPass.formUnion(pass.intersection(found))
+        pass.subtract(unsound.intersection(unsoundInPass))
     }
 
     /// Begins to read some of the wanted partitions.
     mutating func begin(_ partitions: PartitionSet, _ view: TransferView) {
         refused = .none(of: refused.capacity)
-        damagedInPass = .none(of: refused.capacity)
+        unsoundInPass = .none(of: refused.capacity)
         pass = partitions
         cursor = pass.first { _ in true }.map { view.tokenSpace.tokens(of: $0).lowerBound } ?? 0
         known = nil
@@ -139,8 +144,8 @@ struct InboundSource: Sendable {
         pass.subtract(completed)
         wanted.subtract(completed)
         done.formUnion(completed)
-        damaged.subtract(completed)
-        damaged.formUnion(completed.intersection(damagedInPass))
+        unsound.subtract(completed)
+        unsound.formUnion(completed.intersection(unsoundInPass))
         return completed
     }
 
@@ -148,7 +153,7 @@ struct InboundSource: Sendable {
     mutating func keepOnly(_ needed: PartitionSet) {
         wanted = wanted.intersection(needed)
         done = done.intersection(needed)
-        damaged = damaged.intersection(needed)
+        unsound = unsound.intersection(needed)
         pass = pass.intersection(wanted)
         refused = refused.intersection(needed)
     }

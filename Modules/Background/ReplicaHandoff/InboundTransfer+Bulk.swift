@@ -45,93 +45,61 @@ extension InboundTransfer {
             guard let best = shares.max(by: { $0.partitions.count < $1.partitions.count }), !best.partitions.isEmpty
             else { return }
             let ticket = tickets.next()
-            sources[best.index].bulk = BulkCopy(partitions: best.partitions, counting: ticket)
+            sources[best.index].bulk = BulkCopy(of: best.partitions, counting: ticket)
             effects.emit(.store(.scan(best.partitions, from: 0, limit: Self.storedLimit), ticket))
             new.subtract(best.partitions)
         }
     }
 
-    /// Passes the result of an effect to the bulk copy that waits for it. Returns `false` if there is none.
-    mutating func handleBulkResult(
-        _ event: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
-    ) -> Bool {
-        guard let ticket = event.ticket, let index = sources.firstIndex(where: { $0.bulk?.awaits(ticket) ?? false }),
-            var bulk = sources[index].bulk
-        else { return false }
-        if let lane = bulk.lane(waitingFor: ticket) {
-            handle(response: event, to: lane, of: &bulk, from: index, at: now, into: &effects)
-        } else if case .stored(_, let answer) = event {
-            if bulk.counting == ticket {
-                Self.handle(count: answer, of: &bulk)
-            } else if let merge = bulk.merges.firstIndex(where: { $0.ticket == ticket }) {
-                finish(merge: merge, of: &bulk, with: answer, from: index, at: now)
-            }
+    /// Passes a result to the bulk copy that waits for it, and carries out its step.
+    mutating func continueBulkCopy(
+        from index: Int, with result: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
+    ) {
+        guard var bulk = sources[index].bulk else { return }
+        switch bulk.receive(result) {
+        case .merge(let entries, let byteCount):
+            let ticket = tickets.next()
+            bulk.merges.append((ticket, byteCount))
+            throttle.charge(byteCount, at: now)
+            effects.emit(.store(.mergeBulk(entries, of: bulk.partitions), ticket))
+        case .countMerged(let byteCount):
+            sources[index].bytesMerged += UInt64(clamping: byteCount)
+            meter.count(byteCount, at: now)
+        case .backOff(let viewsDiffer):
+            if viewsDiffer { effects.emit(.exchangeNeeded(with: sources[index].node)) }
+            bulk.fail(at: now, configuration.backoff, using: &generator)
+        case nil:
+            break
         }
         sources[index].bulk = bulk.isOver ? nil : bulk
         // It may have ended early, or left out large records. The sizes are only estimates.
         let leastFractionToCount = 0.75
         if bulk.isOver, bulk.fractionMerged >= leastFractionToCount { copiedForProgress.formUnion(bulk.partitions) }
-        return true
-    }
-
-    /// Handles the holder's response to the request of a lane, or its loss.
-    private mutating func handle(
-        response event: TransferEvent, to lane: Int, of bulk: inout BulkCopy, from index: Int, at now: Instant,
-        into effects: inout Effects<TransferEffect>
-    ) {
-        guard case .answered(_, .bulk(let response), let byteCount) = event else {
-            if case .answered(_, .differentView, _) = event { effects.emit(.exchangeNeeded(with: sources[index].node)) }
-            bulk.lanes[lane].request = nil
-            return bulk.fail(at: now, configuration.backoff, using: &generator)
-        }
-        guard bulk.advance(lane, with: response, byteLimit: configuration.batchBytes) else { return bulk.giveUp() }
-        guard case .batch(let entries, _) = response, entries.count > 0 else { return }
-        let merge = tickets.next()
-        bulk.merges.append((merge, byteCount))
-        throttle.charge(byteCount, at: now)
-        effects.emit(.store(.mergeBulk(entries, of: bulk.partitions), merge))
-    }
-
-    /// Handles the count of what this node has already. If that is more than a page, there is no bulk copy.
-    private static func handle(count answer: StorageAnswer, of bulk: inout BulkCopy) {
-        bulk.counting = nil
-        guard case .scanned(let entries, next: nil) = answer else { return bulk.giveUp() }
-        bulk.lanes = [BulkCopy.Lane(step: .begin(storedCount: entries.count))]
-    }
-
-    /// Handles the store's answer to the merge of a batch.
-    private mutating func finish(
-        merge position: Int, of bulk: inout BulkCopy, with answer: StorageAnswer, from index: Int, at now: Instant
-    ) {
-        let byteCount = bulk.merges.remove(at: position).byteCount
-        // The batch is not requested again, because the pulls will bring its entries.
-        guard answer == .done else { return bulk.fail(at: now, configuration.backoff, using: &generator) }
-        bulk.backoff.reset()
-        bulk.bytesMerged += UInt64(clamping: byteCount)
-        sources[index].bytesMerged += UInt64(clamping: byteCount)
-        meter.count(byteCount, at: now)
     }
 
     /// Sends the requests of bulk copies that are due, as far as the memory for batches allows.
     mutating func requestBulkBatches(_ view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>)
     {
         while throttle.readyAt <= now, hasRoomForBulkBatch {
-            let ready = sources.indices.compactMap { index -> (index: Int, bulk: BulkCopy, lane: Int)? in
-                guard let bulk = sources[index].bulk, bulk.readyAt <= now, let lane = bulk.idleLane else { return nil }
-                return (index, bulk, lane)
+            let ready = sources.indices.compactMap { index -> (index: Int, bulk: BulkCopy)? in
+                guard let bulk = sources[index].bulk, bulk.readyAt <= now, bulk.hasUnsentRequest else { return nil }
+                return (index, bulk)
             }
-            guard let (index, bulk, lane) = ready.min(by: { $0.bulk.batchCount < $1.bulk.batchCount }) else { return }
-            let ticket = tickets.next()
-            sources[index].bulk?.lanes[lane].request = (ticket, now.advanced(by: configuration.requestTimeout))
-            let request = BulkRequest(partitions: bulk.partitions, step: bulk.lanes[lane].step, epoch: view.epoch)
+            guard let (index, bulk) = ready.min(by: { $0.bulk.batchCount < $1.bulk.batchCount }) else { return }
+            let (ticket, deadline) = (tickets.next(), now.advanced(by: configuration.requestTimeout))
+            let byteLimit = configuration.batchBytes
+            guard let step = sources[index].bulk?.send((ticket, deadline), byteLimit: byteLimit) else { return }
+            let request = BulkRequest(partitions: bulk.partitions, step: step, epoch: view.epoch)
             effects.emit(.send(.bulk(request), to: sources[index].node, ticket))
         }
     }
 
     /// Fails the requests of bulk copies that have timed out.
     mutating func expireBulkRequests(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        for request in sources.flatMap({ $0.bulk?.lanes.compactMap(\.request) ?? [] }) where request.deadline <= now {
-            _ = handleBulkResult(.failed(request.ticket), at: now, into: &effects)
+        for index in sources.indices {
+            while let request = sources[index].bulk?.requests.first(where: { $0.deadline <= now }) {
+                continueBulkCopy(from: index, with: .failed(request.ticket), at: now, into: &effects)
+            }
         }
     }
 
@@ -140,8 +108,8 @@ extension InboundTransfer {
         var earliest: Instant?
         for index in sources.indices {
             guard let bulk = sources[index].bulk else { continue }
-            earliest = earliest.orEarlier(bulk.timeout)
-            if bulk.idleLane != nil, hasRoomForBulkBatch {
+            earliest = earliest.orEarlier(bulk.requests.lazy.map(\.deadline).min())
+            if bulk.hasUnsentRequest, hasRoomForBulkBatch {
                 earliest = earliest.orEarlier(max(bulk.readyAt, throttle.readyAt))
             }
         }

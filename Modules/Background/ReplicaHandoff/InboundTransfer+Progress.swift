@@ -61,7 +61,7 @@ extension InboundTransfer {
         let seconds = rate > 0 ? Double(bytesLeft) / rate : .infinity
         let isKnown = list.allSatisfy { $0.bytesLeft != nil } && seconds < 1e9
         let damaged = needed.subtracting(claimed).subtracting(claimable).filtered { partition in
-            sources.contains { $0.damaged.contains(partition) }
+            sources.contains { $0.unsound.contains(partition) }
         }
         let beingCopied = sources.compactMap(\.bulk).map {
             Double($0.partitions.count) * $0.fractionMerged

@@ -40,13 +40,9 @@ extension InboundTransfer {
     /// Applies a view: determines what is needed and from whom, and discards progress that is no longer valid.
     mutating func change(to view: TransferView, at now: Instant) {
         let before = needed
-        needed = repairableDamage(under: view)
-        needed.formUnion(view.owned.subtracting(view.held))
-        // A holder may not have known this node as an owner when it sent its copy for a repair.
-        let released = self.view?.held.subtracting(view.held) ?? .none(of: view.partitionCount)
-        for index in sources.indices {
-            sources[index].readAgain(released)
-        }
+        let repairs = planRepairs(under: view)
+        needed = view.owned.subtracting(view.held)
+        needed.formUnion(repairs)
         transferredCount =
             needed.isEmpty ? 0 : transferredCount + before.subtracting(needed).intersection(view.held).count
         // If a partition is lost and comes back later, it is read from the start: this node may have dropped entries
@@ -67,29 +63,6 @@ extension InboundTransfer {
         }
     }
 
-    /// Returns the damaged partitions that have to be pulled again, and forgets those that no longer matter.
-    ///
-    /// Damage matters only if this node owns or holds the partition. It can be repaired only if another node holds it.
-    /// A former owner repairs its copy too while the new owners need it, because it does not count otherwise, and while
-    /// it has records that it cannot hand over.
-    private mutating func repairableDamage(under view: TransferView) -> PartitionSet {
-        damaged.formUnion(unrestored)
-        damaged = damaged.filtered { view.owned.contains($0) || view.held.contains($0) }
-        return damaged.filtered { partition in
-            (!view.releasable.contains(partition) || unrestored.contains(partition))
-                && view.holders(of: partition).contains { $0 != view.own }
-        }
-    }
-
-    /// Reads partitions from their other holders again, because this node's copies have lost records.
-    mutating func recordDamage(_ partitions: PartitionSet, at now: Instant) {
-        for index in sources.indices {
-            sources[index].readAgain(partitions)
-        }
-        damaged.formUnion(partitions)
-        if let view { change(to: view, at: now) }
-    }
-
     private mutating func updateSources(_ view: TransferView) {
         for index in sources.indices {
             sources[index].wanted = .none(of: view.partitionCount)
@@ -97,7 +70,7 @@ extension InboundTransfer {
         for partition in needed where !claimed.contains(partition) {
             for holder in view.holders(of: partition) where holder != view.own {
                 let index = indexOfSource(holder, partitionCount: view.partitionCount)
-                if !sources[index].done.contains(partition) || sources[index].damaged.contains(partition) {
+                if !sources[index].done.contains(partition) || sources[index].unsound.contains(partition) {
                     sources[index].wanted.insert(partition)
                 }
             }
@@ -126,30 +99,38 @@ extension InboundTransfer {
             holders += 1
             if let source = sources.first(where: { $0.node == holder }), source.done.contains(partition) {
                 if PlantedBug.partitionIsClaimedTooEarly.isPlanted { return true }
-                merged += source.damaged.contains(partition) ? 0 : 1
+                merged += source.unsound.contains(partition) ? 0 : 1
             } else if view.isReachable(holder) {
                 return false
             }
         }
         let owners = view.owners(of: partition).count
-        // A holder's own copy is damaged, so it does not count as read. If that of a removed member is missing too, a
-        // write may have been on just these two, and no copy that is left can show that.
-        let isRepair = view.held.contains(partition)
+        if view.held.contains(partition) {
+            return merged >= DamageRepair.requiredCopies(owners: owners, otherHolders: holders)
+        }
         // In a join with N=3, that is two of the three holders.
-        return merged >= Self.requiredCopies(owners: owners, holders: isRepair ? max(holders, owners - 1) : holders)
+        return merged >= Self.requiredCopies(owners: owners, holders: holders)
     }
 
-    mutating func handle(
-        _ response: HandoffResponse, byteCount: Int, from index: Int, at now: Instant,
-        into effects: inout Effects<TransferEffect>
+    /// Handles the result that the pass over a holder waits for: of its listing, its request, or the merge of a batch.
+    mutating func continuePass(
+        from index: Int, with result: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {
-        switch response {
-        case .pulled(let batch):
+        switch result {
+        case .stored(let ticket, let answer) where sources[index].merge?.ticket != ticket:
+            handleListing(answer, for: index, at: now, into: &effects)
+        case .answered(_, .pulled(let batch), let byteCount):
             receive(batch, byteCount: byteCount, from: index, at: now, into: &effects)
-        case .differentView:
+        case .stored(_, let answer) where answer == .done || PlantedBug.cursorIsAheadOfDisk.isPlanted:
+            finishMerge(at: index, at: now, into: &effects)
+        case .stored:
+            sources[index].merge = nil
+            sources[index].known = nil
+            fail(index, at: now)
+        case .answered(_, .differentView, _):
             effects.emit(.exchangeNeeded(with: sources[index].node))
             fail(index, at: now)
-        case .busy, .failed, .bulk, .wanted, .delivered, .inspected:
+        default:
             fail(index, at: now)
         }
     }
@@ -170,7 +151,7 @@ extension InboundTransfer {
             sources[index].refused.formUnion(refused)
             effects.emit(.exchangeNeeded(with: sources[index].node))
         }
-        sources[index].record(damaged: batch.damaged)
+        sources[index].record(unsound: batch.damaged)
         sources[index].measure(batch, view)
         throttle.charge(byteCount, at: now)
         sources[index].phase = .received(batch, byteCount: byteCount)
@@ -196,7 +177,7 @@ extension InboundTransfer {
 
     /// Handles a batch that is on disk. Partitions that end before the next batch have been read completely from this
     /// holder.
-    mutating func finishMerge(at index: Int, at now: Instant, into effects: inout Effects<TransferEffect>) {
+    private mutating func finishMerge(at index: Int, at now: Instant, into effects: inout Effects<TransferEffect>) {
         guard let view, let merge = sources[index].merge else { return }
         sources[index].merge = nil
         sources[index].bytesMerged += UInt64(clamping: merge.byteCount)
@@ -214,13 +195,13 @@ extension InboundTransfer {
         }
     }
 
-    /// Decides when the next pass over a holder can begin. Refused partitions and those with damaged copies are
+    /// Decides when the next pass over a holder can begin. Refused partitions and those with unsound copies are
     /// requested again after a delay.
     private mutating func endPass(at index: Int, at now: Instant) {
         sources[index].phase = .idle
-        let damaged = sources[index].damaged.subtracting(claimable).subtracting(claimed)
-        sources[index].wanted.formUnion(damaged)
-        if sources[index].refused.isEmpty, damaged.isEmpty {
+        let unsound = sources[index].unsound.subtracting(claimable).subtracting(claimed)
+        sources[index].wanted.formUnion(unsound)
+        if sources[index].refused.isEmpty, unsound.isEmpty {
             sources[index].backoff.reset()
             sources[index].readyAt = now
         } else {
@@ -237,32 +218,30 @@ extension InboundTransfer {
     /// Claims what is complete, and starts the requests for the rest.
     mutating func proceed(at now: Instant, into effects: inout Effects<TransferEffect>) {
         guard let view else { return }
-        claimIfDue(view, at: now, into: &effects)
+        if let complete = takeCompleteIfDue(at: now) {
+            claim(complete.subtracting(view.held), at: now, into: &effects)
+            reportRestored(complete, view, at: now, into: &effects)
+        }
         requestBulkBatches(view, at: now, into: &effects)
         startPulls(view, at: now, into: &effects)
     }
 
-    /// Claims the complete partitions if it is time, or reports them as restored if they were only damaged.
-    private mutating func claimIfDue(_ view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>)
-    {
+    /// Returns the complete partitions if it is time for a claim.
+    private mutating func takeCompleteIfDue(at now: Instant) -> PartitionSet? {
         let isEverythingComplete = needed.subtracting(claimed).subtracting(claimable).isEmpty
-        guard !claimable.isEmpty, isEverythingComplete || nextClaimAt <= now else { return }
-        let restored = claimable.intersection(damaged)
-        let gained = claimable.subtracting(view.held)
-        claimable = .none(of: claimable.capacity)
+        guard !claimable.isEmpty, isEverythingComplete || nextClaimAt <= now else { return nil }
         nextClaimAt = now.advanced(by: configuration.claimInterval)
-        if !gained.isEmpty {
-            effects.emit(.claim(gained))
-            claimed.formUnion(gained)
-            claimDeadline = now.advanced(by: configuration.claimTimeout)
-        }
-        if !restored.isEmpty {
-            effects.emit(.restored(restored))
-            damaged.subtract(restored)
-            unrestored.subtract(restored)
-            // The ring does not show that a copy is damaged, so no view will follow.
-            change(to: view, at: now)
-        }
+        defer { claimable = .none(of: claimable.capacity) }
+        return claimable
+    }
+
+    private mutating func claim(
+        _ partitions: PartitionSet, at now: Instant, into effects: inout Effects<TransferEffect>
+    ) {
+        guard !partitions.isEmpty else { return }
+        effects.emit(.claim(partitions))
+        claimed.formUnion(partitions)
+        claimDeadline = now.advanced(by: configuration.claimTimeout)
     }
 
     /// Starts pulls while there are free streams. They leave out the partitions of a bulk copy until it is over.
@@ -290,7 +269,7 @@ extension InboundTransfer {
     private static let listingLimit = HandoffLimits.offerEntries / 2
 
     /// Handles the list of what this node has already, and requests the rest.
-    mutating func handleListing(
+    private mutating func handleListing(
         _ answer: StorageAnswer, for index: Int, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {
         guard let view, case .scanned(let entries, let next) = answer,

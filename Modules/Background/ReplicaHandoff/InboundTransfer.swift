@@ -1,5 +1,4 @@
-import PlantedBugs
-public import Ring
+import Ring
 public import StateMachines
 
 /// The pace of an ``InboundTransfer``.
@@ -70,8 +69,7 @@ public struct InboundTransferConfiguration: Sendable {
 /// Partitions of which this node has nearly nothing are first copied from one holder in the order of its log
 /// (``BulkRequest``), which is several times as fast. That copy never counts: the passes still compare everything.
 ///
-/// If a held partition has lost records, it is read again in the same way. Meanwhile this node remains a holder and
-/// answers reads with what it has. Of keys that it does not find, it reports that they may have existed.
+/// If a held partition has lost records, it is pulled in the same way (``DamageRepair``).
 ///
 /// A new node must not get a view before it knows the membership of the cluster that it joins. In a ring of its own
 /// there are no other holders, so it would claim every partition, which is right only when a cluster is created.
@@ -88,11 +86,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
     /// The partitions that this node owns but does not hold, and the damaged ones that it can restore from other
     /// holders.
     var needed: PartitionSet
-    /// The partitions of which this node's copies have lost records.
-    public internal(set) var damaged: PartitionSet
-    /// The partitions with damaged records that were not restored, owned or not. Such a record cannot be dropped, and
-    /// would count as known if its partition came back to this node.
-    var unrestored: PartitionSet
+    var damageRepair: DamageRepair
     /// The needed partitions for which a bulk copy was considered. That happens only once.
     var planned: PartitionSet
     /// The needed partitions of which a bulk copy has brought most of the bytes.
@@ -117,8 +111,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
         generator = SeededGenerator(seed: seed)
         throttle = Throttle(bytesPerSecond: configuration.bytesPerSecond)
         needed = .none(of: partitionCount)
-        damaged = .none(of: partitionCount)
-        unrestored = .none(of: partitionCount)
+        damageRepair = DamageRepair(partitionCount: partitionCount)
         planned = .none(of: partitionCount)
         copiedForProgress = .none(of: partitionCount)
         claimable = .none(of: partitionCount)
@@ -129,9 +122,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
     public mutating func receive(
         _ event: consuming TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {
-        // The results of bulk copies come first. All events below are about views and pulls.
-        if handleBulkResult(event, at: now, into: &effects) { return proceed(at: now, into: &effects) }
-        switch consume event {
+        switch event {
         case .viewChanged(let view):
             change(to: view, at: now)
             planBulkCopies(view, into: &effects)
@@ -139,32 +130,20 @@ public struct InboundTransfer: TransferMachine, Sendable {
             if let index = sources.firstIndex(where: { $0.node == node }) {
                 sources[index].resetBackoff(at: now)
             }
-        case .answered(let ticket, let response, let byteCount):
-            guard let index = sources.firstIndex(where: { $0.isPulling(ticket) }) else { return }
-            handle(response, byteCount: byteCount, from: index, at: now, into: &effects)
-        case .failed(let ticket):
-            guard let index = sources.firstIndex(where: { $0.isPulling(ticket) }) else { return }
-            fail(index, at: now)
-        case .stored(let ticket, let answer):
-            if let index = sources.firstIndex(where: { $0.isListing(ticket) }) {
-                handleListing(answer, for: index, at: now, into: &effects)
-            } else if let index = sources.firstIndex(where: { $0.merge?.ticket == ticket }) {
-                if answer == .done || PlantedBug.cursorIsAheadOfDisk.isPlanted {
-                    finishMerge(at: index, at: now, into: &effects)
-                } else {
-                    sources[index].merge = nil
-                    sources[index].known = nil
-                    fail(index, at: now)
-                }
+        case .answered(let ticket, _, _), .failed(let ticket), .stored(let ticket, _):
+            if let index = sources.firstIndex(where: { $0.bulk?.awaits(ticket) == true }) {
+                continueBulkCopy(from: index, with: event, at: now, into: &effects)
+            } else if let index = sources.firstIndex(where: { $0.awaits(ticket) }) {
+                continuePass(from: index, with: event, at: now, into: &effects)
             } else {
                 return
             }
         case .damaged(let partitions):
-            unrestored.formUnion(partitions)
-            recordDamage(partitions, at: now)
+            damageRepair.noteDamagedRecords(in: partitions)
+            beginRepair(of: partitions, at: now)
         case .inventory(let inventory):
             guard inventory.mayLackRecords else { return }
-            recordDamage(.all(of: damaged.capacity), at: now)
+            beginRepair(of: .all(of: needed.capacity), at: now)
         case .viewAdopted, .storedWithoutOwning, .hintAdded, .partitionDirtied, .paused, .directed, .generationSeen:
             return
         }

@@ -253,61 +253,60 @@ extension OutboundTransfer {
         advance(pushes.count - 1, view, at: now, into: &effects)
     }
 
+    /// Drops what a push has confirmed in its last batch, and lets it read on when it may.
     private mutating func advance(
         _ index: Int, _ view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {
         if pushes[index].push.phase == .batchDone, pushes[index].dropTicket == nil {
-            // A stray that is damaged for good can never be delivered, and would hold up reaping and a departure.
-            let destroyed = pushes[index].push.destroyed.map { OfferRequest.Entry(destroyedAt: $0.token) }
-            let confirmed =
-                pushes[index].drops && pushes[index].targetsEveryOwner ? pushes[index].push.confirmed + destroyed : []
-            if confirmed.isEmpty {
+            let entries = pushes[index].entriesToDrop
+            if entries.isEmpty {
                 pushes[index].push.resume()
             } else {
                 let ticket = tickets.next()
                 pushes[index].dropTicket = ticket
-                effects.emit(.store(.dropEntries(pushes[index].push.partition, confirmed), ticket))
+                effects.emit(.store(.dropEntries(pushes[index].push.partition, entries), ticket))
             }
         }
         guard pushes[index].push.phase == .ready, mayRead, throttle.readyAt <= now else { return }
         pushes[index].push.proceed(environment(view, now), &tickets, into: &effects)
     }
 
+    /// Decides what follows a push that has ended.
     private mutating func finish(_ active: ActivePush, _ view: TransferView, at now: Instant) {
-        let partition = active.push.partition
+        let (push, partition) = (active.push, active.push.partition)
         failedReads.remove(partition)
-        if active.push.hasFailedRead { failedReads.insert(partition) }
-        // Damaged entries do not prevent this, since a read would not find them here either. A failed read does.
-        let isFullyConfirmed =
-            active.targetsEveryOwner && !active.push.hasFailed && !active.push.hasChanged
-            && (!active.push.hasUnconfirmedEntries || active.push.hasDamagedEntries)
-        if isFullyConfirmed, view.releasable.contains(partition) {
-            // The handover of a former owner is complete.
+        if push.hasFailedRead { failedReads.insert(partition) }
+        guard push.outcome != .failed else { return delay(partition, at: now) }
+        guard active.targetsEveryOwner else { return awaitOtherOwners(after: active, view, at: now) }
+        switch (push.outcome, role(for: partition, in: view, before: nil)) {
+        case (.confirmed, .releasing):
+            // Damaged entries do not prevent the handover, since a read would not find them here either.
             forget(partition)
             relinquish(partition, view, at: now)
-        } else if isFullyConfirmed, formerStrays.contains(partition) {
+        case (.confirmed, .sharingFormerStrays):
             forget(partition)
-        } else if active.push.hasFailed || active.hasNewEntries
-            || (active.push.hasUnconfirmedEntries && active.targetsEveryOwner)
-        {
-            // Unreadable entries stay unreadable for some time, so the delay increases.
-            if active.targetsEveryOwner, !active.push.hasFailed, !active.push.hasDamagedEntries {
-                backoffs[partition] = nil
-            }
+        case (.confirmed, .stray) where !active.hasNewEntries && !push.hasDamagedEntries:
+            // `advance` has dropped all of them.
+            forget(partition)
+        default:
+            // Entries are left. Damaged ones stay damaged for some time, so only then the delay increases.
+            if !push.hasDamagedEntries { backoffs[partition] = nil }
             delay(partition, at: now)
-        } else if !active.targetsEveryOwner {
-            // The owners that could be reached have everything, and the rest waits for the others.
-            let canReachAnotherOwner = active.owners.contains { owner in
-                view.isReachable(owner) && !active.push.targets.contains { $0.node == owner }
-            }
-            if canReachAnotherOwner {
-                schedule(partition, at: now)
-            } else {
-                parked.insert(partition)
-            }
+        }
+    }
+
+    /// Decides what follows a push to only those owners that could be reached when it began.
+    private mutating func awaitOtherOwners(after active: ActivePush, _ view: TransferView, at now: Instant) {
+        let partition = active.push.partition
+        let canReachAnotherOwner = active.owners.contains { owner in
+            view.isReachable(owner) && !active.push.targets.contains { $0.node == owner }
+        }
+        if active.hasNewEntries {
+            delay(partition, at: now)
+        } else if canReachAnotherOwner {
+            schedule(partition, at: now)
         } else {
-            // The strays are dropped.
-            forget(partition)
+            parked.insert(partition)
         }
     }
 

@@ -49,6 +49,13 @@ public struct OutboundTransfer: TransferMachine, Sendable {
             if PlantedBug.strayIsDroppedTooEarly.isPlanted { return true }
             return push.targets.count == owners.count
         }
+
+        /// The entries to drop after a batch: strays that every owner has confirmed. Those that are damaged for good go
+        /// too, because they can never be delivered, and would hold up reaping and a departure.
+        var entriesToDrop: [OfferRequest.Entry] {
+            guard drops, targetsEveryOwner else { return [] }
+            return push.confirmed + push.destroyed.map { OfferRequest.Entry(destroyedAt: $0.token) }
+        }
     }
 
     let configuration: TransferConfiguration

@@ -29,16 +29,32 @@ struct PartitionPush: Sendable {
         case ended
     }
 
+    /// How a push has gone.
+    enum Outcome: Sendable {
+        /// Every target has every entry that was listed, apart from damaged ones (``hasDamagedEntries``).
+        case confirmed
+        /// An entry that a target lacks was changed or dropped since it was listed, so another push is needed.
+        case changed
+        /// The store or a target has failed.
+        case failed
+    }
+
+    /// What a target is sent for a listing, in this order. It may skip any of them.
+    enum Message: Sendable {
+        /// The digest of the listing. The target says whether it has the same entries (``DigestAnswer``).
+        case digest
+        /// The listing. The target says which entries it lacks.
+        case list
+        /// The entries with these indices in the listing. The target says that it has stored them.
+        case entries([Int])
+    }
+
     struct Target: Sendable {
         let node: NodeID
         var hasFailed = false
-        /// Whether it was only sent the digest of the listing.
-        var hasDigestOnly = false
-        var request: (ticket: TransferTicket, deadline: Instant)?
+        var request: (message: Message, ticket: TransferTicket, deadline: Instant)?
         /// The indices in the listing of the entries that the target lacks and has not been sent, in ascending order.
         var wanted: ArraySlice<Int> = []
-        /// The indices of the entries that are being sent to it.
-        var inFlight: [Int] = []
     }
 
     /// What a step needs to create effects.
@@ -65,16 +81,12 @@ struct PartitionPush: Sendable {
     let partition: PartitionID
     private(set) var phase = Phase.ready
     private(set) var targets: [Target]
-    /// Whether a target has not confirmed some entry, so that another push is needed.
-    private(set) var hasUnconfirmedEntries = false
-    /// Whether the store or a target has failed, so that the next push should be delayed.
-    private(set) var hasFailed = false
+    /// How the push has gone so far.
+    private(set) var outcome = Outcome.confirmed
     /// Whether the disk has failed to read an entry that a target lacks.
     private(set) var hasFailedRead = false
     /// Whether an entry that a target lacks is damaged. Until it is repaired, another push has the same result.
     private(set) var hasDamagedEntries = false
-    /// Whether an entry that a target lacks was changed or dropped since it was listed.
-    private(set) var hasChanged = false
     /// The size of the loaded entries for which the throttle has not been charged.
     private(set) var loadedByteCount = 0
 
@@ -94,7 +106,7 @@ struct PartitionPush: Sendable {
     }
 
     /// Whether every target has confirmed every entry.
-    var isComplete: Bool { phase == .ended && !hasUnconfirmedEntries && !hasFailed }
+    var isComplete: Bool { phase == .ended && outcome == .confirmed && !hasDamagedEntries }
 
     /// The entries of the listing that every target has confirmed. Complete after a batch.
     var confirmed: [OfferRequest.Entry] {
@@ -157,7 +169,7 @@ struct PartitionPush: Sendable {
 
     /// Ends the push because the store failed.
     mutating func abandon() {
-        hasFailed = true
+        outcome = .failed
         phase = .ended
     }
 
@@ -175,12 +187,7 @@ struct PartitionPush: Sendable {
             abandon()
         case (.answered(let ticket, let response, _), .offering), (.answered(let ticket, let response, _), .delivering):
             guard let index = targets.firstIndex(where: { $0.request?.ticket == ticket }) else { return }
-            targets[index].request = nil
-            if targets[index].hasDigestOnly, response == .wanted([0]) {
-                offer(to: index, asDigest: false, environment, &tickets, into: &effects)
-            } else {
-                handle(response, from: index, into: &effects)
-            }
+            handle(response, from: index, environment, &tickets, into: &effects)
             finishRound()
         case (.failed(let ticket), .offering), (.failed(let ticket), .delivering):
             guard let index = targets.firstIndex(where: { $0.request?.ticket == ticket }) else { return }
@@ -230,9 +237,11 @@ struct PartitionPush: Sendable {
         into effects: inout Effects<TransferEffect>
     ) {
         let offer = OfferRequest(partition: partition, entries: listing, epoch: environment.epoch)
-        let digest = asDigest ? OfferDigest(of: offer) : nil
-        targets[index].hasDigestOnly = digest != nil
-        send(digest.map { .offerDigest($0) } ?? .offer(offer), to: index, environment, &tickets, into: &effects)
+        if asDigest, let digest = OfferDigest(of: offer) {
+            send(.digest, as: .offerDigest(digest), to: index, environment, &tickets, into: &effects)
+        } else {
+            send(.list, as: .offer(offer), to: index, environment, &tickets, into: &effects)
+        }
     }
 
     private mutating func deliver(
@@ -249,8 +258,7 @@ struct PartitionPush: Sendable {
         phase = .delivering
         destroyed += zip(positions, loaded).filter { $1 == .unreadable }.map { listing[$0.0] }
         hasDamagedEntries = hasDamagedEntries || loaded.contains(.unreadable)
-        if loaded.contains(.failedRead) { (hasFailed, hasFailedRead) = (true, true) }
-        hasChanged = hasChanged || loaded.contains(.gone)
+        if loaded.contains(.failedRead) { (outcome, hasFailedRead) = (.failed, true) }
         for index in targets.indices {
             var batch: [TransferEntry] = []
             var inFlight: [Int] = []
@@ -262,56 +270,62 @@ struct PartitionPush: Sendable {
                 }
             }
             guard !batch.isEmpty, !targets[index].hasFailed else { continue }
-            (targets[index].inFlight, targets[index].hasDigestOnly) = (inFlight, false)
-            send(
-                .deliver(entries: batch, epoch: environment.epoch), to: index, environment, &tickets, into: &effects)
+            let delivery = HandoffRequest.deliver(entries: batch, epoch: environment.epoch)
+            send(.entries(inFlight), as: delivery, to: index, environment, &tickets, into: &effects)
         }
         finishRound()
     }
 
     private mutating func send(
-        _ request: HandoffRequest, to index: Int, _ environment: Environment, _ tickets: inout TicketSource,
-        into effects: inout Effects<TransferEffect>
+        _ message: Message, as request: HandoffRequest, to index: Int, _ environment: Environment,
+        _ tickets: inout TicketSource, into effects: inout Effects<TransferEffect>
     ) {
         let ticket = tickets.next()
         let deadline = environment.now.advanced(by: environment.configuration.requestTimeout)
-        targets[index].request = (ticket, deadline)
+        targets[index].request = (message, ticket, deadline)
         effects.emit(.send(request, to: targets[index].node, ticket))
     }
 
     private mutating func handle(
-        _ response: HandoffResponse, from index: Int, into effects: inout Effects<TransferEffect>
+        _ response: HandoffResponse, from index: Int, _ environment: Environment, _ tickets: inout TicketSource,
+        into effects: inout Effects<TransferEffect>
     ) {
-        switch (response, phase) {
-        case (.wanted(let positions), .offering) where positions.isEmpty || !targets[index].hasDigestOnly:
-            let wanted = Set(positions)
-            guard wanted.count == positions.count, positions.allSatisfy({ listing.indices.contains($0) }) else {
-                fail(index)
-                return
-            }
-            targets[index].wanted = positions.sorted()[...]
-            for position in listing.indices where !wanted.contains(position) {
-                confirmations[position] += 1
-            }
-        case (.delivered, .delivering):
-            for position in targets[index].inFlight {
-                confirmations[position] += 1
-            }
-            targets[index].inFlight = []
-        case (.differentView, _):
+        guard let message = targets[index].request?.message else { return }
+        targets[index].request = nil
+        switch (message, response) {
+        case (_, .differentView):
             effects.emit(.exchangeNeeded(with: targets[index].node))
             fail(index)
+        case (.digest, _):
+            switch DigestAnswer(response) {
+            case .same: confirm(listing.indices)
+            case .needsList: offer(to: index, asDigest: false, environment, &tickets, into: &effects)
+            case nil: fail(index)
+            }
+        case (.list, .wanted(let positions)):
+            let wanted = Set(positions)
+            guard wanted.count == positions.count, positions.allSatisfy({ listing.indices.contains($0) }) else {
+                return fail(index)
+            }
+            targets[index].wanted = positions.sorted()[...]
+            confirm(listing.indices.filter { !wanted.contains($0) })
+        case (.entries(let positions), .delivered):
+            confirm(positions)
         default:
             fail(index)
         }
+    }
+
+    /// Notes that one more target has these entries of the listing on disk.
+    private mutating func confirm(_ positions: some Sequence<Int>) {
+        for position in positions { confirmations[position] += 1 }
     }
 
     private mutating func fail(_ index: Int) {
         targets[index].request = nil
         targets[index].hasFailed = true
         targets[index].wanted = []
-        targets[index].inFlight = []
-        hasFailed = true
+        outcome = .failed
     }
 
     /// When every target has replied, prepares the next load or ends the batch.
@@ -325,7 +339,9 @@ struct PartitionPush: Sendable {
             toLoad = toLoad.filter { wanted.contains($0) }[...]
         }
         if toLoad.isEmpty {
-            hasUnconfirmedEntries = hasUnconfirmedEntries || confirmations.contains { $0 < targets.count }
+            // Without a failure, an entry that is not damaged stays unconfirmed only if it was gone when it was loaded.
+            let unconfirmedCount = confirmations.count { $0 < targets.count }
+            if outcome == .confirmed, unconfirmedCount > destroyed.count { outcome = .changed }
             phase = .batchDone
         } else {
             phase = .ready

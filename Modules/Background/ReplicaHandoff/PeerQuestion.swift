@@ -2,8 +2,8 @@ package import Ring
 
 /// A request of reaping, repair or a listing to a member, with the type of its answer.
 ///
-/// The released protocol carries these requests in the frames of handoff, and borrows its responses. Only this file
-/// knows which: the machines ask and are answered in their own terms.
+/// The released protocol carries these requests in the frames of handoff, and borrows the answers of its tasks. Only
+/// this file knows which: the machines ask and are answered in their own terms.
 package protocol PeerQuestion: Sendable {
     associatedtype Answer: Sendable
 
@@ -13,8 +13,8 @@ package protocol PeerQuestion: Sendable {
     /// Returns the message that carries the question of a node whose ring has this epoch.
     func request(under epoch: RingEpoch) -> HandoffRequest
 
-    /// Returns the answer that a message carries, if any.
-    static func answer(in response: HandoffResponse) -> Answer?
+    /// Returns the answer in the result of the ``task``, if any.
+    static func answer(in result: StorageAnswer) -> Answer?
 }
 
 /// The answer to a ``PeerQuestion``, or why there is none.
@@ -39,13 +39,13 @@ extension PeerQuestion {
         switch response {
         case .differentView(let epoch): .differentView(epoch)
         case .busy: .busy
-        default: answer(in: response).map { .answered($0) } ?? .failed
+        default: reply(ofStore: StorageAnswer(carriedBy: response))
         }
     }
 
-    /// Returns the reply of this node's own store to the ``task``.
-    package static func reply(ofStore answer: StorageAnswer) -> PeerReply<Answer> {
-        reply(in: HandoffResponse(answer))
+    /// Returns the reply of a store to the ``task``.
+    package static func reply(ofStore result: StorageAnswer) -> PeerReply<Answer> {
+        answer(in: result).map { .answered($0) } ?? .failed
     }
 
     /// Returns the reply in an event, with the ticket of its question; `nil` if the event is not a result.
@@ -57,6 +57,59 @@ extension PeerQuestion {
         default: nil
         }
     }
+}
+
+// MARK: - A store's answer on the wire
+
+extension HandoffResponse {
+    /// Creates the answer to a request from the result of its storage task.
+    public init(_ answer: StorageAnswer) {
+        self =
+            switch answer {
+            case .pulled(let batch): .pulled(batch)
+            case .bulk(let response): .bulk(response)
+            case .missing(let indices): .wanted(indices)
+            case .done: .delivered
+            case .inspected(let report): .inspected(report)
+            case .scanned, .loaded, .hints, .scrubbed, .quarantined, .failed: .failed
+            }
+    }
+}
+
+extension StorageAnswer {
+    /// Creates the result that another node's store has had: the inverse of ``HandoffResponse/init(_:)``.
+    fileprivate init(carriedBy response: HandoffResponse) {
+        self =
+            switch response {
+            case .pulled(let batch): .pulled(batch)
+            case .bulk(let response): .bulk(response)
+            case .wanted(let indices): .missing(indices)
+            case .delivered: .done
+            case .inspected(let report): .inspected(report)
+            case .differentView, .busy, .failed: .failed
+            }
+    }
+}
+
+// MARK: - Digests of offers
+
+/// An owner's answer to an ``OfferDigest``. It borrows the answer to a list, as if that had one entry.
+package enum DigestAnswer: Sendable {
+    /// It has exactly the offered entries on disk.
+    case same
+    case needsList
+
+    init?(_ response: HandoffResponse) {
+        switch StorageAnswer(carriedBy: response) {
+        case StorageAnswer(.same): self = .same
+        case StorageAnswer(.needsList): self = .needsList
+        default: return nil
+        }
+    }
+}
+
+extension StorageAnswer {
+    package init(_ answer: DigestAnswer) { self = .missing(answer == .same ? [] : [0]) }
 }
 
 // MARK: - Reaping
@@ -72,14 +125,19 @@ extension ReapRequest: PeerQuestion {
 
     package func request(under epoch: RingEpoch) -> HandoffRequest { .reap(self, epoch: epoch) }
 
-    package static func answer(in response: HandoffResponse) -> ReapAnswer? {
-        switch response {
+    package static func answer(in result: StorageAnswer) -> ReapAnswer? {
+        switch result {
         case .inspected(.surveyed(let survey)): .surveyed(survey)
-        case .wanted(let indices): .unconfirmed(indices)
-        case .delivered: .dropped
+        case .missing(let indices): .unconfirmed(indices)
+        case .done: .dropped
         default: nil
         }
     }
+}
+
+extension StorageAnswer {
+    /// Returns the result that carries ``ReapAnswer/unconfirmed(_:)``.
+    package static func unconfirmed(_ indices: [Int]) -> StorageAnswer { .missing(indices) }
 }
 
 // MARK: - Repair and revalidation
@@ -89,8 +147,8 @@ extension CopyQuery: PeerQuestion {
 
     package func request(under epoch: RingEpoch) -> HandoffRequest { .inspect(self, epoch: epoch) }
 
-    package static func answer(in response: HandoffResponse) -> CopyReport? {
-        if case .inspected(let report) = response { report } else { nil }
+    package static func answer(in result: StorageAnswer) -> CopyReport? {
+        if case .inspected(let report) = result { report } else { nil }
     }
 }
 
@@ -109,8 +167,8 @@ extension RepairStep: PeerQuestion {
         }
     }
 
-    package static func answer(in response: HandoffResponse) -> RepairAnswer? {
-        response == .delivered ? .merged : CopyQuery.answer(in: response).map { .report($0) }
+    package static func answer(in result: StorageAnswer) -> RepairAnswer? {
+        result == .done ? .merged : CopyQuery.answer(in: result).map { .report($0) }
     }
 }
 
@@ -121,8 +179,8 @@ extension KeyScan: PeerQuestion {
 
     package func request(under epoch: RingEpoch) -> HandoffRequest { .inspect(.keys(self), epoch: epoch) }
 
-    package static func answer(in response: HandoffResponse) -> ScannedKeys? {
-        if case .inspected(.keys(let scanned)) = response { scanned } else { nil }
+    package static func answer(in result: StorageAnswer) -> ScannedKeys? {
+        if case .inspected(.keys(let scanned)) = result { scanned } else { nil }
     }
 
     /// Returns the message that carries a reply to a scan.

@@ -84,7 +84,7 @@ struct HandoffRouter {
         case .transfer(let kind, let ticket):
             guard let response else { return background.notify(.failed(ticket), kind, at: now, into: &effects) }
             // A repair or a revalidation merges these objects next.
-            if case .loaded = CopyQuery.answer(in: response) { endStep(at: now, into: &effects) }
+            if case .loaded = CopyQuery.reply(in: response).answer { endStep(at: now, into: &effects) }
             let event = TransferEvent.answered(ticket, response, byteCount: response.transferredByteCount)
             background.notify(event, kind, at: now, into: &effects)
         case .listing(let requester):

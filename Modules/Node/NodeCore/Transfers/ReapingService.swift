@@ -64,7 +64,7 @@ final class ReapingService {
     ) -> StorageTask? {
         if case .poll(let generation, _) = request {
             guard mayAnswerPoll(under: epoch) else { return nil }
-            // The `GenerationKeeper` queues the step to this generation, so the store answers after it has stored that.
+            // This queues the step to the generation (`enterNextGeneration`), so the survey below already shows it.
             notify(.generationSeen(generation), .generations, at: now, into: &effects)
         }
         return request.task

@@ -28,8 +28,7 @@ extension ReapingTask {
         switch self {
         case .scanTombstones(let partitions, let from, let limit):
             try reader.scanTombstones(partitions, from: from, limit: limit, in: space)
-        // This travels as `HandoffResponse.wanted`, and the leader gets it as `ReapAnswer.unconfirmed`.
-        case .confirm(let entries): .missing(try reader.unconfirmed(entries))
+        case .confirm(let entries): .unconfirmed(try reader.unconfirmed(entries))
         case .scanDoubtful(let generation, let from, let limit):
             try reader.scanDoubtful(under: generation, from: from, limit: limit, in: space)
         case .loadQuarantined(let tokens, let limit): try reader.loadQuarantined(tokens: tokens, limit: limit)

@@ -19,7 +19,7 @@ extension StorageTask {
             case .compare(let offer):
                 return .missing(reader.missing(of: offer.entries, mustBeIntact: true))
             case .compareDigest(let offer):
-                return .missing(reader.has(offer) ? [] : [0])
+                return StorageAnswer(reader.has(offer) ? DigestAnswer.same : .needsList)
             case .scan(let partitions, let from, let limit):
                 let (entries, next) = reader.list(partitions, from: from, limit: limit, configuration.tokenSpace)
                 return .scanned(entries, next: next)
