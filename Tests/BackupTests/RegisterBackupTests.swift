@@ -57,7 +57,8 @@ import VirtualDisk
         func serve(_ request: BackupRequest) throws -> BackupResponse? {
             var (question, answer) = (ByteBuffer(), ByteBuffer())
             request.encode(into: &question)
-            let step = desk.read(for: try BackupRequest(decoding: &question), in: member.store.tokenSpace, at: .zero)
+            let step = desk.performOnDisk(
+                try BackupRequest(decoding: &question), in: member.store.tokenSpace, at: .zero)
             guard case .respond(let response) = step else { return nil }
             response.encode(into: &answer)
             return try BackupResponse(decoding: &answer)

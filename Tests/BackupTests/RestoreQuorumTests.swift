@@ -52,15 +52,18 @@ import Testing
         let request = try #require(batch.requests(in: ring).first { $0.member == formerOwners[0] })
         var bytes = ByteBuffer()
         request.encode(into: &bytes)
-        #expect(try BackupRequest(decoding: &bytes) == request && request.heldCount == 1)
+        #expect(try BackupRequest(decoding: &bytes) == request && request.heldKeys == [entry.key])
 
         let reader = try TestCluster(1).members[0].store.reader
-        func admission(at member: NodeID, heldCount: Int) -> MergeAdmission {
-            reader.admit([entry], heldCount: heldCount, readUnder: nil, at: member, in: ring)
+        func admission(at member: NodeID, heldKeys: Set<ByteBuffer>) -> MergeAdmission {
+            reader.admit([entry], heldKeys: heldKeys, readUnder: nil, at: member, in: ring)
         }
-        #expect(admission(at: formerOwners[0], heldCount: 1) == .merge([entry]))
-        #expect(admission(at: formerOwners[0], heldCount: 0) == .reject(.notOwner))
+        // Released programs compare this sentence.
+        let notOwner = BackupResponse.failed("it does not own all keys that it was sent")
+        #expect(admission(at: formerOwners[0], heldKeys: [entry.key]) == .merge([entry]))
+        #expect(admission(at: formerOwners[0], heldKeys: []) == .reject(notOwner))
         let stranger = try #require(ring.members.map(\.id).first { !(owners + formerOwners).contains($0) })
-        #expect(admission(at: stranger, heldCount: 1) == .reject(.notOwner))
+        #expect(admission(at: stranger, heldKeys: [entry.key]) == .reject(notOwner))
+        #expect(RestoreReply(notOwner) == .notOwner)
     }
 }

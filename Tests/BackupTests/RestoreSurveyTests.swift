@@ -8,12 +8,13 @@ import Testing
 
 @Suite struct RestoreSurveyTests {
     private let entries: [TransferEntry]
+    private let manifest: BackupManifest
     private let other: TestCluster
 
     init() throws {
         let (cluster, directory) = (try TestCluster(), try BackupDirectory())
         for key in ["a", "b", "c"] { try cluster.write(key, "old") }
-        try cluster.backUp(into: directory)
+        manifest = try cluster.backUp(into: directory).0
         (entries, other) = (try directory.entries(), try TestCluster(id: 2))
     }
 
@@ -23,7 +24,7 @@ import Testing
         let responses = try zip(other.members, survey.requests(for: entries, in: ring)).map {
             try $0.serve($1, in: ring)
         }
-        let isAnswered = survey.handle(responses, for: entries, in: ring)
+        let isAnswered = survey.handle(RestoreReplies(of: other.members.map(\.id), responses), for: entries, in: ring)
         try #require(isAnswered)
         return survey
     }
@@ -50,10 +51,33 @@ import Testing
         #expect(try survey().mixesHistories(hasKeys: true))
     }
 
+    @Test func `a merge into another cluster in use is surveyed, and refused unless the operator has chosen it`() throws
+    {
+        func plan(_ contents: RestorePlan.Contents, revives: Bool? = nil) throws -> RestorePlan {
+            try RestorePlan(for: manifest, into: other.description, with: contents, revives: revives)
+        }
+        let plans = try [
+            plan(.nothing), plan(.perhapsTombstones), plan(.keys, revives: true), plan(.keys, revives: false),
+        ]
+        #expect(plans.map(\.needsSurvey) == [false, true, true, false])
+        #expect(try !RestorePlan(for: manifest, into: manifest.cluster, with: .keys, revives: nil).needsSurvey)
+
+        try plan(.perhapsTombstones).check(survey())
+        #expect(throws: RestorePlan.MixedHistories(conflictCount: 0)) { try plan(.keys).check(survey()) }
+        try plan(.keys, revives: true).check(survey())
+    }
+
+    @Test func `a cluster is empty only if every member reports that`() {
+        let others: [(keys: Int, tombstones: Int?)] = [(0, 0), (0, nil), (0, 1), (1, nil)]
+        let contents = others.map { RestorePlan.Contents(of: [(0, 0), $0]) }
+        #expect(contents == [.nothing, .perhapsTombstones, .perhapsTombstones, .keys])
+    }
+
     @Test func `a survey needs a majority of the holders`() {
         var survey = RestoreSurvey()
         let answer = BackupResponse.contexts(entries.map(\.object.context))
-        let isAnswered = survey.handle([answer, .busy, .busy], for: entries, in: other.description.makeRing())
+        let replies = RestoreReplies(of: other.members.map(\.id), [answer, .busy, .busy])
+        let isAnswered = survey.handle(replies, for: entries, in: other.description.makeRing())
         #expect(!isAnswered && survey == RestoreSurvey())
     }
 }

@@ -66,7 +66,7 @@ struct TestMember {
     func serve(_ request: BackupRequest, in ring: HashRing) throws -> BackupResponse {
         switch request.operation {
         case .merge(let entries, let generation):
-            switch store.reader.admit(entries, heldCount: request.heldCount, readUnder: generation, at: id, in: ring) {
+            switch store.reader.admit(entries, heldKeys: request.heldKeys, readUnder: generation, at: id, in: ring) {
             case .reject(let response): return response
             case .merge(let entries):
                 try apply(

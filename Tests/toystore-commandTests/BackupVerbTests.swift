@@ -110,7 +110,14 @@ import Testing
                 }
             }
             let links = try await MemberLinks(through: client, timeout: .seconds(30))
-            var run = RestoreRun(links: links, mode: .merge(readUnder: .first), isSameCluster: isSameCluster)
+            var origin = links.cluster
+            if !isSameCluster {
+                let clusterID = origin.configuration.clusterID + 1
+                origin.configuration = try #require(RingConfiguration(partitions: 4, clusterID: clusterID))
+            }
+            let manifest = BackupManifest(cluster: origin, scope: nil, members: [])
+            let plan = try RestorePlan(for: manifest, into: links.cluster, with: .keys, revives: nil)
+            var run = RestoreRun(plan, links: links)
             var refusal: RestoreMode.Refusal?
             do {
                 try await run.restore([Self.cart])

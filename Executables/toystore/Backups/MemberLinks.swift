@@ -149,6 +149,10 @@ extension CommandFailure {
             self.init(refusal)
             return
         }
+        if let refusal = error as? RestorePlan.MixedHistories {
+            self.init(refusal)
+            return
+        }
         let status: ExitStatus =
             switch error as? BackupFailure {
             case .noBackup, .damagedManifest, .laterFormat, .misread: .no

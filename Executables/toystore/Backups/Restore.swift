@@ -95,31 +95,21 @@ struct Restore: Verb {
             """)
     }
 
-    /// Chooses the mode. Another cluster that is not empty is compared with the backup first.
+    /// Makes the plan, and carries out its survey if it has one.
     private func prepareRun(
         of backup: CheckedBackup, _ reader: BackupReader, through links: MemberLinks, on console: Console
     ) async throws -> RestoreRun {
         let members = try await links.contact.status().members.filter(\.isPresent)
-        let isEmpty = members.allSatisfy { $0.answered && $0.keys == 0 && $0.tombstones == 0 }
-        let mode = try RestoreMode(
-            for: backup.manifest, damaged: backup.damagedMembers, into: links.cluster, isEmpty: isEmpty, revives: revive
-        )
-        let isSameCluster = backup.manifest.isOf(links.cluster)
-        var run = RestoreRun(links: links, mode: mode, isSameCluster: isSameCluster)
-        guard !isSameCluster, !isEmpty, mode != .quarantine else { return run }
-        var reader = reader
-        try await forEachBatch(of: &reader, "comparing", at: nil, on: console) { try await run.compare($0) }
-        guard revive == nil, run.session.survey.mixesHistories(hasKeys: members.contains { $0.keys > 0 }) else {
-            return run
+        let contents = RestorePlan.Contents(of: members.map { ($0.keys, $0.tombstones) })
+        let plan = try RestorePlan(
+            for: backup.manifest, damaged: backup.damagedMembers, into: links.cluster, with: contents, revives: revive)
+        var run = RestoreRun(plan, links: links)
+        if plan.needsSurvey {
+            var reader = reader
+            try await forEachBatch(of: &reader, "comparing", at: nil, on: console) { try await run.compare($0) }
+            try plan.check(run.session.survey)
         }
-        let count = run.session.survey.conflictCount
-        let effect = count == 0 ? "" : " \(Quantity.keys(count)) of the backup would get siblings there, or come back."
-        throw CommandFailure(
-            .usage,
-            """
-            this is not the cluster of the backup, and it has data of its own, so nothing was restored.\(effect) Check \
-            --node. Pass --revive to merge the backup into it, or --no-revive to quarantine what it does not know.
-            """)
+        return run
     }
 
     private func forEachBatch(
@@ -162,5 +152,17 @@ extension CommandFailure {
                 """
             }
         self.init(.usage, message)
+    }
+
+    /// Creates the failure of a restore that its survey has stopped.
+    init(_ refusal: RestorePlan.MixedHistories) {
+        let count = refusal.conflictCount
+        let effect = count == 0 ? "" : " \(Quantity.keys(count)) of the backup would get siblings there, or come back."
+        self.init(
+            .usage,
+            """
+            this is not the cluster of the backup, and it has data of its own, so nothing was restored.\(effect) Check \
+            --node. Pass --revive to merge the backup into it, or --no-revive to quarantine what it does not know.
+            """)
     }
 }

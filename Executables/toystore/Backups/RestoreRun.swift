@@ -8,9 +8,9 @@ struct RestoreRun {
     private let began = ContinuousClock.now
     private(set) var session: RestoreSession
 
-    init(links: MemberLinks, mode: RestoreMode, isSameCluster: Bool) {
+    init(_ plan: RestorePlan, links: MemberLinks) {
         self.links = links
-        session = RestoreSession(into: links.cluster, mode: mode, isSameCluster: isSameCluster, timeout: links.timeout)
+        session = RestoreSession(plan, into: links.cluster, timeout: links.timeout)
     }
 
     /// Adds keys to the session's survey. Writes nothing.
@@ -34,15 +34,14 @@ struct RestoreRun {
                 try await Task.sleep(for: pause)
                 step = session.handle(try await links.describe())
             case .done: return
-            case .lackQuorum(let failing): throw failure(failing)
+            case .lackQuorum(let failing, let isMoving): throw failure(failing, isMoving: isMoving)
             case .refuse(let refusal): throw refusal
             }
         }
     }
 
-    private func failure(_ failing: [NodeID: String]) -> CommandFailure {
+    private func failure(_ failing: [NodeID: String], isMoving: Bool) -> CommandFailure {
         let causes = failing.map { "\n  \(session.cluster.name(of: $0)): \($1)" }.sorted().joined()
-        let isMoving = failing.values.contains(BackupResponse.notOwner.problem)
         let advice = isMoving ? "Run toystore wait until the partitions have moved" : "See toystore status"
         return CommandFailure(
             .cannotServe,

@@ -40,9 +40,8 @@ public struct BackupRequest: Equatable, Sendable {
     public var member: NodeID
     /// What the member is to do.
     public var operation: Operation
-    /// The number of entries at the end of a merge that the member is sent as a former owner which still holds them. It
-    /// has to own the others, so that the sender does not count it as an owner by mistake.
-    package var heldCount = 0
+    /// The ``heldKeys`` on the wire: their entries are the last ones of the merge, and this is their number.
+    private var heldCount = 0
     /// Whether the sender can read objects with a register. A member that has some takes a snapshot only then, because
     /// an earlier release would label its files as a backup that earlier releases can restore.
     package var readsRegisters = false
@@ -51,6 +50,21 @@ public struct BackupRequest: Equatable, Sendable {
     public init(_ operation: Operation, to member: NodeID) {
         self.member = member
         self.operation = operation
+    }
+
+    /// Creates the merge of entries that a member owns, and of those that it only holds, as a former owner.
+    init(
+        merging owned: [TransferEntry], held: [TransferEntry], readUnder generation: ReapGeneration?, to member: NodeID
+    ) {
+        self.init(.merge(owned + held, readUnder: generation), to: member)
+        heldCount = held.count
+    }
+
+    /// The keys of a merge that the member only has to hold. It has to own the others, so that the sender does not
+    /// count it as an owner by mistake.
+    var heldKeys: Set<ByteBuffer> {
+        guard case .merge(let entries, _) = operation else { return [] }
+        return Set(entries.suffix(heldCount).map(\.key))
     }
 }
 

@@ -23,9 +23,6 @@ public enum BackupResponse: Equatable, Sendable {
     /// The request failed. The reason is a sentence in which the member is "it".
     case failed(String)
 
-    /// The response of a member whose ring differs from that of the sender.
-    package static let notOwner = BackupResponse.failed("it does not own all keys that it was sent")
-
     /// Why the response is not the expected one, as a sentence about the member.
     package var problem: String {
         switch self {

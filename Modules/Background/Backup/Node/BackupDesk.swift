@@ -7,8 +7,8 @@ import Storage
 /// Decides how a member serves the requests of backups and restores. Its driver only chooses the threads.
 ///
 /// ```
-///   begin ──► read ──► admit ──► store ──► respond
-///     └────────┴─────────┴────────────────────▲
+///   begin ──► performOnDisk ──► admit ──► store ──► respond
+///     └─────────────┴─────────────┴────────────────────▲
 /// ```
 /// The driver lets one request write at a time, because each is checked against what the earlier ones have stored.
 package struct BackupDesk: Sendable {
@@ -16,8 +16,8 @@ package struct BackupDesk: Sendable {
     package enum Step: Sendable {
         /// Send the response.
         case respond(BackupResponse)
-        /// Call ``read(for:in:at:)`` on a thread that may wait for the disk.
-        case read(BackupRequest, in: TokenSpace)
+        /// Call ``performOnDisk(_:in:at:)`` on a thread that may wait for the disk.
+        case performOnDisk(BackupRequest, in: TokenSpace)
         /// Call ``admit(_:by:)`` where rings are adopted, and carry out its step at once. The merge is then queued
         /// before any transfer that a later ring causes.
         case admit(Merge)
@@ -30,7 +30,7 @@ package struct BackupDesk: Sendable {
         fileprivate let member: NodeID
         fileprivate let generation: ReapGeneration?
         fileprivate let entries: [TransferEntry]
-        fileprivate let heldCount: Int
+        fileprivate let heldKeys: Set<ByteBuffer>
         fileprivate let response: BackupResponse
     }
 
@@ -58,11 +58,11 @@ package struct BackupDesk: Sendable {
     ) -> Step {
         guard request.operation != .describe else { return .respond(.cluster(describe())) }
         guard request.member == member else { return .respond(.failed("another node answers at its address")) }
-        return .read(request, in: tokenSpace)
+        return .performOnDisk(request, in: tokenSpace)
     }
 
-    /// Carries out ``Step/read(_:in:)``.
-    package func read(for request: BackupRequest, in tokenSpace: TokenSpace, at now: Instant) -> Step {
+    /// Carries out ``Step/performOnDisk(_:in:)``: works on a snapshot, reads contexts, or checks the limits of entries.
+    package func performOnDisk(_ request: BackupRequest, in tokenSpace: TokenSpace, at now: Instant) -> Step {
         switch request.operation {
         case .describe:
             preconditionFailure("a description does not read the disk")
@@ -77,11 +77,9 @@ package struct BackupDesk: Sendable {
             return .respond(reader.contexts(of: keys, in: tokenSpace))
         case .merge(let entries, let generation):
             let (kept, response) = limits.screen(entries, for: .objects, of: reader, in: tokenSpace)
-            let heldKeys = Set(entries.suffix(request.heldCount).map(\.key))
-            let heldCount = kept.count { heldKeys.contains($0.key) }
             return .admit(
                 Merge(
-                    member: request.member, generation: generation, entries: kept, heldCount: heldCount,
+                    member: request.member, generation: generation, entries: kept, heldKeys: request.heldKeys,
                     response: response))
         case .quarantine(let entries):
             let (kept, response) = limits.screen(entries, for: .quarantine, of: reader, in: tokenSpace)
@@ -92,7 +90,7 @@ package struct BackupDesk: Sendable {
     /// Carries out ``Step/admit(_:)`` with the member's current ring.
     package func admit(_ merge: Merge, by ring: HashRing) -> Step {
         let admission = reader.admit(
-            merge.entries, heldCount: merge.heldCount, readUnder: merge.generation, at: merge.member, in: ring)
+            merge.entries, heldKeys: merge.heldKeys, readUnder: merge.generation, at: merge.member, in: ring)
         switch admission {
         case .merge(let entries): return .store(.merge(entries), then: merge.response)
         case .reject(let response): return .respond(response)

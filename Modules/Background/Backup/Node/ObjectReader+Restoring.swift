@@ -23,12 +23,12 @@ extension ObjectReader {
     public func admit(
         _ entries: [TransferEntry], readUnder generation: ReapGeneration?, at member: NodeID, in ring: HashRing
     ) -> MergeAdmission {
-        admit(entries, heldCount: entries.count, readUnder: generation, at: member, in: ring)
+        admit(entries, heldKeys: Set(entries.map(\.key)), readUnder: generation, at: member, in: ring)
     }
 
-    /// Decides the same for a merge whose last `heldCount` entries the member need not own, if it holds them.
-    package func admit(
-        _ entries: [TransferEntry], heldCount: Int, readUnder generation: ReapGeneration?, at member: NodeID,
+    /// Decides the same for a merge in which the member has to own all keys but the `heldKeys`.
+    func admit(
+        _ entries: [TransferEntry], heldKeys: Set<ByteBuffer>, readUnder generation: ReapGeneration?, at member: NodeID,
         in ring: HashRing
     ) -> MergeAdmission {
         let own = self.generation
@@ -37,11 +37,11 @@ extension ObjectReader {
         guard stamp.overlaps(own) || stamp > own else { return .reject(.tooOld) }
         guard stamp.overlaps(own), !isSuspended else { return .reject(Self.outOfService) }
         guard let index = ring.index(of: member),
-            entries.enumerated().allSatisfy({ place, entry in
+            entries.allSatisfy({ entry in
                 let replicas = ring.replicas(of: ring.partition(of: ring.tokenSpace.token(of: entry.key)))
-                return replicas.isOwner(index) || place >= entries.count - heldCount && replicas.isHolder(index)
+                return replicas.isOwner(index) || replicas.isHolder(index) && heldKeys.contains(entry.key)
             })
-        else { return .reject(.notOwner) }
+        else { return .reject(.failed(RestoreReply.notOwnerReason)) }
         return .merge(entries.map { TransferEntry(key: $0.key, object: $0.object.visible, generation: stamp) })
     }
 

@@ -49,6 +49,16 @@ public struct RestoreBatch: Sendable {
         case quarantining
     }
 
+    /// What the replies to a step mean.
+    enum Outcome {
+        /// The step is complete.
+        case advanced
+        /// Too few members have succeeded, so the step has to be repeated.
+        case lacksQuorum
+        /// The cluster may have reaped tombstones for these keys, so they cannot be merged.
+        case tooOld
+    }
+
     private let keeper: NodeID
     private let time: UInt64
     /// The entries that the next step is about.
@@ -56,7 +66,7 @@ public struct RestoreBatch: Sendable {
     /// Whether ``entries`` has only those that the holders do not know.
     private var isFiltered = false
     /// The mode, which changes to ``RestoreMode/quarantine`` if the backup has become too old.
-    public private(set) var mode: RestoreMode
+    public internal(set) var mode: RestoreMode
     /// What has happened so far.
     public private(set) var tally = Tally()
 
@@ -85,14 +95,12 @@ public struct RestoreBatch: Sendable {
     /// Returns the requests of the next step, which can be sent at the same time.
     public func requests(in ring: HashRing) -> [BackupRequest] {
         step(in: ring).shares.map { share in
-            let entries = share.indices.map { self.entries[$0] }
-            switch phase {
+            let (voted, held) = (share.voted.map { entries[$0] }, share.held.map { entries[$0] })
+            return switch phase {
             case .merging(let generation):
-                var request = BackupRequest(.merge(entries, readUnder: generation), to: share.member)
-                request.heldCount = share.held.count
-                return request
-            case .askingHolders: return BackupRequest(.contexts(entries.map(\.key)), to: share.member)
-            case .quarantining: return BackupRequest(.quarantine(entries), to: share.member)
+                BackupRequest(merging: voted, held: held, readUnder: generation, to: share.member)
+            case .askingHolders: BackupRequest(.contexts(voted.map(\.key)), to: share.member)
+            case .quarantining: BackupRequest(.quarantine(voted), to: share.member)
             }
         }
     }
@@ -100,17 +108,21 @@ public struct RestoreBatch: Sendable {
     /// Handles the responses to the ``requests(in:)`` for the same ring, in their order. Returns `false` if too few
     /// have succeeded, so that the step has to be repeated.
     public mutating func handle(_ responses: [BackupResponse], in ring: HashRing) -> Bool {
-        if mode != .quarantine, responses.contains(.tooOld) {
-            mode = .quarantine
-            return true
-        }
+        let outcome = advance(with: RestoreReplies(of: step(in: ring).shares.map(\.member), responses), in: ring)
+        if outcome == .tooOld { mode = .quarantine }
+        return outcome != .lacksQuorum
+    }
+
+    /// Handles the replies to the ``requests(in:)`` for the same ring.
+    mutating func advance(with replies: RestoreReplies, in ring: HashRing) -> Outcome {
+        if case .merging = phase, replies.values.contains(.tooOld) { return .tooOld }
         let step = step(in: ring)
         if case .askingHolders = phase {
-            guard let contexts = step.contexts(in: responses) else { return false }
+            guard let contexts = step.contexts(in: replies) else { return .lacksQuorum }
             keepUnknown(to: contexts)
-            return true
+            return .advanced
         }
-        guard let stored = step.storingMembers(in: responses) else { return false }
+        guard let stored = step.storingMembers(in: replies) else { return .lacksQuorum }
         for (index, entry) in entries.enumerated() {
             guard !stored[index].isEmpty else {
                 tally.tooLarge.append(entry.copiedKey)
@@ -129,7 +141,7 @@ public struct RestoreBatch: Sendable {
             }
         }
         entries = []
-        return true
+        return .advanced
     }
 
     private mutating func keepUnknown(to contexts: [CausalContext]) {

@@ -1,6 +1,4 @@
 public import Causality
-import PlantedBugs
-import Ring
 public import StateMachines
 
 /// What a restore does with the values that the cluster does not know.
@@ -35,22 +33,7 @@ public enum RestoreMode: Equatable, Sendable {
         for backup: BackupManifest, damaged: Set<NodeID> = [], into cluster: ClusterDescription, isEmpty: Bool = false,
         revives: Bool?
     ) throws(Refusal) {
-        switch (backup.isOf(cluster), revives) {
-        case (_, false?): self = .quarantine
-        case (true, true?): throw .sameCluster
-        case (true, nil):
-            // A damaged log may have lost the record that hid a value which was reaped long ago.
-            let readsDamagedLog =
-                backup.members.contains { !$0.isSound || damaged.contains($0.id) }
-                && !backup.coverage(damaged: damaged).missing.isEmpty
-            let isCurrent = backup.generation.overlaps(cluster.generation) && !readsDamagedLog
-            self = isCurrent ? .merge(readUnder: backup.generation) : .quarantine
-            if PlantedBug.oldBackupIsMerged.isPlanted { self = .merge(readUnder: backup.generation) }
-        case (false, true?): self = .merge(readUnder: nil)
-        case (false, nil):
-            guard cluster.generation == .first else { throw .undecided }
-            // The tombstones of a cluster in use may be for keys of an earlier restore, and be reaped during this one.
-            self = .merge(readUnder: isEmpty ? nil : .first)
-        }
+        let contents: RestorePlan.Contents = isEmpty ? .nothing : .keys
+        self = try RestorePlan(for: backup, damaged: damaged, into: cluster, with: contents, revives: revives).mode
     }
 }

@@ -37,7 +37,7 @@ struct RestoreRecipients {
 
     /// The quorum of each entry.
     let quorums: [Quorum]
-    /// The share of each member, in the order of the requests and the responses.
+    /// The share of each member, in the order of the requests.
     let shares: [Share]
 
     init(merging entries: [TransferEntry], in ring: HashRing) {
@@ -71,11 +71,13 @@ struct RestoreRecipients {
     }
 
     /// Returns the writes of each entry's key that the members know, or `nil` if too few have answered.
-    func contexts(in responses: [BackupResponse]) -> [CausalContext]? {
+    func contexts(in replies: RestoreReplies) -> [CausalContext]? {
         var known = [CausalContext](repeating: CausalContext(), count: quorums.count)
         var answered = [[NodeID]](repeating: [], count: quorums.count)
-        for (share, response) in zip(shares, responses) {
-            guard case .contexts(let contexts) = response, contexts.count == share.indices.count else { continue }
+        for share in shares {
+            guard case .contexts(let contexts) = replies[share.member], contexts.count == share.indices.count else {
+                continue
+            }
             for (index, context) in zip(share.indices, contexts) {
                 known[index].merge(context)
                 answered[index].append(share.member)
@@ -85,16 +87,12 @@ struct RestoreRecipients {
     }
 
     /// Returns the members that have stored each entry, or `nil` if too few have either stored it or rejected its size.
-    func storingMembers(in responses: [BackupResponse]) -> [[NodeID]]? {
+    func storingMembers(in replies: RestoreReplies) -> [[NodeID]]? {
         var answered = [[NodeID]](repeating: [], count: quorums.count)
         var stored = answered
-        for (share, response) in zip(shares, responses) {
-            var rejected: Set<Int> = []
-            switch response {
-            case .done: break
-            case .overLimit(let places): rejected = Set(places)
-            default: continue
-            }
+        for share in shares {
+            guard case .stored(except: let places) = replies[share.member] else { continue }
+            let rejected = Set(places)
             for (place, index) in share.indices.enumerated() {
                 answered[index].append(share.member)
                 if !rejected.contains(place) { stored[index].append(share.member) }

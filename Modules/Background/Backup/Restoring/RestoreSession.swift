@@ -2,7 +2,7 @@ import ReplicaHandoff
 import Ring
 import StateMachines
 
-/// Decides the course of one restore: it leads each batch of the backup through a ``RestoreSurvey`` or a
+/// Carries out a ``RestorePlan``: it leads each batch of the backup through a ``RestoreSurvey`` or a
 /// ``RestoreBatch``, and repeats a step while too few members answer.
 ///
 /// ```
@@ -20,7 +20,8 @@ package struct RestoreSession: Sendable {
         /// Begin the next batch.
         case done
         /// End the restore, because some keys lack a quorum. Each member that has failed has a sentence about it.
-        case lackQuorum([NodeID: String])
+        /// `isMoving` tells whether one of them has another ring.
+        case lackQuorum([NodeID: String], isMoving: Bool)
         /// End the restore, because another cluster than that of the backup has reaped meanwhile.
         case refuse(RestoreMode.Refusal)
     }
@@ -30,23 +31,28 @@ package struct RestoreSession: Sendable {
         case restoring(RestoreBatch)
     }
 
+    /// Whether the current batch has had to repeat a step.
+    private enum Attempt: Equatable {
+        case first
+        case repeating(until: Instant)
+    }
+
     /// The first retry is immediate. Later ones give the members time to return or to learn the ring.
     private static let retryPause = Duration.milliseconds(500)
 
     /// The member whose quarantine is used.
     package let keeper: NodeID
-    private let isSameCluster: Bool
+    private let plan: RestorePlan
     private let timeout: Duration
     private var mode: RestoreMode
     private var ring: HashRing
     private var work = Work.comparing([])
-    /// The recipients of the current step, of which those that are `failing` were not asked.
-    private var recipients: [NodeID] = []
-    /// The members whose last request has failed, and why. They are asked again only if a step needs them, because each
-    /// attempt may take the whole timeout.
-    private var failing: [NodeID: String] = [:]
-    /// When the retries of the current batch end; `nil` before the first.
-    private var deadline: Instant?
+    private var attempt = Attempt.first
+    /// The members that the current step has asked, in the order of the requests.
+    private var asked: [NodeID] = []
+    /// The members whose last request has failed, with their replies. They are asked again only if a step needs them,
+    /// because each attempt may take the whole timeout.
+    private var failing = RestoreReplies()
     /// The latest description of the cluster.
     package private(set) var cluster: ClusterDescription
     /// What has happened to the keys so far.
@@ -55,10 +61,10 @@ package struct RestoreSession: Sendable {
     package private(set) var survey = RestoreSurvey()
 
     /// Creates a restore that repeats the steps of a batch for at most `timeout`.
-    package init(into cluster: ClusterDescription, mode: RestoreMode, isSameCluster: Bool, timeout: Duration) {
+    package init(_ plan: RestorePlan, into cluster: ClusterDescription, timeout: Duration) {
         self.cluster = cluster
-        self.mode = mode
-        self.isSameCluster = isSameCluster
+        self.plan = plan
+        mode = plan.mode
         self.timeout = timeout
         keeper = cluster.reporter
         ring = cluster.makeRing()
@@ -66,13 +72,13 @@ package struct RestoreSession: Sendable {
 
     /// Begins to add keys to the ``survey``, which writes nothing.
     package mutating func compare(_ entries: [TransferEntry]) -> Step {
-        (work, deadline) = (.comparing(entries), nil)
+        (work, attempt) = (.comparing(entries), .first)
         return nextStep()
     }
 
     /// Begins to restore keys.
     package mutating func restore(_ entries: [TransferEntry]) -> Step {
-        (work, deadline) = (.restoring(RestoreBatch(entries, mode: mode, keeper: keeper, time: cluster.time)), nil)
+        (work, attempt) = (.restoring(RestoreBatch(entries, mode: mode, keeper: keeper, time: cluster.time)), .first)
         return nextStep()
     }
 
@@ -83,28 +89,22 @@ package struct RestoreSession: Sendable {
     }
 
     /// Handles the responses to ``Step/ask(_:)``.
-    package mutating func handle(_ answers: [BackupResponse], at now: Instant) -> Step {
-        var answers = answers.makeIterator()
-        var responses: [BackupResponse] = []
-        for member in recipients {
-            let answer = failing[member] == nil ? answers.next() : nil
-            switch answer {
-            case .failed, .busy: failing[member] = answer?.problem
-            default: break
-            }
-            responses.append(answer ?? .busy)
-        }
+    package mutating func handle(_ responses: [BackupResponse], at now: Instant) -> Step {
+        let replies = RestoreReplies(of: asked, responses)
+        failing.merge(replies.filter { $0.value.problem != nil }) { _, latest in latest }
         switch work {
         case .comparing(let entries):
-            return survey.handle(responses, for: entries, in: ring) ? .done : retry(at: now)
+            return survey.handle(replies, for: entries, in: ring) ? .done : retry(at: now)
         case .restoring(var batch):
             // If the ring has changed, a quorum of the former one would leave out the new owners.
-            let isFirstAttempt = deadline == nil
-            let isOutdated = isFirstAttempt && responses.contains(.notOwner)
-            guard !isOutdated, batch.handle(responses, in: ring) else { return retry(at: now) }
-            // A batch changes its mode if the owners reject its generation.
-            let hasClusterReaped = batch.mode != mode
-            guard isSameCluster || !hasClusterReaped else { return .refuse(.undecided) }
+            if attempt == .first, replies.values.contains(.notOwner) { return retry(at: now) }
+            switch batch.advance(with: replies, in: ring) {
+            case .advanced: break
+            case .lacksQuorum: return retry(at: now)
+            case .tooOld:
+                guard let next = plan.modeAfterReaping else { return .refuse(.undecided) }
+                (mode, batch.mode) = (next, next)
+            }
             work = .restoring(batch)
             return nextStep()
         }
@@ -116,21 +116,25 @@ package struct RestoreSession: Sendable {
         case .comparing(let entries):
             requests = survey.requests(for: entries, in: ring)
         case .restoring(let batch) where batch.isDone:
-            mode = batch.mode
             tally.add(batch.tally)
             return .done
         case .restoring(let batch):
             requests = batch.requests(in: ring)
         }
-        recipients = requests.map(\.member)
-        return .ask(requests.filter { failing[$0.member] == nil })
+        let sent = requests.filter { failing[$0.member] == nil }
+        asked = sent.map(\.member)
+        return .ask(sent)
     }
 
     private mutating func retry(at now: Instant) -> Step {
-        guard let deadline else {
-            deadline = now.advanced(by: timeout)
+        switch attempt {
+        case .first:
+            attempt = .repeating(until: now.advanced(by: timeout))
             return .describe(after: .zero)
+        case .repeating(let end) where now < end:
+            return .describe(after: Self.retryPause)
+        case .repeating:
+            return .lackQuorum(failing.compactMapValues(\.problem), isMoving: failing.values.contains(.notOwner))
         }
-        return now < deadline ? .describe(after: Self.retryPause) : .lackQuorum(failing)
     }
 }

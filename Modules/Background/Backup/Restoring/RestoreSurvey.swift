@@ -1,6 +1,6 @@
 import Causality
-package import ReplicaHandoff
-package import Ring
+import ReplicaHandoff
+import Ring
 import StateMachines
 
 /// Compares a backup with another cluster that is not empty, before anything is written.
@@ -15,20 +15,19 @@ package struct RestoreSurvey: Equatable, Sendable {
     package private(set) var conflictCount = 0
 
     /// Creates the survey of no keys.
-    package init() {}
+    init() {}
 
     /// Returns the requests for some keys of the backup, which can be sent at the same time.
-    package func requests(for entries: [TransferEntry], in ring: HashRing) -> [BackupRequest] {
+    func requests(for entries: [TransferEntry], in ring: HashRing) -> [BackupRequest] {
         RestoreRecipients(comparing: entries, in: ring).shares.map { share in
             BackupRequest(.contexts(share.indices.map { entries[$0].key }), to: share.member)
         }
     }
 
-    /// Counts the keys by the responses to their ``requests(for:in:)``. Returns `false` if too few have succeeded, so
+    /// Counts the keys by the replies to their ``requests(for:in:)``. Returns `false` if too few have succeeded, so
     /// that the requests have to be repeated.
-    package mutating func handle(_ responses: [BackupResponse], for entries: [TransferEntry], in ring: HashRing) -> Bool
-    {
-        guard let contexts = RestoreRecipients(comparing: entries, in: ring).contexts(in: responses) else {
+    mutating func handle(_ replies: RestoreReplies, for entries: [TransferEntry], in ring: HashRing) -> Bool {
+        guard let contexts = RestoreRecipients(comparing: entries, in: ring).contexts(in: replies) else {
             return false
         }
         for (entry, known) in zip(entries, contexts) where !known.isEmpty {
@@ -43,7 +42,7 @@ package struct RestoreSurvey: Equatable, Sendable {
 
     /// Returns whether a merge would mix two histories, once all keys are counted. `hasKeys` tells whether the cluster
     /// has more than tombstones.
-    package func mixesHistories(hasKeys: Bool) -> Bool {
+    func mixesHistories(hasKeys: Bool) -> Bool {
         conflictCount > 0 || hasKeys && relatedCount == 0
     }
 }

@@ -86,10 +86,10 @@ final class BackupService: Sendable {
         switch step {
         case .respond(let response):
             completion(response)
-        case .read(let request, let tokenSpace):
+        case .performOnDisk(let request, let tokenSpace):
             control.storage.runOnTaskThread { [self] isOpen in
                 guard isOpen else { return completion(Self.stopping) }
-                carryOut(desk.read(for: request, in: tokenSpace, at: Clock.now()), completion)
+                carryOut(desk.performOnDisk(request, in: tokenSpace, at: Clock.now()), completion)
             }
         case .admit(let merge):
             control.eventLoop.execute { [self] in

@@ -17,6 +17,8 @@ import VirtualDisk
 ///   write, delete ─► one member fails ─► write, delete ─► back up ─┬─► delete, perhaps reap ─► restore ─► read
 ///                                                                  └─► restore into a growing cluster ─► read
 /// ```
+/// Some drills then offer the backup to a cluster with keys of its own, which has to refuse it.
+///
 /// Each key is written once and deleted at most once, so its state follows from the acknowledgements.
 final class BackupDrill {
     private enum KeyState {
@@ -44,6 +46,7 @@ final class BackupDrill {
             try fill()
             let (manifest, entries) = try backUp()
             try draw(below: 2) == 0 ? restoreInPlace(entries, of: manifest) : restoreElsewhere(entries, of: manifest)
+            if draw(below: 4) == 0 { try restoreIntoClusterInUse(entries, of: manifest) }
             return nil
         } catch {
             var violation = error as? Violation ?? Violation(.backupsKeepWrites, "a command fails: \(error)")
@@ -171,7 +174,7 @@ final class BackupDrill {
         try startAll()
         delete(8)
         cluster.run(for: draw(below: 2) == 0 ? 60_000 : Int64(draw(below: 2000))) { !cluster.hasTombstones }
-        _ = try insist { try $0.restore(entries, of: manifest, isEmpty: false) ? true : nil }
+        _ = try insist { try $0.restore(entries, of: manifest, into: .keys) ? true : nil }
         try comeToRest()
         for key in keys.indices where keys[key] == .deleted {
             guard try !hasValue(Self.name(of: key)) else {
@@ -180,11 +183,27 @@ final class BackupDrill {
         }
     }
 
-    private func restoreElsewhere(_ entries: [TransferEntry], of manifest: BackupManifest) throws {
+    private func startAnotherCluster(id: UInt64) throws(Violation) {
         let tracer = world.trace.printer
-        cluster = Self.makeCluster(id: 2, using: &generator)
+        cluster = Self.makeCluster(id: id, using: &generator)
         world.trace.printer = tracer
         try cluster.start(nodes: 3)
+    }
+
+    private func restoreIntoClusterInUse(_ entries: [TransferEntry], of manifest: BackupManifest) throws {
+        try startAnotherCluster(id: 3)
+        keys = []
+        add(2)
+        do {
+            _ = try BackupTerminal(at: cluster) {}.restore(entries, of: manifest, into: .keys)
+        } catch is RestorePlan.MixedHistories {
+            return
+        }
+        throw Violation(.restoresReviveNothing, "a cluster with keys of its own does not refuse the backup of another")
+    }
+
+    private func restoreElsewhere(_ entries: [TransferEntry], of manifest: BackupManifest) throws {
+        try startAnotherCluster(id: 2)
         // With a slow disk, a new member owns partitions long before it holds them. Without pulls, it never does.
         let isPulling = draw(below: 2) == 0
         if !isPulling { cluster.holds.add([.pull]) }
@@ -194,7 +213,7 @@ final class BackupDrill {
         }
         cluster.run(for: 1000)
         let terminal = BackupTerminal(at: cluster) { [cluster] in cluster.run(for: 2, step: 2) }
-        guard try (0..<3).contains(where: { _ in try terminal.restore(entries, of: manifest, isEmpty: true) }) else {
+        guard try (0..<3).contains(where: { _ in try terminal.restore(entries, of: manifest, into: .nothing) }) else {
             throw Violation(.backupsKeepWrites, "a restore fails in a cluster without faults")
         }
         for entry in entries where !entry.object.isDeleted(at: 0) {

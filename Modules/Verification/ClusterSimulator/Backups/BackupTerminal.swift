@@ -9,7 +9,8 @@ import Storage
 import WireFormat
 
 /// The commands `backup` and `restore` at a scripted cluster: the second driver of ``BackupSession``,
-/// ``RestoreSession`` and ``BackupDesk``. Between any two of their steps, its owner lets things happen in the cluster.
+/// ``RestorePlan``, ``RestoreSession`` and ``BackupDesk``. Between any two of their steps, its owner lets things happen
+/// in the cluster.
 final class BackupTerminal {
     private let cluster: ScriptedCluster
     private let meanwhile: () throws(Violation) -> Void
@@ -47,29 +48,36 @@ final class BackupTerminal {
         }
     }
 
-    /// Restores a backup in small batches. Returns whether the command succeeds.
-    func restore(_ entries: [TransferEntry], of manifest: BackupManifest, isEmpty: Bool) throws -> Bool {
+    /// Restores a backup in small batches. Returns whether the command succeeds, and throws if its plan refuses.
+    func restore(
+        _ entries: [TransferEntry], of manifest: BackupManifest, into contents: RestorePlan.Contents
+    ) throws -> Bool {
         guard let description = try describe() else { return false }
-        var session = RestoreSession(
-            into: description,
-            mode: try RestoreMode(for: manifest, into: description, isEmpty: isEmpty, revives: nil),
-            isSameCluster: manifest.isOf(description), timeout: .seconds(5))
-        for start in stride(from: 0, to: entries.count, by: 8) {
-            var step = session.restore(Array(entries[start...].prefix(8)))
-            while step != .done {
-                switch step {
-                case .ask(let requests):
-                    step = session.handle(try requests.map(ask), at: world.instant)
-                case .describe(let pause):
-                    cluster.run(for: Int64(pause / .milliseconds(1)))
-                    guard let description = try describe() else { return false }
-                    step = session.handle(description)
-                case .done, .lackQuorum, .refuse:
-                    return false
-                }
+        let plan = try RestorePlan(for: manifest, into: description, with: contents, revives: nil)
+        var session = RestoreSession(plan, into: description, timeout: .seconds(5))
+        let batches = stride(from: 0, to: entries.count, by: 8).map { Array(entries[$0...].prefix(8)) }
+        if plan.needsSurvey {
+            guard try batches.allSatisfy({ try carryOut(session.compare($0), of: &session) }) else { return false }
+            try plan.check(session.survey)
+        }
+        return try batches.allSatisfy { try carryOut(session.restore($0), of: &session) }
+    }
+
+    /// Carries out the steps of one batch. Returns whether they succeed.
+    private func carryOut(_ first: RestoreSession.Step, of session: inout RestoreSession) throws -> Bool {
+        var step = first
+        while true {
+            switch step {
+            case .ask(let requests):
+                step = session.handle(try requests.map(ask), at: world.instant)
+            case .describe(let pause):
+                cluster.run(for: Int64(pause / .milliseconds(1)))
+                guard let description = try describe() else { return false }
+                step = session.handle(description)
+            case .done: return true
+            case .lackQuorum, .refuse: return false
             }
         }
-        return true
     }
 
     private func describe() throws(Violation) -> ClusterDescription? {
@@ -96,7 +104,8 @@ final class BackupTerminal {
             guard host.node === node else { return unreachable }
             switch step {
             case .respond(let response): return response
-            case .read(let request, let space): step = desk.read(for: request, in: space, at: world.instant)
+            case .performOnDisk(let request, let space):
+                step = desk.performOnDisk(request, in: space, at: world.instant)
             case .admit(let merge): step = desk.admit(merge, by: node.view.ring)
             case .store(let task, let response): return store(task, at: node) ? response : BackupDesk.unwritten
             }

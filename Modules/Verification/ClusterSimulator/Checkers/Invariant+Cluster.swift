@@ -108,7 +108,8 @@ extension Invariant {
         "backupsKeepWrites",
         "a backup has each write and delete that was acknowledged before it, and its values can be read once restored")
     package static let restoresReviveNothing = Invariant(
-        "restoresReviveNothing", "a restore into the cluster of the backup brings no deleted key back")
+        "restoresReviveNothing",
+        "a restore brings no deleted key back into its own cluster, and another one with keys of its own refuses it")
     package static let votesAreUnique = Invariant(
         "votesAreUnique", "no place in the order of a key's votes has two writes, and no dot in a vote has two values")
     package static let ballotsOutliveReaping = Invariant(

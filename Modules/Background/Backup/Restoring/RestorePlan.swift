@@ -1,0 +1,83 @@
+import Causality
+import PlantedBugs
+import Ring
+package import StateMachines
+
+/// Decides what a restore does in a cluster: its mode, whether it compares first, and when it refuses or stops.
+///
+/// ```
+///   init ──┬───────────────────────────────────────────────► restore each batch, in the mode
+///          └─ needsSurvey ──► compare each batch ──► check ──┘
+/// ```
+package struct RestorePlan: Sendable {
+    /// What the cluster has before the restore.
+    package enum Contents: Sendable {
+        /// Every member has reported neither keys nor tombstones.
+        case nothing
+        /// Tombstones, or a member has not reported its numbers.
+        case perhapsTombstones
+        case keys
+
+        /// Sums up the numbers of the members. `tombstones` is `nil` if a member has not reported it.
+        package init(of members: [(keys: Int, tombstones: Int?)]) {
+            if members.contains(where: { $0.keys > 0 }) {
+                self = .keys
+            } else {
+                self = members.allSatisfy { $0.tombstones == 0 } ? .nothing : .perhapsTombstones
+            }
+        }
+    }
+
+    /// The refusal to merge a backup into a cluster that has a history of its own.
+    package struct MixedHistories: Error, Equatable {
+        /// See ``RestoreSurvey/conflictCount``.
+        package let conflictCount: Int
+    }
+
+    /// The mode with which the restore begins.
+    let mode: RestoreMode
+    private let isSameCluster: Bool
+    private let contents: Contents
+    private let revives: Bool?
+
+    /// Creates the plan for a backup, of which the files of some members may be `damaged`. `revives` is the operator's
+    /// choice, if there is one.
+    package init(
+        for backup: BackupManifest, damaged: Set<NodeID> = [], into cluster: ClusterDescription,
+        with contents: Contents, revives: Bool?
+    ) throws(RestoreMode.Refusal) {
+        isSameCluster = backup.isOf(cluster)
+        self.contents = contents
+        self.revives = revives
+        switch (isSameCluster, revives) {
+        case (_, false?): mode = .quarantine
+        case (true, true?): throw .sameCluster
+        case (true, nil):
+            // A damaged log may have lost the record that hid a value which was reaped long ago.
+            let readsDamagedLog =
+                backup.members.contains { !$0.isSound || damaged.contains($0.id) }
+                && !backup.coverage(damaged: damaged).missing.isEmpty
+            let isCurrent = backup.generation.overlaps(cluster.generation) && !readsDamagedLog
+            mode =
+                isCurrent || PlantedBug.oldBackupIsMerged.isPlanted ? .merge(readUnder: backup.generation) : .quarantine
+        case (false, true?): mode = .merge(readUnder: nil)
+        case (false, nil):
+            guard cluster.generation == .first else { throw .undecided }
+            // The tombstones of a cluster in use may be for keys of an earlier restore, and be reaped during this one.
+            mode = .merge(readUnder: contents == .nothing ? nil : .first)
+        }
+    }
+
+    /// Whether the whole backup is compared with the cluster before anything is written: it is to be merged into
+    /// another cluster that is in use.
+    package var needsSurvey: Bool { !isSameCluster && contents != .nothing && mode != .quarantine }
+
+    /// Throws if the survey shows two unrelated histories, unless the operator has chosen to merge them.
+    package func check(_ survey: RestoreSurvey) throws(MixedHistories) {
+        guard revives == nil, survey.mixesHistories(hasKeys: contents == .keys) else { return }
+        throw MixedHistories(conflictCount: survey.conflictCount)
+    }
+
+    /// The mode for the rest of the restore once the cluster has reaped, or `nil` if the operator has to choose.
+    var modeAfterReaping: RestoreMode? { isSameCluster ? .quarantine : nil }
+}
