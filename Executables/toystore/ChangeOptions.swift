@@ -35,12 +35,7 @@ struct ChangeOptions: ParsableArguments {
         let canAsk = !cluster.json && console.isTerminal && console.readAnswer != nil
         let mustAsk = guardsRunningMembers && removesRunningMember && canAsk
         if commits, !mustAsk {
-            var attempts = 3
-            while attempts > 0, let plan = answer.plan?.plan, [.planned, .outdated].contains(answer.outcome) {
-                (json, answer) = try await commit(plan, on: console)
-                // A new plan for the same changes is as good, unless it has other risks than those that were accepted.
-                attempts = force.isEmpty ? attempts - 1 : 0
-            }
+            (json, answer) = try await commitRetrying((json, answer), on: console)
             try check(answer, is: .applied)
             try show(answer, json: json, members, on: console)
         } else {
@@ -65,6 +60,20 @@ struct ChangeOptions: ParsableArguments {
         try check(answer, is: .applied)
         try show(answer, json: json, members, on: console)
         if wait { try await cluster.waitForTransfers(on: console, planned: answer.plan) }
+    }
+
+    /// Commits a plan. If it is outdated, commits the new one for the same changes. Returns the last answer.
+    private func commitRetrying(
+        _ planned: (ByteBuffer, MembershipAnswer), on console: Console
+    ) async throws(CommandFailure) -> (ByteBuffer, MembershipAnswer) {
+        var (json, answer) = planned
+        // A new plan may have other risks than those that `--force` has accepted.
+        let commitLimit = force.isEmpty ? 3 : 1
+        for _ in 0..<commitLimit {
+            guard let plan = answer.plan?.plan, [.planned, .outdated].contains(answer.outcome) else { break }
+            (json, answer) = try await commit(plan, on: console)
+        }
+        return (json, answer)
     }
 
     /// Asks whether to apply the plan that was printed. If nobody can answer, says how to apply it instead.

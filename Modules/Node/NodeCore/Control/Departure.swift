@@ -2,10 +2,28 @@ import PlantedBugs
 import Ring
 import StateMachines
 
+/// What keeps a node from being stopped for good.
+enum DepartureObstacle: Equatable {
+    /// Its departure does not take effect, because too many members would go.
+    case heldBack
+    /// Its record does not say that it should leave.
+    case notLeaving
+    /// Another start may find copies that this one could not read.
+    case unreadLog
+    /// It is still in the ring, and hands over its partitions.
+    case handingOver
+    /// Only it has these quarantined keys.
+    case quarantine(keyCount: Int)
+    /// It is out of the ring, but has copies or hints that earlier requests have left.
+    case lastCopies
+    /// Too few members know that it has left.
+    case tooFewWitnesses
+}
+
 /// Decides when a node that an operator has told to leave does so, and when it may be stopped (<doc:Leaving>).
 ///
 /// ```
-///   staying ◄──► handing over ──nothing is left──► announcing ──enough members know, nothing is left──► done
+///   staying ◄──► handing over ──nothing is left──► announcing ──no obstacle is left──► done
 /// ```
 /// It follows the node's record, so a node that restarts continues where it was.
 struct Departure {
@@ -50,8 +68,26 @@ struct Departure {
             return record.holdings.isEmpty && hasHandedOver() ? .leaveRing : nil
         case .left:
             guard phase != .done else { return nil }
-            phase = hasHandedOver() && isKnown(in: ring) ? .done : .announcing
+            phase = obstacle(of: record, in: ring, hasHandedOver: hasHandedOver()) == nil ? .done : .announcing
             return phase == .done ? .report : nil
+        }
+    }
+
+    /// Returns what keeps the node with this record from being stopped for good, or `nil` if nothing does.
+    ///
+    /// `awaitsRestart` names the reason why it has not handed over. Quarantined keys delay only the process's stop.
+    func obstacle(
+        of record: Member?, in ring: HashRing, hasHandedOver: Bool, awaitsRestart: Bool = false,
+        quarantinedKeys: Int = 0
+    ) -> DepartureObstacle? {
+        if record?.isHeldBack == true { return .heldBack }
+        return switch record?.effectiveState {
+        case .waiting, .joining, .up, nil: .notLeaving
+        case .leaving where awaitsRestart, .left where awaitsRestart: .unreadLog
+        case .leaving: .handingOver
+        case .left where quarantinedKeys > 0, .removed where quarantinedKeys > 0: .quarantine(keyCount: quarantinedKeys)
+        case .left: !hasHandedOver ? .lastCopies : isKnown(in: ring) ? nil : .tooFewWitnesses
+        case .removed: hasHandedOver ? nil : .lastCopies
         }
     }
 
@@ -63,7 +99,7 @@ struct Departure {
 
     /// Returns whether as many members know that this node has left as would store a write. If it stopped earlier, it
     /// could remain in their rings as a member that is down.
-    func isKnown(in ring: HashRing) -> Bool {
+    private func isKnown(in ring: HashRing) -> Bool {
         if PlantedBug.stopsBeforeOthersKnow.isPlanted { return true }
         let staying = ring.members.filter(\.effectiveState.isPlaced)
         let writeQuorum = min(staying.count, ring.configuration.replicas) / 2 + 1
@@ -71,7 +107,7 @@ struct Departure {
     }
 
     /// Returns whether the node has to ask members if they know. They answer before they have stored the news, and do
-    /// not call a node that has left.
+    /// not call a node that has left. There is no deadline for this: gossip's timer wakes the node once a second.
     func needsWitnesses(in ring: HashRing) -> Bool {
         (phase == .announcing || phase == .done) && !isKnown(in: ring)
     }

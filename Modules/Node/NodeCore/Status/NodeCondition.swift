@@ -87,22 +87,27 @@ struct NodeCondition {
         return "\(text); it waits for \(names.joined(separator: ", ")): start what is down, or remove it"
     }
 
-    /// Returns why it is not yet safe to stop this node for good, or `nil` if it is.
+    /// Returns the ``DepartureObstacle`` as a sentence, or `nil` if there is none.
     func unfinishedDeparture(damagedRecords: UInt64, quarantinedKeys: Int) -> String? {
-        if cluster.ownRecord?.isHeldBack == true { return "its departure is held back; toystore status says why" }
-        switch cluster.ownRecord?.effectiveState {
-        case .leaving where handoff.awaitsRestart, .left where handoff.awaitsRestart:
-            return DamageState.unread.explanation(of: "it")
-        case .left where quarantinedKeys > 0, .removed where quarantinedKeys > 0:
-            return "only it has \(Wording.count(quarantinedKeys, "quarantined key")): "
-                + "restore or discard \(quarantinedKeys == 1 ? "it" : "them") with toystore quarantine"
-        case .removed where handoff.hasHandedOver: return nil
-        case .left where handoff.hasHandedOver:
-            return departure.isKnown(in: cluster.view.ring) ? nil : "too few members know yet that it has left"
-        case .left, .removed: return "it hands over the last copies and hints"
-        case .leaving: break
-        case .waiting, .joining, .up, nil: return "it does not know yet that it should leave"
+        let obstacle = departure.obstacle(
+            of: cluster.ownRecord, in: cluster.view.ring, hasHandedOver: handoff.hasHandedOver,
+            awaitsRestart: handoff.awaitsRestart, quarantinedKeys: quarantinedKeys)
+        return switch obstacle {
+        case nil: nil
+        case .heldBack: "its departure is held back; toystore status says why"
+        case .notLeaving: "it does not know yet that it should leave"
+        case .unreadLog: DamageState.unread.explanation(of: "it")
+        case .handingOver: handoverProgress(damagedRecords: damagedRecords)
+        case .quarantine(let count):
+            "only it has \(Wording.count(count, "quarantined key")): "
+                + "restore or discard \(count == 1 ? "it" : "them") with toystore quarantine"
+        case .lastCopies: "it hands over the last copies and hints"
+        case .tooFewWitnesses: "too few members know yet that it has left"
         }
+    }
+
+    /// Returns what a member that is leaving still has, and what keeps it from handing that over.
+    private func handoverProgress(damagedRecords: UInt64) -> String {
         let count = cluster.ownRecord?.holdings.count ?? 0
         var text = "it hands over " + (count > 0 ? Wording.count(count, "partition") : "the last copies and hints")
         let view = cluster.view
