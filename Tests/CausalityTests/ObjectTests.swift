@@ -10,9 +10,11 @@ import Testing
         #expect(Object([("a", 1, ["old"]), ("b", 1, [])]).unseen(by: write) == nil)
         #expect(Object([("a", 3, ["later"]), ("b", 1, [])]).unseen(by: write) == nil)
         let gaps = Object(context: CausalContext([dot("a", 5), dot("c", 3)]), siblings: [])
-        #expect(gaps.unseen(by: write)?.context == CausalContext([dot("c", 3)]))
-        #expect(Object([("b", 2, ["live"])]).unseen(by: write) == Object([("b", 2, [])]))
-        #expect(Object([("a", 3, ["later"]), ("c", 1, [])]).unseen(by: write) == Object([("a", 2, []), ("c", 1, [])]))
+        #expect(gaps.unseen(by: write) == CausalContext([dot("c", 3)]))
+        #expect(Object([("b", 2, ["live"])]).unseen(by: write) == Object([("b", 2, [])]).context)
+        #expect(
+            Object([("a", 3, ["later"]), ("c", 1, [])]).unseen(by: write)
+                == Object([("a", 2, []), ("c", 1, [])]).context)
     }
 
     static func sibling(

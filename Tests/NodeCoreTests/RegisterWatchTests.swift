@@ -7,11 +7,15 @@ import Testing
 @testable import NodeCore
 
 @Suite struct RegisterWatchTests {
-    @Test func `of the deferred copies, one with an atomic write counts first`() {
+    @Test func `of the deferred copies, one with an atomic write counts first`() throws {
         let map = ReplicaMap(owners: [0, 1, 2], holders: [0, 1, 2], fallbacks: [], reachable: [0, 1, 2])
-        var watch = RegisterWatch(
-            of: GetRequest(key: ByteBuffer(string: "k"), options: RequestOptions(sloppy: false)),
-            needing: .read(.quorum, primaries: nil, map: map), in: map)
+        func makeWatch(isSloppy: Bool) -> RegisterWatch? {
+            RegisterWatch(
+                of: GetRequest(key: ByteBuffer(string: "k"), options: RequestOptions(sloppy: isSloppy)),
+                needing: .read(.quorum, primaries: nil, map: map), in: map)
+        }
+        #expect(makeWatch(isSloppy: true) == nil)
+        var watch = try #require(makeWatch(isSloppy: false))
         let ballot = Ballot(generation: .first, round: 1, bootID: 1, attempt: 1)
         var (copy, vote, state) = (Object(promising: ballot), Vote(), Object())
         state.write(.tombstone, timestamp: .zero, seeing: .everythingHere, as: ActorID(node: .zero, epoch: 1))

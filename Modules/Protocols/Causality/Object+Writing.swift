@@ -69,13 +69,18 @@ extension Object {
     /// Returns what this copy has to report to the coordinator of a write without a context, or `nil` if the object of
     /// that write knows all of it. O(n + m).
     ///
-    /// The report is a context, as an object without siblings that must never be stored. It includes replaced dots,
-    /// because a third copy may still have them as siblings. It leaves out the later writes of the same coordinator,
-    /// which have overtaken this one.
-    package func unseen(by write: Object) -> Object? {
+    /// The report includes replaced dots, because a third copy may still have them as siblings. It leaves out the later
+    /// writes of the same coordinator, which have overtaken this one.
+    package func unseen(by write: Object) -> CausalContext? {
         guard !write.context.descends(from: context), let dot = write.siblings.last?.dot else { return nil }
         let earlier = context.ending(with: dot)
-        return write.context.descends(from: earlier) ? nil : Object(context: earlier, siblings: [])
+        return write.context.descends(from: earlier) ? nil : earlier
+    }
+
+    /// Creates the object that carries such a report in a message, which has no room for a context. It must never be
+    /// stored.
+    package init(carrying unseen: CausalContext) {
+        self.init(context: unseen, siblings: [])
     }
 
     /// Removes the siblings that a node has stamped before `timestamp`, in order to repeat its write of that time.

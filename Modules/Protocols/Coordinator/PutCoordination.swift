@@ -146,6 +146,14 @@ public struct PutCoordination: Sendable {
         return advance()
     }
 
+    /// Handles a replica that has stored a write without a context, and has reported dots that the write lacked.
+    ///
+    /// It does not say whether its copy is durable, and need not: if its answer counts, a second write follows, and the
+    /// answers to that one decide DW.
+    package mutating func acknowledgeBeforeSecondWrite(_ position: Int) -> PutStep {
+        acknowledge(position, isDurable: true)
+    }
+
     /// Handles a replica that cannot be reached, or has rejected the write.
     public mutating func fail(_ position: Int) -> PutStep {
         guard sent.contains(position), !acknowledged.contains(position), !failed.contains(position) else {

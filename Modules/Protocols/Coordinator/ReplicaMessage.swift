@@ -71,29 +71,3 @@ public enum ReplicaResponse: Equatable, Sendable {
     /// The storage failed; a store may or may not have taken effect.
     case failed
 }
-
-// Two further replies. The cases are frozen, so each travels as one that does not otherwise answer its request.
-extension ReplicaResponse {
-    /// Returns the reply to a write without a context whose object was stored, but lacked the context of `unseen`.
-    package static func storedReporting(_ unseen: Object) -> ReplicaResponse { .copy(unseen) }
-
-    /// What a reply to a write reports, if it is ``storedReporting(_:)``.
-    package var reportedUnseen: Object? {
-        if case .copy(let unseen) = self { unseen } else { nil }
-    }
-
-    /// Returns the answer to a read with a copy that is not evidence of a vote: the replica is catching up, or the copy
-    /// has a register, and the two nodes have different memberships.
-    package static func unvouched(_ copy: Object?) -> ReplicaResponse {
-        .coordinated(copy.map(Response.found) ?? .absent, at: nil)
-    }
-
-    /// The copy in an answer to a read, if that is ``unvouched(_:)``.
-    package var unvouchedCopy: Object?? {
-        switch self {
-        case .coordinated(.found(let object), _): object
-        case .coordinated(.absent, _): .some(nil)
-        default: nil
-        }
-    }
-}

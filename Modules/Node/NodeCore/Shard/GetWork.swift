@@ -28,6 +28,28 @@ enum GetAlarm {
     case deadline
 }
 
+/// Where a copy comes from.
+enum CopyOrigin {
+    /// This node's store, with its count of forgotten copies.
+    case ownStore(forgettings: UInt64)
+    case replica(isVouched: Bool)
+
+    /// Returns whether the copy is evidence of a vote.
+    func isVouched(under plan: ReplicaPlan) -> Bool {
+        switch self {
+        case .ownStore(let forgettings): !plan.view.isCatchingUp(plan.partition, forgettings: forgettings)
+        case .replica(let isVouched): isVouched
+        }
+    }
+}
+
+/// What follows when a read gets a copy.
+struct CopyStep {
+    var step: GetStep?
+    /// Whether the copies that the ``RegisterWatch`` has deferred count after that step.
+    var releasesDeferred = false
+}
+
 /// A read in progress.
 struct GetWork {
     let request: GetRequest
@@ -39,7 +61,8 @@ struct GetWork {
     let generation: ReapGeneration
     var plan: ReplicaPlan
     var coordination: GetCoordination
-    var registers: RegisterWatch
+    /// `nil` unless the read is in one order with atomic operations. A sloppy read of an application is not.
+    var registers: RegisterWatch?
     /// The time of the ``GetAlarm/fallback`` that follows a hedge.
     let fallbackTime: Instant
     /// What the alarm is for. `WorkTable` has its time.
@@ -48,6 +71,13 @@ struct GetWork {
     var isStale = false
     /// Whether the local store rejected the written-back result. Its next commit does not contain the result then.
     var isRejected = false
+
+    /// Passes a copy to the coordination: through the ``registers`` if the read has them, and otherwise directly.
+    mutating func receive(_ copy: Object?, from position: Int, _ origin: CopyOrigin) -> CopyStep {
+        let watched = registers?.receive(
+            copy, from: position, isVouched: origin.isVouched(under: plan), for: &coordination, in: plan.map)
+        return watched ?? CopyStep(step: coordination.receive(copy, from: position))
+    }
 }
 
 extension WorkTable<GetWork> {

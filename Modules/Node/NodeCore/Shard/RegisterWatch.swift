@@ -7,21 +7,34 @@ import PlantedBugs
 ///
 /// It returns an atomic write only if a quorum has voted for it. Otherwise it becomes an atomic operation.
 struct RegisterWatch {
-    /// Whether the read is one that has to be in that order: strict and of a majority, or strict for registers.
-    private let isActive: Bool
-    /// The replicas whose copies are not evidence of a vote (`ReplicaResponse.unvouched`).
+    /// The replicas whose copies are not evidence of a vote.
     private var unvouched: PositionSet = []
     /// Their copies, while other holders may answer in their place. One that has forgotten a register would otherwise
     /// make a quorum with one that has missed it.
     private var deferred: [(position: Int, copy: Object?)] = []
     private var mayDefer: Bool
 
-    init(of request: GetRequest, needing requirement: QuorumRequirement, in map: ReplicaMap) {
-        let follows = request.followsRegisters && !PlantedBug.unsettledReadIsAnswered.isPlanted
-        let isOfMajority =
-            follows && requirement.holders >= QuorumRequirement.read(.quorum, primaries: nil, map: map).holders
-        isActive = isOfMajority || follows && request.isStrictForRegisters
+    /// Returns `nil` unless the read has to be in that order: it is strict and of a majority, or strict for registers.
+    init?(of request: GetRequest, needing requirement: QuorumRequirement, in map: ReplicaMap) {
+        guard request.followsRegisters, !PlantedBug.unsettledReadIsAnswered.isPlanted else { return nil }
+        let isOfMajority = requirement.holders >= QuorumRequirement.read(.quorum, primaries: nil, map: map).holders
+        guard isOfMajority || request.isStrictForRegisters else { return nil }
         mayDefer = isOfMajority && (map.holders - map.reachable).isEmpty
+    }
+
+    /// Passes a copy to the read, unless it is unvouched and other holders can be asked in its place.
+    mutating func receive(
+        _ copy: Object?, from position: Int, isVouched: Bool, for coordination: inout GetCoordination,
+        in map: ReplicaMap
+    ) -> CopyStep {
+        guard !isVouched, note(unvouched: copy, from: position) else {
+            let step = coordination.receive(copy, from: position)
+            return CopyStep(step: step, releasesDeferred: isWaitingInVain(for: coordination, in: map))
+        }
+        if coordination.hasReplied || coordination.isWritingBack || isWaitingInVain(for: coordination, in: map) {
+            return CopyStep(step: nil, releasesDeferred: true)
+        }
+        return CopyStep(step: coordination.hedge())
     }
 
     /// Notes a copy that is not evidence. Returns whether it is deferred.
@@ -32,7 +45,7 @@ struct RegisterWatch {
     }
 
     /// Returns whether copies are deferred, although all other holders have answered.
-    func isWaitingInVain(for coordination: GetCoordination, in map: ReplicaMap) -> Bool {
+    private func isWaitingInVain(for coordination: GetCoordination, in map: ReplicaMap) -> Bool {
         !deferred.isEmpty && (map.holders - coordination.answered - unvouched).isEmpty
     }
 
@@ -46,7 +59,6 @@ struct RegisterWatch {
     /// Returns whether a result with an atomic write cannot be returned at a time in milliseconds since 1970.
     func needsProposer(for result: Object, of coordination: GetCoordination, _ map: ReplicaMap, at wall: UInt64) -> Bool
     {
-        guard isActive else { return false }
         if result.hasOnlyExpiredValues(at: wall), !PlantedBug.expiryIsNotVoted.isPlanted { return true }
         let voters = coordination.replicas(having: result) - unvouched
         return !result.hasVoted || !Round(map: map, own: nil).isQuorum(voters)

@@ -2,15 +2,13 @@ import Causality
 import Coordinator
 import Storage
 
-// What the answer of a replica, or of the local store, means to the request that has asked. The cases of the public
-// enums are frozen, so three newer answers travel as cases that do not otherwise occur for their request
-// (`ReplicaMessage.swift` in `Coordinator`, `StoreOperation.swift` in `Storage`). Here they get cases of their own.
+// The answers of a replica and of its store. The cases of the public enums are frozen, so three newer answers travel as
+// cases that do not otherwise occur for their request. Those of a replica are packed and unpacked only here.
 
 /// A replica's answer to a read, or to the write-back of its result.
 enum AnswerToGet {
-    case copy(Object?)
-    /// A copy that is not evidence of a vote (``RegisterWatch``).
-    case unvouchedCopy(Object?)
+    /// Its copy. An unvouched one is not evidence of a vote (``RegisterWatch``).
+    case copy(Object?, isVouched: Bool)
     case wroteBack
     case differentView
     case damaged
@@ -18,40 +16,53 @@ enum AnswerToGet {
 
     init(_ response: ReplicaResponse) {
         switch response {
-        case .copy(let object): self = .copy(object)
-        case .coordinated: self = response.unvouchedCopy.map(Self.unvouchedCopy) ?? .failed
+        case .copy(let object): self = .copy(object, isVouched: true)
+        case .coordinated(.found(let object), _): self = .copy(object, isVouched: false)
+        case .coordinated(.absent, _): self = .copy(nil, isVouched: false)
         case .stored: self = .wroteBack
         case .differentView: self = .differentView
         case .damaged: self = .damaged
-        case .busy, .failed, .tooLate, .time: self = .failed
+        case .busy, .failed, .coordinated, .tooLate, .time: self = .failed
         }
+    }
+}
+
+extension ReplicaResponse {
+    /// Returns the response that carries ``AnswerToGet/copy(_:isVouched:)``.
+    static func copy(_ object: Object?, isVouched: Bool) -> ReplicaResponse {
+        isVouched ? .copy(object) : .coordinated(object.map(Response.found) ?? .absent, at: nil)
     }
 }
 
 /// A replica's answer to the object of a write.
 enum AnswerToPut {
     case stored(isDurable: Bool)
-    /// It is stored, and has lacked this context (``UnseenReports``).
-    case storedReporting(unseen: Object)
+    /// It is stored, and has lacked these dots (``UnseenReports``).
+    case storedReporting(unseen: CausalContext)
     case differentView
     case failed
 
     init(_ response: ReplicaResponse) {
         switch response {
         case .stored(let isDurable): self = .stored(isDurable: isDurable)
-        case .copy: self = response.reportedUnseen.map(Self.storedReporting) ?? .failed
+        case .copy(let carrier?): self = .storedReporting(unseen: carrier.context)
         case .differentView: self = .differentView
-        case .busy, .failed, .damaged, .coordinated, .tooLate, .time: self = .failed
+        case .copy(nil), .busy, .failed, .damaged, .coordinated, .tooLate, .time: self = .failed
         }
     }
 }
 
-/// The local store's answer to a write that this node coordinates.
+extension ReplicaResponse {
+    /// Returns the response that carries ``AnswerToPut/storedReporting(unseen:)``.
+    static func storedReporting(unseen: CausalContext) -> ReplicaResponse { .copy(Object(carrying: unseen)) }
+}
+
+/// The local store's answer to a write that this node coordinates, or to the object of one.
 enum StoreAnswerToPut {
     /// The write has its dot.
     case written(Object, Dot)
-    /// The write was restarted under another view, so the store has merged its object. It reports like any replica.
-    case mergedReporting(unseen: Object)
+    /// The object is merged, and has lacked these dots. A coordinator merges too, if its write is restarted.
+    case mergedReporting(unseen: CausalContext)
     case merged
     case refused(StoreRefusal)
 

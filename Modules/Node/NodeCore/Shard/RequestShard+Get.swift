@@ -46,10 +46,8 @@ extension RequestShard {
         _ call: CallID, _ response: ReplicaResponse, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         switch AnswerToGet(response) {
-        case .copy(let object):
-            replicaSentCopy(call, object, at: now, into: &effects)
-        case .unvouchedCopy(let object):
-            replicaSentUnvouchedCopy(call, object, at: now, into: &effects)
+        case .copy(let object, let isVouched):
+            replicaSentCopy(call, object, .replica(isVouched: isVouched), at: now, into: &effects)
         case .differentView:
             // Such a replica is waited for as long as a slow one.
             if let began = gets[call.slot]?.began, began.nanoseconds(to: now) >= configuration.fallbackDelay {
@@ -109,22 +107,12 @@ extension RequestShard {
     /// Handles a replica's copy, from this node's store or from another node. After the last copy, it is known which
     /// replicas are stale, and they are repaired.
     mutating func replicaSentCopy(
-        _ call: CallID, _ object: Object?, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ call: CallID, _ object: Object?, _ origin: CopyOrigin, at now: Instant,
+        into effects: inout Effects<ShardEffect>
     ) {
-        let step = gets.change(call.slot) { $0.coordination.receive(object, from: call.position) }
-        apply(step, of: call.slot, at: now, into: &effects)
-        releaseIfWaitingInVain(call.slot, at: now, into: &effects)
-    }
-
-    /// Handles the copy from this node's store.
-    mutating func ownStoreSentCopy(
-        _ call: CallID, _ object: Object?, at now: Instant, into effects: inout Effects<ShardEffect>
-    ) {
-        if isOwnCopyUnvouched(for: call.slot) {
-            replicaSentUnvouchedCopy(call, object, at: now, into: &effects)
-        } else {
-            replicaSentCopy(call, object, at: now, into: &effects)
-        }
+        guard let next = gets.change(call.slot, { $0.receive(object, from: call.position, origin) }) else { return }
+        apply(next.step, of: call.slot, at: now, into: &effects)
+        if next.releasesDeferred { releaseDeferredCopies(of: call.slot, at: now, into: &effects) }
     }
 
     mutating func replicaIsDamaged(

@@ -56,20 +56,23 @@ extension RequestShard {
     private mutating func reply(
         _ response: Response, to work: GetWork, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        switch (work.recipient, response) {
-        case (.write(let slot), .failed(let failure)):
+        switch work.recipient {
+        case .caller(let caller):
+            replyToClient(response, caller, at: now, into: &effects)
+        case .callerUnlessVoted(let caller, let operation, _):
+            endSearch(of: operation, work, with: response, to: caller, at: now, into: &effects)
+        case .write(let slot):
+            let failure: RequestFailure? = if case .failed(let failure) = response { failure } else { nil }
             retryPut(slot, recovered: work.coordination.merged, failure: failure, at: now, into: &effects)
-        case (.write(let slot), _):
-            retryPut(slot, recovered: work.coordination.merged, failure: nil, at: now, into: &effects)
-        case (.callerUnlessVoted(let caller, let operation, _), .failed)
-        where operation.givesWayBlindly && !work.coordination.answered.isEmpty && work.coordination.damaged.isEmpty:
-            effects.emit(.reply(.absent, to: caller))
-        case (.caller(let caller), .failed(let failure)), (.callerUnlessVoted(let caller, _, _), .failed(let failure)):
-            failClient(failure, caller, into: &effects)
-        case (.caller(let caller), _), (.callerUnlessVoted(let caller, _, _), _):
-            load.countRequest(at: now, into: &effects)
-            effects.emit(.reply(response, to: caller))
         }
+    }
+
+    mutating func replyToClient(
+        _ response: Response, _ caller: Caller, at now: Instant, into effects: inout Effects<ShardEffect>
+    ) {
+        if case .failed(let failure) = response { return failClient(failure, caller, into: &effects) }
+        load.countRequest(at: now, into: &effects)
+        effects.emit(.reply(response, to: caller))
     }
 
     /// Adjusts the delay of later hedges by how many replicas have answered before this one, and how many have not.
@@ -139,7 +142,9 @@ extension RequestShard {
 
     private func response(for outcome: GetOutcome, of work: GetWork) -> Response {
         switch outcome {
-        case .found(let object) where object.hasRegister: object.context.isEmpty ? .absent : .found(object.visible)
+        case .found(let object) where object.hasRegister:
+            // Clients never see a register. A key that has only a promise is absent.
+            object.context.isEmpty ? .absent : .found(object.visible)
         case .found(let object): .found(object)
         case .absent: .absent
         case .unavailable(let required, let available)

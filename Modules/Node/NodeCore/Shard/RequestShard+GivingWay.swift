@@ -52,6 +52,19 @@ extension RequestShard {
             at: now, into: &effects)
     }
 
+    /// Passes on the response of the read that has looked for a vote, and has not found one.
+    mutating func endSearch(
+        of operation: AtomicOperation, _ work: GetWork, with response: Response, to caller: Caller, at now: Instant,
+        into effects: inout Effects<ShardEffect>
+    ) {
+        if case .failed = response, operation.givesWayBlindly, !work.coordination.answered.isEmpty,
+            work.coordination.damaged.isEmpty
+        {
+            return effects.emit(.reply(.absent, to: caller))
+        }
+        replyToClient(response, caller, at: now, into: &effects)
+    }
+
     /// Returns the read that looks for a vote. It prefers the replicas that cannot have forgotten one.
     private func search(_ key: ByteBuffer, of size: QuorumSize? = nil) -> GetRequest {
         var request = GetRequest(key: key, options: RequestOptions(read: size))

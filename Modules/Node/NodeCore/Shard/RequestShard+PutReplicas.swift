@@ -36,10 +36,9 @@ extension RequestShard {
             puts.change(call.slot) { $0.isStale = true }
             puts.setAlarm(retryTime(of: work.put.began, before: work.put.deadline, now: now), of: call.slot)
         case .storedReporting(let unseen):
-            // Durability does not matter: if this answer counts, a second write follows, whose answers decide DW.
             let step = puts.change(call.slot) { work in
                 work.reports.note(unseen)
-                return work.coordination.acknowledge(call.position, isDurable: true)
+                return work.coordination.acknowledgeBeforeSecondWrite(call.position)
             }
             apply(step, of: call.slot, at: now, into: &effects)
         case .failed:

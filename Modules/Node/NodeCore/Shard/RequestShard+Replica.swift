@@ -11,7 +11,7 @@ import Storage
 struct ServedWork {
     let caller: Caller
     /// What the object of a write without a context has lacked (``UnseenReports``).
-    var unseen: Object?
+    var unseen: CausalContext?
     /// For a read: whether this node is catching up, and whether the reader has its membership, with all boot IDs.
     var isCatchingUp = false
     var hasSameMembership = true
@@ -94,9 +94,9 @@ extension RequestShard {
     ) {
         guard let work = served.remove(slot) else { return }
         switch result {
-        case .success(let object) where !work.vouches(for: object, forgettings: forgettings):
-            effects.emit(.answerPeer(.unvouched(object), to: work.caller))
-        case .success(let object): effects.emit(.answerPeer(.copy(object), to: work.caller))
+        case .success(let object):
+            let isVouched = work.vouches(for: object, forgettings: forgettings)
+            effects.emit(.answerPeer(.copy(object, isVouched: isVouched), to: work.caller))
         case .failure(.damaged): effects.emit(.answerPeer(.damaged, to: work.caller))
         case .failure(.busy): effects.emit(.answerPeer(.busy, to: work.caller))
         case .failure: effects.emit(.answerPeer(.failed, to: work.caller))
@@ -106,15 +106,21 @@ extension RequestShard {
     mutating func preparedForPeer(
         _ slot: SlotID, _ operation: PreparedOperation, into effects: inout Effects<ShardEffect>
     ) {
-        if let report = operation.unseen { served.change(slot) { $0.unseen = report } }
-        guard case .refused(let refusal) = operation, let work = served.remove(slot) else { return }
-        let response: ReplicaResponse =
-            switch refusal {
-            case .busy, .suspended: .busy
-            case .otherGeneration: .differentView(view.ring.epoch)
-            default: .failed
-            }
-        effects.emit(.answerPeer(response, to: work.caller))
+        switch StoreAnswerToPut(operation) {
+        case .merged, .written:
+            break
+        case .mergedReporting(let unseen):
+            served.change(slot) { $0.unseen = unseen }
+        case .refused(let refusal):
+            guard let work = served.remove(slot) else { return }
+            let response: ReplicaResponse =
+                switch refusal {
+                case .busy, .suspended: .busy
+                case .otherGeneration: .differentView(view.ring.epoch)
+                default: .failed
+                }
+            effects.emit(.answerPeer(response, to: work.caller))
+        }
     }
 
     mutating func committedForPeer(

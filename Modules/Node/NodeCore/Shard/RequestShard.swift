@@ -173,7 +173,8 @@ public struct RequestShard: StateMachine {
         switch call.table {
         case .gets:
             switch result {
-            case .success(let object): ownStoreSentCopy(call, object, at: now, into: &effects)
+            case .success(let object):
+                replicaSentCopy(call, object, .ownStore(forgettings: forgettings), at: now, into: &effects)
             case .failure(.damaged): replicaIsDamaged(call.slot, call.position, at: now, into: &effects)
             case .failure: replicaFailedGet(call.slot, call.position, at: now, into: &effects)
             }

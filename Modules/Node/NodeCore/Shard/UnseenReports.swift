@@ -16,8 +16,8 @@ struct UnseenReports {
     private var unseen = CausalContext()
 
     /// Adds the report of a replica.
-    mutating func note(_ report: Object) {
-        unseen.merge(report.context)
+    mutating func note(_ report: CausalContext) {
+        unseen.merge(report)
     }
 
     /// Returns the write that has to follow the first one, or `nil` if no replica has reported anything.

@@ -20,6 +20,9 @@ public enum StoreOperation: Sendable {
     indirect case reaping(ReapingOperation)
 
     /// Creates the merge of the object of a client's write, which may have to report what the object lacks.
+    ///
+    /// The cases are frozen, so a merge that reports is a ``write(_:)`` in the stage `replicated`. The store's queue
+    /// measures it by `content`, and ``ObjectStore/prepare(_:wall:)`` makes it a merge again.
     package init(
         merging object: Object, token: UInt64, key: ByteBuffer, generation: ReapGeneration, reportsUnseen: Bool
     ) {
@@ -111,13 +114,15 @@ public enum PreparedOperation: Equatable, Sendable {
     /// The operation was rejected, and has no effect.
     case refused(StoreRefusal)
 
-    /// Returns the result of a merge that reports: the write with this dot has lacked the context of `unseen`. It
+    /// Returns the result of a merge that reports: the write with this dot has lacked the dots in `unseen`. It
     /// borrows a case, because a further one would break the switches of programs.
-    static func merged(_ dot: Dot, lacking unseen: Object) -> Self { .written(object: unseen, dot: dot) }
+    static func merged(_ dot: Dot, lacking unseen: CausalContext) -> Self {
+        .written(object: Object(carrying: unseen), dot: dot)
+    }
 
     /// What the object of a write has lacked, if this is the result of a merge that reports.
-    package var unseen: Object? {
-        if case .written(let object, _) = self, object.siblings.isEmpty { object } else { nil }
+    package var unseen: CausalContext? {
+        if case .written(let object, _) = self, object.siblings.isEmpty { object.context } else { nil }
     }
 }
 
