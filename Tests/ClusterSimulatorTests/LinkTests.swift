@@ -35,7 +35,8 @@ import WireFormat
         var result: [UInt64] = []
         while let next = world.schedule.popFirst(until: .max) {
             world.now = max(world.now, next.time)
-            switch next.event {
+            guard case .cluster(let event) = next.event else { continue }
+            switch event {
             case .frame(.node(.asked(let frame, _, _)), _, _, let link, let generation)
             where world.connections.links[Int(link)].generation == generation:
                 result.append(frame.requestID)

@@ -63,7 +63,7 @@ final class AtomicClients: ClusterUnderTest {
 
     /// Checks the message of a proposer, if an event brings one.
     func checkVote(in event: WorldEvent) -> Violation? {
-        guard checker.end == .max, case .frame(.node(.asked(let frame, _, _)), _, _, _, _) = event,
+        guard checker.end == .max, case .cluster(.frame(.node(.asked(let frame, _, _)), _, _, _, _)) = event,
             frame.kind == .consensus
         else { return nil }
         var payload = frame.payload
@@ -83,13 +83,22 @@ final class AtomicClients: ClusterUnderTest {
 
 /// The events, faults and checks of runs with atomic operations.
 extension Simulation {
-    /// Handles an event if it is for the clients of atomic operations, and returns whether it was.
-    func handleAtomic(_ event: WorldEvent?) throws(Violation) -> Bool {
-        guard let atomic else { return false }
+    /// Lets the clients of atomic operations and their checker follow the state of the run.
+    func keepInStep(_ atomic: AtomicClients) {
         noteEndOfPromises(in: &atomic.checker)
         (atomic.workload.isStopped, atomic.workload.slowdown) = (
             workload.isStopped || world.now - Self.recoveryTime >= faultsEnded, workload.slowdown
         )
+    }
+
+    /// Causes the faults that only runs with atomic operations have. Call it once a second.
+    func disturb(_ atomic: AtomicClients) {
+        upgradeSomeHost(atomic)
+        provokeDuel(atomic)
+    }
+
+    /// Handles an event if it is for the clients of atomic operations, and returns whether it was.
+    func handle(_ event: ClientEvent, for atomic: AtomicClients) throws(Violation) -> Bool {
         switch event {
         case .turn(let client) where client >= AtomicClients.firstClient:
             atomic.workload.handle(.turn(client: client - AtomicClients.firstClient), in: atomic)
@@ -102,10 +111,6 @@ extension Simulation {
             guard call.outcome == .pending else { break }
             try checkSilence(
                 of: world.hosts[call.node], call.life, since: call.began, key: atomic.workload.keys[key].name)
-        case .check:
-            upgradeSomeHost(atomic)
-            provokeDuel(atomic)
-            return false
         default:
             return false
         }
@@ -118,7 +123,7 @@ extension Simulation {
         if world.directory.hasClones || injector.hasRemovedRunningMember || injector.disksLost > 1 {
             checker.end = min(checker.end, world.now)
         }
-        checker.endOfPlainWrites = min(checker.endOfPlainWrites, firstLoss, firstLapse)
+        checker.endOfPlainWrites = min(checker.endOfPlainWrites, losses.firstLoss, losses.firstLapse)
         if injector.options[.clock] > 0 { (checker.tolerance, checker.endOfPlainWrites) = (nil, 0) }
         if world.options.earlierReleases > 0 { checker.endOfPlainWrites = 0 }
     }

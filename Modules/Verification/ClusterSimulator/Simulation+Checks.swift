@@ -71,7 +71,7 @@ extension Simulation {
             world.marks.count(.notLinearizable)
             if isRule,
                 let violation = LinearityChecker.check(
-                    key, workload.history.operations, workload.options, until: firstLapse)
+                    key, workload.history.operations, workload.options, until: losses.firstLapse)
             {
                 return violation
             }

@@ -30,7 +30,9 @@ extension Simulation {
             world.now = max(world.now, next.time)
             try handle(next.event)
             try checkEvidence()
-            followEvent()
+            if world.evidence.hasRingChanged { reactToRing() }
+            losses.noteFaults(of: injector, at: world.now)
+            restartEndedProcesses()
             try checkConsequences()
         }
     }
@@ -43,17 +45,16 @@ extension Simulation {
         if quarantine.isWaiting { try endRun(if: quarantine.check(workload.history, in: world)) }
     }
 
-    /// Lets the operator react to an event, and notes from when on the rules allow for lost data.
-    private func followEvent() {
-        if world.evidence.hasRingChanged {
-            noteFormerMembers()
-            injector.retireRemovedNodes(in: world)
-            injector.cancelTooLate(in: world)
-        }
-        if firstLoss == .max, injector.hasLoss { firstLoss = world.now }
-        if firstLapse == .max, injector.hasLapse { firstLapse = world.now }
+    /// Notes the members that a new ring has lost, and lets the operator react to it.
+    private func reactToRing() {
+        noteFormerMembers()
+        injector.retireRemovedNodes(in: world)
+        injector.cancelTooLate(in: world)
+    }
+
+    /// Schedules the restart of each process that has ended, whatever the cause, and tells its clients.
+    private func restartEndedProcesses() {
         guard !world.ended.isEmpty else { return }
-        // However a process has ended, it is restarted here.
         for (host, life) in world.ended {
             world.after(FaultInjector.millisecond, .clientsLost(host: Int32(host), life: life))
             injector.scheduleRestart(of: world.hosts[host], in: world)
@@ -61,7 +62,7 @@ extension Simulation {
         world.ended.removeAll(keepingCapacity: true)
     }
 
-    /// Checks the rules that depend on what ``followEvent()`` has noted.
+    /// Checks the rules that depend on the former members and the ``losses``.
     private func checkConsequences() throws(Violation) {
         if world.evidence.hasRingChanged {
             world.evidence.hasRingChanged = false
@@ -72,13 +73,30 @@ extension Simulation {
 
     /// Handles the next event of the schedule: of the world, a client, a fault or the regular checks.
     private func handle(_ event: consuming WorldEvent) throws(Violation) {
-        if let atomic { try endRun(if: atomic.checkVote(in: event)) }
-        let event = world.consume(event)
-        if atomic != nil, try handleAtomic(event) { return }
+        if let atomic {
+            try endRun(if: atomic.checkVote(in: event))
+            keepInStep(atomic)
+        }
+        switch consume event {
+        case .cluster(let event):
+            world.consume(event)
+        case .client(let event):
+            try handleClient(event)
+        case .fault(let kind):
+            injector.inject(kind, in: world)
+            if injector.hasLongPartition || injector.hasLongPause {
+                workload.slowdown = 32
+            }
+        case .remedy(let remedy):
+            injector.remedy(remedy, in: world)
+        case .check:
+            try superviseAndCheck()
+        }
+    }
+
+    private func handleClient(_ event: ClientEvent) throws(Violation) {
+        if let atomic, try handle(event, for: atomic) { return }
         switch event {
-        case nil, .host, .frame, .replay, .wake, .notice, .connect:
-            // `consume` has passed these to their node, or to the network.
-            break
         case .reply(let operation, let response):
             try reply(operation, response)
         case .clientsLost(let host, let life):
@@ -91,24 +109,21 @@ extension Simulation {
             requestPage()
         case .listed(let request, let response):
             try endRun(if: checkPage(response, to: request))
-        case .fault(let kind):
-            injector.inject(kind, in: world)
-            if injector.hasLongPartition || injector.hasLongPause {
-                workload.slowdown = 32
-            }
-        case .remedy(let remedy):
-            injector.remedy(remedy, in: world)
-        case .check:
-            injector.superviseBadDisk(in: world)
-            injector.restartUnreadStores(in: world)
-            injector.retireRemovedNodes(in: world)
-            if world.options.evictAfter != nil { world.evidence.evictions.sample(world.hosts, at: world.now) }
-            if !injector.isResting { try endRun(if: checkRegularly() ?? world.compactAll()) }
-            for (frame, host) in world.lateCopies?.draw() ?? [] where world.hosts[host].node != nil {
-                world.connections.inject(frame, into: world.hosts[host])
-            }
-            world.after(FaultInjector.second, .check)
         }
+    }
+
+    /// Does what is due once a second: an operator's rounds, the regular checks, and messages that arrive very late.
+    private func superviseAndCheck() throws(Violation) {
+        if let atomic { disturb(atomic) }
+        injector.superviseBadDisk(in: world)
+        injector.restartUnreadStores(in: world)
+        injector.retireRemovedNodes(in: world)
+        if world.options.evictAfter != nil { world.evidence.evictions.sample(world.hosts, at: world.now) }
+        if !injector.isResting { try endRun(if: checkRegularly() ?? world.compactAll()) }
+        for (frame, host) in world.lateCopies?.draw() ?? [] where world.hosts[host].node != nil {
+            world.connections.inject(frame, into: world.hosts[host])
+        }
+        world.after(FaultInjector.second, .check)
     }
 
     /// Records the owners and holders that the coordinator of an acknowledged write knew, and how many copies there
@@ -138,11 +153,9 @@ extension Simulation {
             workload.history.keys[operation.key].writes[write].hasComparedClocks =
                 world.evidence.lastUncomparedClock < operation.began
         }
-        if firstLapse == .max, injector.disksLost > 0, world.hosts.contains(where: \.mayServeOlderCopies) {
-            (firstLoss, firstLapse) = (min(firstLoss, world.now), world.now)
-        }
-        answers.isRegular = firstLoss == .max
-        answers.keepsSessions = firstLapse == .max
+        losses.noteOlderCopies(in: world, after: injector)
+        answers.isRegular = losses.firstLoss == .max
+        answers.keepsSessions = losses.firstLapse == .max
         try endRun(if: answers.check(response, to: number, in: &workload.history))
         try endRun(if: checkReaped(response, to: operation))
         if let reading {
@@ -185,10 +198,4 @@ extension Simulation {
                 .answeredInTime, "host \(host.index) has not answered a request, although it was not busy", key: key)
         }
     }
-}
-
-extension SimulatedHost {
-    /// Whether damage may have left an older version of a key here: the one that a lost record had replaced, or the
-    /// copy from which a damaged record was rebuilt.
-    fileprivate var mayServeOlderCopies: Bool { isDamaged && hasLackedRecords || node?.rebuiltCopies ?? 0 > 0 }
 }

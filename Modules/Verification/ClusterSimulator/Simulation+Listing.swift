@@ -51,7 +51,7 @@ extension Simulation {
         let (request, host, began) = listing.requests[number]
         (listing.cursor, listing.lastSuccess) = (page.next ?? 0, world.now)
         var checker = ListingChecker(request: request, page: page, began: began)
-        let hasAllCopies = firstLoss == .max && firstLapse == .max && injector.disksLost == 0
+        let hasAllCopies = losses.firstLoss == .max && losses.firstLapse == .max && injector.disksLost == 0
         if hasAllCopies, !formerMembers.contains(world.hosts[host].id) {
             let replicas = world.ring.replicas
             checker.strictCopies = replicas - (request.options.read ?? .quorum).resolved(owners: replicas) + 1

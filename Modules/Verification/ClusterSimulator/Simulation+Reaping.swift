@@ -33,7 +33,7 @@ extension Simulation {
                 if key.forgotten.descends(from: object.context) { continue }
                 // An operator may have to restore this from the quarantine.
                 world.marks.count(.soundCopyReplaced)
-                firstLapse = min(firstLapse, world.now)
+                losses.noteLapse(at: world.now)
             }
             workload.history.keys[index].forget(object)
         }

@@ -38,11 +38,7 @@ public final class Simulation {
     var formerMembers: Set<NodeID> = []
     /// A fingerprint of each key's owners and holders at the last check.
     var fingerprints: [UInt64] = []
-    /// When the first loss happened (``FaultInjector/hasLoss``), in nanoseconds. Some rules are not checked after it.
-    var firstLoss = Int64.max
-    /// When the first lapse happened (``FaultInjector/hasLapse``), in nanoseconds. Further rules are not checked after
-    /// it.
-    var firstLapse = Int64.max
+    var losses = LossTimes()
     /// When the faults ended, in nanoseconds.
     var faultsEnded = Int64.max
     /// The results of the final reads, by key.
@@ -96,6 +92,7 @@ public final class Simulation {
         do throws(Violation) {
             try startCluster()
             try injectFaults()
+            try recover()
             try comeToRest()
             try readEverything()
             try checkFinalState()
@@ -106,25 +103,9 @@ public final class Simulation {
             try checkAtomicCalls()
         } catch {
             violation = error
-            if let key = workload.history.keys.first(where: { $0.name == error.key }) {
-                violation?.story =
-                    Story.lines(leadingTo: error, workload.history, incidents: world.trace.incidents)
-                    + Story.copies(of: key.key, world)
-            } else if let key = atomic?.workload.keys.first(where: { $0.name == error.key }) {
-                violation?.story =
-                    key.story(of: error, incidents: world.trace.incidents) + Story.copies(of: key.key, world)
-            } else {
-                violation?.story += summary
-            }
+            violation?.story = story(of: error)
         }
-        let damagesDisks = injector.options[.rot] > 0 || injector.options[.unreadable] > 0
-        let drillsBackups = !options.areFaultsFixed && options.seed % 4 == 3
-        if violation == nil, options.isReaping, damagesDisks {
-            violation = DamageDrill(seed: options.seed, tracer: options.tracer).run()
-        }
-        if violation == nil, options.isReaping, drillsBackups {
-            violation = BackupDrill(seed: options.seed, tracer: options.tracer).run()
-        }
+        violation = violation ?? runDrills()
         var marks = world.marks
         marks.merge(Marks(workload.counts))
         if let atomic { marks.atomic.count(atomic.workload.keys, judgedUntil: atomic.checker.end) }
@@ -135,6 +116,19 @@ public final class Simulation {
             parts: injector.parts + workload.activeClients.map { (.client($0), workload.turns(of: $0)) }
                 + (atomic?.parts ?? []),
             marks: marks)
+    }
+
+    /// Returns the events that have led to a violation: those of its key, or else the state of the cluster.
+    private func story(of violation: Violation) -> [String] {
+        let incidents = world.trace.incidents
+        if let key = workload.history.keys.first(where: { $0.name == violation.key }) {
+            return Story.lines(leadingTo: violation, workload.history, incidents: incidents)
+                + Story.copies(of: key.key, world)
+        }
+        if let key = atomic?.workload.keys.first(where: { $0.name == violation.key }) {
+            return key.story(of: violation, incidents: incidents) + Story.copies(of: key.key, world)
+        }
+        return violation.story + summary
     }
 
     // MARK: - Phases
@@ -167,6 +161,10 @@ public final class Simulation {
         while world.now < began + injector.length {
             try run(for: began + injector.length - world.now)
         }
+    }
+
+    /// Ends all faults, lets the clients go on for some time, and stops them.
+    private func recover() throws(Violation) {
         injector.end(in: world)
         world.lateCopies = nil
         faultsEnded = world.now
@@ -250,6 +248,17 @@ public final class Simulation {
             try endRun(if: checker.check(audited[key], of: workload.history.keys[key]))
         }
         try endRun(if: ClusterChecker(world: world).checkCopies() ?? checkLinearity())
+    }
+
+    /// Runs the drills that belong to this run, each in clusters of its own. Returns the first violation.
+    private func runDrills() -> Violation? {
+        guard options.isReaping else { return nil }
+        let damagesDisks = injector.options[.rot] > 0 || injector.options[.unreadable] > 0
+        if damagesDisks, let violation = DamageDrill(seed: options.seed, tracer: options.tracer).run() {
+            return violation
+        }
+        let drillsBackups = !options.areFaultsFixed && options.seed % 4 == 3
+        return drillsBackups ? BackupDrill(seed: options.seed, tracer: options.tracer).run() : nil
     }
 
     /// Ends the run if a checker has found a violation.

@@ -73,7 +73,8 @@ extension FaultInjector {
         for other in world.hosts where other.index != host.index {
             for link in world.connections.links(of: World.pair(other.index, host.index))
             where world.connections.links[link].state == .open {
-                let notice = WorldEvent.notice(link: Int32(link), generation: world.connections.links[link].generation)
+                let notice = ClusterEvent.notice(
+                    link: Int32(link), generation: world.connections.links[link].generation)
                 world.after(Connections.keepaliveTime, notice)
             }
             // The other hosts will have closed their connections when the process resumes.

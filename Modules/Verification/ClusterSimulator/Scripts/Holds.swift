@@ -44,7 +44,7 @@ final class Holds {
     }
 
     /// Keeps an event if a hold matches it, and returns whether one does.
-    func keep(_ event: WorldEvent) -> Bool {
+    func keep(_ event: ClusterEvent) -> Bool {
         guard !holds.isEmpty || observer != nil, let message = Message(event, in: world) else { return false }
         guard let hold = holds.first(where: { $0.matches(message) }) else {
             observer?(message)

@@ -33,10 +33,10 @@ struct Message {
     let sender: Int
     let recipient: Int
     let frame: Frame
-    let event: WorldEvent
+    let event: ClusterEvent
 
     /// Returns `nil` if the event does not bring such a frame.
-    init?(_ event: WorldEvent, in world: World) {
+    init?(_ event: ClusterEvent, in world: World) {
         switch event {
         case .frame(.node(.asked(let frame, _, let connection)), let host, _, _, _),
             .host(.node(.asked(let frame, _, let connection)), let host, _):

@@ -48,8 +48,10 @@ final class ScriptedCluster {
             return false
         }
         world.now = max(world.now, next.time)
-        if !holds.keep(next.event), case .reply(let operation, let response) = world.consume(next.event) {
-            responses[operation] = response
+        switch next.event {
+        case .cluster(let event): if !holds.keep(event) { world.consume(event) }
+        case .client(.reply(let operation, let response)): responses[operation] = response
+        case .client, .fault, .remedy, .check: break
         }
         return true
     }

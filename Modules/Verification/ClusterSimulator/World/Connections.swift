@@ -48,7 +48,7 @@ final class Connections {
         guard world.hosts[to].id == node else {
             // Another node answers at that address, and says so in the handshake.
             reportNotSent(frame, node, lane, host)
-            world.schedule.insert(
+            world.insert(
                 .host(.node(.lost(node, lane: lane)), host: Int32(host.index), life: host.life),
                 at: world.now + 2 * network.packetDelay())
             return
@@ -102,7 +102,7 @@ final class Connections {
         opened.append(
             Connection(link: Int32(link(pair, lane: 0)), generation: 0, lane: nil, life: host.life))
         let event = NodeEvent.asked(frame, by: host.id, connection: connection)
-        world.schedule.insert(
+        world.insert(
             .host(.node(event), host: Int32(index), life: world.hosts[index].life),
             at: max(world.now, network.cloggedUntil[pair]) + network.packetDelay())
     }
@@ -127,7 +127,7 @@ final class Connections {
         guard let lane = connection.lane else {
             let back = World.pair(host.index, requester)
             guard network.blocked[back] == 0 else { return }
-            world.schedule.insert(
+            world.insert(
                 .host(.node(.pushPullAnswered(frame)), host: Int32(requester), life: connection.life),
                 at: max(world.now, network.cloggedUntil[back]) + network.packetDelay())
             return
@@ -339,7 +339,7 @@ final class Connections {
             lateness = Int64(world.generator.below(5_000_000_000))
         }
         let time = links[link].arrive(isAnswer: isAnswer, earliest: earliest, lateness: lateness)
-        world.schedule.insert(
+        world.insert(
             .frame(
                 .node(event), host: Int32(to), life: world.hosts[to].life, link: Int32(link),
                 generation: links[link].generation),

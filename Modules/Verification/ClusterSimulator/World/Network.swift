@@ -80,7 +80,7 @@ final class Network {
             time += Int64(world.generator.below(100_000_000))
         }
         let event = NodeEvent.datagram(bytes, from: host.address)
-        world.schedule.insert(.host(.node(event), host: Int32(index), life: world.hosts[index].life), at: time)
+        world.insert(.host(.node(event), host: Int32(index), life: world.hosts[index].life), at: time)
     }
 
     // MARK: - Pairs

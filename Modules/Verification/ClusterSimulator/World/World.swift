@@ -67,6 +67,13 @@ final class World {
         schedule.insert(event, at: now + max(nanoseconds, 0))
     }
 
+    func after(_ nanoseconds: Int64, _ event: consuming ClusterEvent) { after(nanoseconds, WorldEvent.cluster(event)) }
+
+    func after(_ nanoseconds: Int64, _ event: consuming ClientEvent) { after(nanoseconds, WorldEvent.client(event)) }
+
+    /// Schedules an event of the cluster for a time.
+    func insert(_ event: consuming ClusterEvent, at time: Int64) { schedule.insert(.cluster(event), at: time) }
+
     /// Records a fault or its end.
     func report(_ what: String) {
         trace.report(what, at: now)
@@ -79,13 +86,13 @@ final class World {
 
     // MARK: - Events of hosts
 
-    /// Handles an event of a host or of the network. Returns any other, which is for the user of the world.
-    func consume(_ event: consuming WorldEvent) -> WorldEvent? {
+    /// Handles an event of a host or of the network.
+    func consume(_ event: consuming ClusterEvent) {
         switch consume event {
         case .host(let event, let host, let life):
             deliver(event, to: hosts[Int(host)], life: life)
         case .frame(let event, let host, let life, let link, let generation):
-            guard connections.links[Int(link)].generation == generation else { return nil }
+            guard connections.links[Int(link)].generation == generation else { return }
             deliver(event, to: hosts[Int(host)], life: life)
         case .replay(let event, let port):
             network.replay(event, at: port)
@@ -95,10 +102,7 @@ final class World {
             connections.notice(link: Int(link), generation: generation)
         case .connect(let link, let generation):
             connections.connect(link: Int(link), generation: generation)
-        case let other:
-            return other
         }
-        return nil
     }
 
     /// Lets a host handle an event, now or when it is no longer busy. Drops the event if its process has ended.
@@ -129,7 +133,7 @@ final class World {
     private func wake(_ host: SimulatedHost) {
         guard !host.isWakeScheduled else { return }
         host.isWakeScheduled = true
-        schedule.insert(.wake(host: Int32(host.index)), at: max(host.busyUntil, now))
+        insert(.wake(host: Int32(host.index)), at: max(host.busyUntil, now))
     }
 
     private func handle(_ event: consuming HostEvent, at host: SimulatedHost) {
@@ -209,8 +213,7 @@ final class World {
         guard time < host.timer else { return }
         host.timer = time
         host.timerGeneration &+= 1
-        schedule.insert(
-            .host(.timer(generation: host.timerGeneration), host: Int32(host.index), life: host.life), at: time)
+        insert(.host(.timer(generation: host.timerGeneration), host: Int32(host.index), life: host.life), at: time)
     }
 
     private func carryOut(_ effect: consuming NodeEffect, of host: SimulatedHost) {
@@ -259,7 +262,7 @@ final class World {
             due = max(due, host.queues[task.queue] ?? 0)
             host.queues[task.queue] = due
         }
-        schedule.insert(.host(.node(.finish(task)), host: Int32(host.index), life: host.life), at: due)
+        insert(.host(.node(.finish(task)), host: Int32(host.index), life: host.life), at: due)
     }
 
     private func setWall(of node: SingleThreadedNode, _ host: SimulatedHost) {
@@ -274,7 +277,7 @@ final class World {
 
     // MARK: - Clients
 
-    /// Sends a client's request to a node. The response arrives as ``WorldEvent/reply(operation:_:)``.
+    /// Sends a client's request to a node. The response arrives as ``ClientEvent/reply(operation:_:)``.
     func submit(_ request: Request, operation: Int, to index: Int) {
         let host = hosts[index]
         let event = NodeEvent.request(Self.recoded(request), client: UInt64(operation))

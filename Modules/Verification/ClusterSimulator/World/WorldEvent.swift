@@ -5,6 +5,18 @@ import StateMachines
 
 /// An event in the schedule. Large payloads are stored indirectly, because each event is moved many times.
 enum WorldEvent {
+    case cluster(ClusterEvent)
+    case client(ClientEvent)
+    /// A fault happens.
+    case fault(FaultKind)
+    /// A fault ends.
+    case remedy(Remedy)
+    /// The regular checks are due.
+    case check
+}
+
+/// An event of a host or of the network, which the world handles itself.
+enum ClusterEvent {
     /// An event for a host.
     case host(HostEvent, host: Int32, life: UInt32)
     /// A frame arrives over a connection, unless the connection was lost in the meantime.
@@ -17,6 +29,10 @@ enum WorldEvent {
     case notice(link: Int32, generation: UInt32)
     /// The requesting host of a link tries to reconnect.
     case connect(link: Int32, generation: UInt32)
+}
+
+/// An event of a client.
+enum ClientEvent {
     /// A client gets a response.
     indirect case reply(operation: Int, Response)
     /// The clients of a process that has ended notice that their connections are lost.
@@ -29,12 +45,6 @@ enum WorldEvent {
     case listingTurn
     /// That client gets a response.
     indirect case listed(request: Int, ListResponse)
-    /// A fault happens.
-    case fault(FaultKind)
-    /// A fault ends.
-    case remedy(Remedy)
-    /// The regular checks are due.
-    case check
 }
 
 /// An event for a host, which handles one at a time.
