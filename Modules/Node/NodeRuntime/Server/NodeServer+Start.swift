@@ -165,15 +165,9 @@ extension NodeServer {
         var dialer = dialer
         dialer.admit = { [releases = control.releases] in releases.refusal(ofNodeWith: $0) }
 
-        var shardConfiguration = ShardConfiguration()
-        shardConfiguration.read = configuration.read
-        shardConfiguration.write = configuration.write
-        shardConfiguration.isHedging = configuration.isHedging
-        shardConfiguration.timeout = configuration.timeout.nanoseconds
-        shardConfiguration.isDurable = configuration.engine == .log && configuration.durability == .sync
-        shardConfiguration.bootID = home.record?.bootID ?? generator.next()
         let tracer = RequestTracer(configuration.tracing, node: home.record?.name ?? "", cluster: configuration.cluster)
-        shardConfiguration.isTraced = tracer != nil
+        var shardConfiguration = configuration.shard(
+            bootID: home.record?.bootID ?? generator.next(), isTraced: tracer != nil)
         let shards = loops.enumerated().map { index, loop in
             shardConfiguration.index = index
             return ShardRunner(

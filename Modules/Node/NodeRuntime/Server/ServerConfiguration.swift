@@ -171,4 +171,17 @@ extension ServerConfiguration {
         control.limitTransfers(to: transferRate.map { UInt64(clamping: $0) })
         return control
     }
+
+    /// Returns the settings of the shards, which serve requests.
+    func shard(bootID: UInt64, isTraced: Bool) -> ShardConfiguration {
+        var shard = ShardConfiguration()
+        shard.read = read
+        shard.write = write
+        shard.isHedging = isHedging
+        shard.timeout = timeout.nanoseconds
+        shard.isDurable = engine == .log && durability == .sync
+        shard.bootID = bootID
+        shard.isTraced = isTraced
+        return shard
+    }
 }
