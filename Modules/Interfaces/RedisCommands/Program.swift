@@ -24,7 +24,7 @@ package struct Program: Equatable, Sendable {
         case script(Script)
     }
 
-    /// The `work` of a program after which no further step begins.
+    /// The `work` after which no further step of a program begins, and no further program of a batch.
     package static let workLimit = 50_000_000
 
     package var steps: [Step]
@@ -40,6 +40,7 @@ package struct Program: Equatable, Sendable {
         on state: inout ProgramState, scripts: (Script, inout ProgramState) throws(RequestFailure) -> Reply
     ) throws(RequestFailure) -> [Reply] {
         let earlierWork = state.work
+        guard earlierWork <= Self.workLimit else { throw .busy(retryAfterMilliseconds: 5) }
         var (replies, size) = ([Reply](), 0)
         for step in steps {
             guard state.work - earlierWork <= Self.workLimit else { throw Self.takesTooLong }

@@ -34,7 +34,10 @@ struct CollectionReader {
 
     func score(at index: Int) throws -> Double {
         let text = try string(at: index)
-        guard let score = text.decimal.map(Double.init) ?? Double(String(buffer: text)), !score.isNaN else {
+        // Swift would stop at a null byte.
+        guard let score = text.decimal.map(Double.init) ?? Double(String(buffer: text)), !score.isNaN,
+            !text.withUnsafeReadableBytes({ $0.contains(0) })
+        else {
             throw CommandError.malformed(kind, at: tokens[index].range.lowerBound)
         }
         return score
@@ -140,20 +143,23 @@ private struct Scanner {
 
     private mutating func string() throws -> Token {
         try expect("\"")
-        let start = offset
-        var hasEscapes = false
-        while let mark = current, mark != "\"" {
-            if mark == "\\" { hasEscapes = true }
-            offset += mark == "\\" ? 2 : 1
+        var (end, hasEscapes) = (offset, false)
+        while end < bytes.count, bytes[end] != UInt8(ascii: "\"") {
+            if bytes[end] == UInt8(ascii: "\\") { (end, hasEscapes) = (end + 1, true) }
+            end += 1
         }
-        let range = start..<offset
+        let range = offset..<end
+        offset = end
         try expect("\"")
         return Token(range: range, hasEscapes: hasEscapes)
     }
 
+    /// Skips what may belong to a number. It is checked when it is read.
     private mutating func number() -> Token {
         let start = offset
-        while let mark = current, ("0"..."9").contains(mark) || "+-.eE".unicodeScalars.contains(mark) { offset += 1 }
+        while let mark = current, ("+"..."9").contains(mark) && mark != "," || mark == "e" || mark == "E" {
+            offset += 1
+        }
         return Token(range: start..<offset)
     }
 }

@@ -3,20 +3,24 @@ import StateMachines
 /// Writes the stored form of a collection: JSON without white space. The module's page has the format.
 struct CollectionWriter {
     /// The beginning of a string that stands for other bytes, which follow in base64url.
-    static let binaryPrefix = Array("base64url:".utf8)
+    static var binaryPrefix: UnsafeBufferPointer<UInt8> {
+        let prefix: StaticString = "base64url:"
+        return UnsafeBufferPointer(start: prefix.utf8Start, count: prefix.utf8CodeUnitCount)
+    }
 
     private let kind: ValueKind
-    private var json: ByteBuffer
+    /// An array takes many small pieces faster than a `ByteBuffer`.
+    private var json: [UInt8] = []
 
     init(of kind: ValueKind, capacity: Int) {
         self.kind = kind
-        json = ByteBuffer(capacity: capacity)
+        json.reserveCapacity(capacity)
         put(kind.isObject ? "{" : "[")
     }
 
     /// Adds an element to a list.
     mutating func write(_ element: ByteBuffer) {
-        if json.readableBytes > 1 { put(",") }
+        if json.count > 1 { put(",") }
         put(string: element)
     }
 
@@ -30,36 +34,44 @@ struct CollectionWriter {
 
     mutating func finish() -> ByteBuffer {
         put(kind.isObject ? "}" : "]")
-        return json
+        return ByteBuffer(bytes: json)
     }
 
-    private mutating func put(_ mark: Unicode.Scalar) { json.writeInteger(UInt8(ascii: mark)) }
+    private mutating func put(_ mark: Unicode.Scalar) { json.append(UInt8(ascii: mark)) }
 
     private mutating func put(score: Double) {
         // A description has the fewest digits that give the same number. JSON has no infinite numbers.
-        json.writeString(Int(exactly: score)?.description ?? (score.isFinite ? score.description : "\"\(score)\""))
+        json += (Int(exactly: score)?.description ?? (score.isFinite ? score.description : "\"\(score)\"")).utf8
     }
 
     private mutating func put(string: ByteBuffer) {
         put("\"")
-        if string.withUnsafeReadableBytes(Self.isText) {
-            string.withUnsafeReadableBytes { put(text: $0) }
-        } else {
-            json.writeBytes(Self.binaryPrefix)
-            json.writeString(Base64URL.encode(string))
+        if !string.withUnsafeReadableBytes({ put(text: $0.assumingMemoryBound(to: UInt8.self)) }) {
+            json += Self.binaryPrefix
+            json += Base64URL.encode(string).utf8
         }
         put("\"")
     }
 
-    private mutating func put(text: UnsafeRawBufferPointer) {
-        var start = 0
-        for index in text.indices {
-            guard let letter = Self.escape(of: text[index]) else { continue }
-            json.writeBytes(UnsafeRawBufferPointer(rebasing: text[start..<index]))
-            json.writeMultipleIntegers(UInt8(ascii: "\\"), UInt8(ascii: letter))
-            start = index + 1
+    /// Adds bytes as themselves if the format allows that, and returns whether it does.
+    private mutating func put(text: UnsafeBufferPointer<UInt8>) -> Bool {
+        guard !text.starts(with: Self.binaryPrefix) else { return false }
+        if text.allSatisfy({ (0x20..<0x80).contains($0) && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }) {
+            json += text
+            return true
         }
-        json.writeBytes(UnsafeRawBufferPointer(rebasing: text[start...]))
+        guard text.allSatisfy({ $0 >= 0x20 || Self.escape(of: $0) != nil }),
+            String(validating: text, as: UTF8.self) != nil
+        else { return false }
+        for byte in text {
+            if let letter = Self.escape(of: byte) {
+                put("\\")
+                put(letter)
+            } else {
+                json.append(byte)
+            }
+        }
+        return true
     }
 
     private static func escape(of byte: UInt8) -> Unicode.Scalar? {
@@ -71,14 +83,5 @@ struct CollectionWriter {
         case "\t": "t"
         default: nil
         }
-    }
-
-    /// Returns whether bytes are stored as themselves: UTF-8 without other control characters than those of ``escape``.
-    private static func isText(_ bytes: UnsafeRawBufferPointer) -> Bool {
-        guard !bytes.starts(with: binaryPrefix), bytes.allSatisfy({ $0 >= 0x20 || escape(of: $0) != nil }) else {
-            return false
-        }
-        return bytes.allSatisfy { $0 < 0x80 }
-            || String(validating: bytes.assumingMemoryBound(to: UInt8.self), as: UTF8.self) != nil
     }
 }
