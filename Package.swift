@@ -251,7 +251,7 @@ let package = Package(
                 "NodeDashboard", "NodeGate",
             ]),
         module("RedisCommands", in: "Interfaces", ["StateMachines", "Causality", "Coordinator", "Consensus"]),
-        tests("RedisCommands", ["StateMachines", "Coordinator"]),
+        tests("RedisCommands", ["StateMachines", "Coordinator"], excluding: ["Cases"]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Foundation/CLua"),
         module("RedisScripts", in: "Interfaces", ["CLua", "StateMachines", "Coordinator", "RedisCommands", nioPosix]),
