@@ -308,7 +308,7 @@ let package = Package(
             "Toystore",
             [
                 "Hashing", "NodeCore", "NodeRuntime", nioCore, nioPosix, serviceLifecycle, logging, tracing,
-                inMemoryTracing, metricsTestKit, "NodeGate", "Coordinator",
+                inMemoryTracing, metricsTestKit, "NodeGate", "Coordinator", "Causality", "RPC", "WireFormat",
             ]),
         module(
             "ClusterSimulator", in: "Verification",

@@ -212,6 +212,29 @@ private final class Starter {
         #expect(node.isCaughtUp && node.machine.complete.count == (down.isEmpty ? node.machine.doubted.capacity : 0))
     }
 
+    @Test func `a partition is not complete while it is in doubt, also because it is being given up`() throws {
+        let node = try Starter()
+        node.show(down: [1])
+        #expect(node.machine.complete.isEmpty)
+        node.show()
+        node.run(for: .seconds(1))
+        try #require(node.isCaughtUp)
+        node.forsakeAll()
+        #expect(!node.isCaughtUp && node.machine.complete.isEmpty)
+    }
+
+    @Test(arguments: [false, true])
+    func `a holder that was left out does not matter after catching up again, or after a pull`(isPulled: Bool) throws {
+        let node = try Starter()
+        node.show(down: [1])
+        node.run(for: .seconds(11))
+        if isPulled { node.show(holders: [1, 2]) }
+        node.show()
+        if !isPulled { node.restart() }
+        node.run(for: .seconds(1))
+        #expect(node.machine.complete == .all(of: node.machine.doubted.capacity))
+    }
+
     @Test func `a partition that is being given up stays in doubt until it is no longer held`() throws {
         let node = try Starter()
         node.forsakeAll()

@@ -209,7 +209,7 @@ import Testing
         let bytes = ByteBuffer(string: "1")
         let refused = [
             AtomicOperation(.add(bytes), siblings: .all), AtomicOperation(.overwrite(bytes, at: 0), siblings: .all),
-            AtomicOperation(set("a", nil), siblings: .all),
+            AtomicOperation(set("a", nil), siblings: .all), AtomicOperation(.expire(.never), siblings: .all),
             AtomicOperation(.delete, if: .equals(bytes), siblings: .all),
             AtomicOperation(.delete, if: .expires(within: 0...UInt64.max), siblings: .all),
             AtomicOperation(.delete, siblings: .all, returning: .oldValue),
@@ -222,6 +222,23 @@ import Testing
             var evaluation = evaluation(of: ["1", "5"])
             let isRefused = describe(evaluation.apply(operation)).contains("concurrent values")
             #expect(isRefused == refused.contains(operation) && evaluation.hasWritten != isRefused)
+        }
+    }
+
+    @Test func `a structured value refuses exactly the operations that take it for bytes`() {
+        let (bytes, expiry) = (ByteBuffer(string: "1"), Expiry.at(milliseconds: 2000))
+        let refused = [
+            AtomicOperation(.increment(1)), AtomicOperation(.add(bytes)), AtomicOperation(.append(bytes)),
+            AtomicOperation(.overwrite(bytes, at: 0)), AtomicOperation(.delete, if: .equals(bytes)),
+            AtomicOperation(set("a"), returning: .oldValue), AtomicOperation(.expire(expiry), returning: .oldValue),
+        ]
+        let applied = [AtomicOperation(set("a", nil)), AtomicOperation(.delete), AtomicOperation(.expire(expiry))]
+        for operation in refused + applied {
+            var evaluation = evaluation(of: [])
+            let type = ProgramState.Value.structuredTypePrefix + "list"
+            _ = evaluation.apply(AtomicOperation(.set(bytes, contentType: type, .never)))
+            let isRefused = evaluation.apply(operation) == .failed(.valueIsStructured)
+            #expect(isRefused == refused.contains(operation), "\(operation.change)")
         }
     }
 

@@ -93,6 +93,16 @@ import Testing
         #expect(get.receive(nil, from: third) == GetStep(reply: .absent))
     }
 
+    @Test func `without a new owner and a holder, a strict read fails at once, and a sloppy one asks the holders`() {
+        let map = ReplicaMap(owners: [0, 1, 2], holders: [0, 1, 3], fallbacks: [], reachable: [0, 1])
+        let requirement = QuorumRequirement.read(.quorum, primaries: nil, map: map)
+        var strict = GetCoordination(map: map, requirement: requirement, isSloppy: false)
+        #expect(strict.begin() == GetStep(reply: .unavailable(required: 3, available: 2), isFinished: true))
+        #expect(strict.missing == [2, 3])
+        var sloppy = GetCoordination(map: map, requirement: requirement, isSloppy: true)
+        #expect(sloppy.begin() == GetStep(ask: [0, 1]))
+    }
+
     @Test func `a read that requires more answers than there are holders fails at once`() {
         var get = coordination(World(), 4)
         #expect(get.begin() == GetStep(reply: .unavailable(required: 4, available: 3), isFinished: true))

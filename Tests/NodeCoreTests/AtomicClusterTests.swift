@@ -1,12 +1,15 @@
 import Causality
 import Coordinator
-import NodeCore
+import Hashing
 import Ring
 import StateMachines
+import Storage
 import Testing
+import VirtualDisk
 import WireFormat
 
 @testable import ClusterSimulator
+@testable import NodeCore
 
 /// Atomic operations on three whole nodes: when they give way to plain writes, and which copies count for reads.
 @Suite struct AtomicClusterTests {
@@ -111,6 +114,43 @@ import WireFormat
         let reads = effects.takeAll().contains { if case .load = $0 { true } else { false } }
         let proposes = !shard.atomicEffects.isEmpty
         #expect(reads == (write == .all) && proposes != reads)
+    }
+
+    @Test func `an operation does not give way because of an owner that has forgotten its vote`() throws {
+        let image = cluster.hosts[owners[0]].fileSystem.image()
+        isolate(2, .known)
+        #expect(try set("a").dot != nil)
+        cluster.crash(owners[0])
+        cluster.hosts[owners[0]].fileSystem = image
+        cluster.heal()
+        cluster.partition([owners[0]], from: [owners[1]])
+        try cluster.start(owners[0])
+        let reader = try #require(cluster.hosts[owners[2]].node)
+        try #require(
+            cluster.run(within: .seconds(5)) { owners.allSatisfy { reader.view.isReachable(cluster.hosts[$0].id) } })
+        cluster.run(.seconds(1))
+        let haveCopy = try owners.map {
+            try cluster.hosts[$0].node?.reader.read(token: Token(key: key).value, key: key)
+        }
+        .map { $0 != nil }
+        try #require(haveCopy == [false, true, false])
+
+        let delete = PutRequest(key: key, atomic: AtomicOperation(.delete, fallback: .withoutVote))
+        let response = try cluster.ask(.put(delete), of: owners[2])
+        #expect(response.dot != nil, "\(response)")
+    }
+
+    @Test func `a member that runs no programs stops only these`() throws {
+        let node = try #require(cluster.hosts[owners[0]].node)
+        var membership = node.exchange.membership
+        membership.amend(cluster.hosts[owners[2]].id) {
+            $0.softwareVersion = Capabilities.own.subtracting(.programs).announcement(by: Release.version)
+        }
+        let view = ClusterView(ring: HashRing(membership, configuration: cluster.ring), own: node.id, unreachable: [])
+        let program = AtomicOperation(.program(key))
+        #expect(node.view.refusal(of: program) == nil)
+        #expect(view.refusal(of: program)?.refusesAtomicOperations == true)
+        #expect(view.refusal(of: AtomicOperation(.delete)) == nil)
     }
 
     @Test func `a read that is strict for registers does not return a vote without a majority`() throws {

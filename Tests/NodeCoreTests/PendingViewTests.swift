@@ -61,6 +61,23 @@ import WireFormat
         }
     }
 
+    @Test func `after a rollback, a node stops voting for what it gives up before that is on disk`() {
+        var members = [member(1), member(2, .joining)]
+        for index in members.indices {
+            members[index].softwareVersion = Capabilities.own.announcement(by: Release.version)
+        }
+        let control = control(Membership(members))
+        var effects = Effects<ControlEffect>()
+        control.receive(.start(seeds: []), at: .zero, into: &effects)
+        control.receive(.exchangeAnswered(exchange(members), from: members[1].id), at: .zero, into: &effects)
+        #expect(control.catchingUpCount == 0)
+        members[0].amend { _ in }
+        members[1].amend { $0.holdings.insert(PartitionID(index: 3)) }
+        control.receive(.exchangeRequested(exchange(members), caller), at: .zero, into: &effects)
+        #expect(control.membership[Self.own]?.holdings == .all(of: 8))
+        #expect(control.catchingUpCount == 1)
+    }
+
     @Test(arguments: [false, true])
     func `a node gives up partitions unless a change of the membership is pending`(isPending: Bool) throws {
         let members = (1...4).map { member($0) }

@@ -76,6 +76,26 @@ import VirtualDisk
         #expect(try store.reader.read(token: token, key: key) == nil)
     }
 
+    @Test(arguments: [false, true])
+    func `a loss of records is one forgetting, if the store had a vote`(hasVoted: Bool) throws {
+        if hasVoted { try voteForDelete(in: 1) }
+        try fixture.engine.assumeLoss()
+        #expect(store.reader.forgettings == (hasVoted ? nil : 0))
+        try perform(.merge(token: 7, key: ByteBuffer(string: "other"), object: RequestShardTests.object))
+        #expect(store.rebuiltCopies == 1)
+        try store.forgetLoss()
+        try voteForDelete(in: 2)
+        #expect(store.reader.forgettings == (hasVoted ? 1 : 0))
+    }
+
+    @Test func `a copy that a revalidation replaces is a forgetting, before the commit`() throws {
+        try voteForDelete(in: 1)
+        let entry = try #require(store.reader.entries(of: token).first)
+        #expect(store.reader.forgettings == 0)
+        #expect(store.prepare(.reaping(.replace(token: token, hash: entry.hash, by: [])), wall: 1) == .accepted)
+        #expect(store.reader.forgettings == 1)
+    }
+
     @Test func `the view of a round changes when a replica starts again`() throws {
         let fingerprints = try [UInt64(1), 2].map { bootID in
             var record = try #require(fixture.home.record)

@@ -147,6 +147,32 @@ extension RequestShardTests {
             "the confirmation belongs to the first attempt")
     }
 
+    @Test(arguments: [1, 2])
+    func `a strict read counts a holder that catches up once another has disagreed for as long as a slow one may take`(
+        catchingUp: Int
+    ) throws {
+        var run = try Run()
+        let get = GetRequest(key: ByteBuffer(string: "key"), options: RequestOptions(sloppy: false))
+        let unvouched = ReplicaResponse.coordinated(.absent, at: nil)
+        var effects = run.receive(.request(.get(get), from: .client(1)))
+        while Self.replies(effects).isEmpty, run.shard.workCount > 0 {
+            switch effects.isEmpty ? nil : effects.removeFirst() {
+            case .load(let call, _, _):
+                effects += run.receive(.loaded(call, .success(nil)))
+            case .send(.read, let node, let call):
+                let answer: ReplicaResponse = node == Self.ids[catchingUp] ? unvouched : .differentView(.zero)
+                effects += run.receive(.replicaResponse(call, answer))
+            case nil:
+                effects = run.wait(.milliseconds(5))
+            default:
+                break
+            }
+        }
+        let patience = ShardConfiguration().fallbackDelay
+        #expect(Self.replies(effects) == [.absent])
+        #expect((patience..<2 * patience).contains(run.now.nanoseconds))
+    }
+
     @Test func `a sloppy read replies before it repairs replicas`() throws {
         var run = try Run()
         let (own, other) = try Self.beginRead(&run, sloppy: true)

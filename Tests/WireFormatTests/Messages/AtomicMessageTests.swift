@@ -28,6 +28,7 @@ import WireFormat
             (AtomicOperation(.increment(-1), siblings: .all), "01 00 04 00 ffffffffffffffff"),
             (AtomicOperation(.add(Self.value), returning: .object, fallback: .withoutVote), "14 00 06 0176"),
             (AtomicOperation(.overwrite(Self.value, at: 2), fallback: .withoutMajority), "08 00 07 00000002 0176"),
+            (AtomicOperation(.program(Self.value)), "00 00 08 0176"),
             (AtomicOperation(.none, readerTime: 9), "20 0000000000000009 00 00"),
             (AtomicOperation(.delete, if: .expires(within: 1...2)), "00 05 0000000000000001 0000000000000002 02"),
             (AtomicOperation(.append(Self.value), if: .unchanged(since: CausalContext())), "00 04 00 05 0176"),
