@@ -259,14 +259,14 @@ let package = Package(
         module(
             "NodeRedisAPI", in: "Interfaces",
             [
-                "StateMachines", "Causality", "Coordinator", "NodeCore", "NodeMetrics", "RedisCommands",
+                "StateMachines", "Causality", "Coordinator", "NodeCore", "NodeMetrics", "RedisCommands", "RedisScripts",
                 "ConnectionAdmission", "NodeGate", nioCore, serviceLifecycle, "RequestTracing", tracing,
             ]),
         tests(
             "NodeRedisAPI",
             [
                 "StateMachines", "Causality", "Coordinator", "NodeCore", "ConnectionAdmission", nioCore, nioEmbedded,
-                "RequestTracing", tracing, inMemoryTracing, "NodeGate", "Consensus", "RedisCommands",
+                "RequestTracing", tracing, inMemoryTracing, "NodeGate", "Consensus", "RedisCommands", "RedisScripts",
             ], excluding: ["Cases"]),
         module("ProcessOutput", in: "Foundation", [deque, logging]),
         tests("ProcessOutput", [logging]),
@@ -277,7 +277,7 @@ let package = Package(
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "Storage",
                 "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore", "Backup",
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
-                "NodeMetrics", metrics, "NodeGate", "Consensus",
+                "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts",
             ]),
         tests(
             "NodeRuntime",

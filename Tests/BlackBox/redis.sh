@@ -37,6 +37,7 @@ cli 2 --scan --pattern 'item:*' | sort | diff - <(printf 'item:%s\n' {1..300} | 
     fail "a scan is wrong" "$folder/out"
 eventually has_keys 300
 prints '^300 strings with 1500 bytes' cli 3 --bigkeys
+prints '^300 strings with [0-9]+ bytes' cli 3 --memkeys
 prints '^300 +[0-9.]+M +[0-9]+ +0 +[0-9]+ ' statistics
 check cases "$redis_port" "$cases/like-redis.txt" "$cases/unlike-redis.txt"
 for name in expiry scan interfaces library abuse; do check "$name" "$redis_port"; done
@@ -53,6 +54,8 @@ prints '2\) 1# "value" => "milk"' cli 3 -3 --no-raw toy.siblings cart
 prints '^1$' cli 2 del cart
 prints ' 404 ' curl -si "$url/v1/kv/cart"
 prints 'interface="redis"' curl -s "$url/metrics"
+prints '^toystore_redis_refused_commands_total [1-9]' curl -s "$url/metrics"
+says n1 'logged only once: MSETNX is not supported' 5
 curl -s -m 30 --data-binary $'SET page written\r\n' "http://127.0.0.1:$redis_port/" && fail "an HTTP request is answered"
 prints '^0$' cli 1 exists page
 prints '^toystore_redis_dropped_connections_total.reason="malformed". [1-9]' curl -s "$url/metrics"

@@ -2,7 +2,9 @@ import Causality
 import ConnectionAdmission
 import Coordinator
 import NIOCore
+import NIOEmbedded
 import NodeCore
+import RedisCommands
 import Testing
 
 @testable import NodeRedisAPI
@@ -31,13 +33,14 @@ import Testing
     }
 
     @Test(arguments: [
-        ("read", ["GET a", "MGET a", "EXISTS a", "TTL a", "GETEX a", "GETRANGE a 0 1"]),
+        ("read", ["GET a", "MGET a", "EXISTS a", "TTL a", "GETEX a", "GETRANGE a 0 1", "HGET a b", "TOUCH a"]),
         ("plain", ["SET a 1", "SET a 1 EX 9", "SETEX a 9 1", "PSETEX a 9 1", "MSET a 1"]),
         ("withoutVote", ["DEL a", "UNLINK a"]),
         ("withoutMajority", ["GETSET a 1", "GETDEL a", "GETEX a EX 9", "EXPIRE a 9", "PERSIST a"]),
         ("withoutMajority", ["SET a 1 GET", "SET a 1 KEEPTTL"]),
         ("never", ["SET a 1 NX", "SET a 1 XX GET", "SET a 1 IFEQ 1 KEEPTTL", "SETNX a 1", "EXPIRE a 9 GT"]),
         ("never", ["INCR a", "DECRBY a 1", "INCRBYFLOAT a 1", "APPEND a 1", "SETRANGE a 0 1", "DELIFEQ a 1"]),
+        ("never", ["HSET a b 1", "LPOP a", "SETBIT a 0 1", "EVAL return 1 a"]),
     ])
     func `a command has its kind of request, and no fallback if the node is strict`(
         kind: String, commands: [String]
@@ -62,6 +65,31 @@ import Testing
         for command in ["INCR a", "SET a 1 NX", "GETSET c 1", "EXPIRE c 9", "DEL c", "DEL a c"] {
             #expect(connection.send(command).hasPrefix("-CLUSTERDOWN not applied: "), "\(command)")
         }
+    }
+
+    @Test(arguments: ["GETSET a 1", "GETDEL a", "GETEX a EX 9", "SET a 1 GET"])
+    func `a plain write in place of an atomic one does not take a collection for a string`(command: String) throws {
+        node.put("a", #"["x"]"#, as: ValueKind.list.contentType)
+        node.hasMajority = false
+        #expect(try connect().send(command, "LLEN a", "TTL a") == "-\(CommandError.wrongType.text)|:1|:-1|")
+    }
+
+    @Test func `a script that was not applied fails with LOADING, and one that may have been ends the connection`()
+        throws
+    {
+        let connection = try connect()
+        node.failures[ByteBuffer(string: "a")] = .timeout(required: 2, available: 1, outcome: .notApplied)
+        #expect(connection.send("EVAL return 1 a").hasPrefix("-LOADING not applied: "))
+        node.failures[ByteBuffer(string: "a")] = .timeout(required: 2, available: 1, outcome: .unknown)
+        #expect(connection.send("PING", "EVAL return 1 a", "PING") == "+PONG|")
+        connection.wait(.seconds(1))
+        #expect(!connection.channel.isActive)
+    }
+
+    @Test func `a program has a limit on its size`() throws {
+        let field = "$1048576\r\n" + String(repeating: "x", count: 1 << 20) + "\r\n"
+        let reply = try connect().send(text: "*5\r\n$4\r\nSREM\r\n$1\r\na\r\n" + field + field + field)
+        #expect(reply.hasPrefix("-ERR the arguments for one key have 3145") && node.objects.isEmpty)
     }
 
     @Test func `a delete is atomic after all if an atomic write follows its read`() throws {

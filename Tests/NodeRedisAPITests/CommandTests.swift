@@ -126,7 +126,7 @@ import Testing
     @Test func `a scan passes on its cursor and prefix and filters the page`() throws {
         let connection = try TestConnection(to: node)
         node.listResponse = .success(KeyPage(keys: ["u:1", "u:22"].map { ByteBuffer(string: $0) }, next: .max << 11))
-        #expect(connection.send("SCAN 7 MATCH u:? COUNT 5000 TYPE string") == "*2|$16|9007199254740991|*1|$3|u:1|")
+        #expect(connection.send("SCAN 7 MATCH u:? COUNT 5000") == "*2|$16|9007199254740991|*1|$3|u:1|")
         var expected = ListRequest(prefix: ByteBuffer(string: "u:"), cursor: 7 << 11, limit: 1000)
         expected.cursorShift = 11
         #expect(node.listRequests == [expected])
@@ -159,30 +159,29 @@ import Testing
         #expect(other.send("INCR a") == "-ERR the service behind this port has no atomic operations|")
     }
 
-    @Test(arguments: [("MATCH *b", 5000, false), ("MATCH *b", 100, true), ("", 5000, true)])
+    @Test(arguments: [("*b", 5000, false), ("*b", 100, true), ("", 5000, true)])
     func `only a short page is matched against a pattern by the thread that has listed it`(
-        options: String, keyBytes: Int, isImmediate: Bool
+        pattern: String, keyBytes: Int, isImmediate: Bool
     ) async throws {
         let keys = ["a", "b"].map { ByteBuffer(string: String(repeating: $0, count: keyBytes / 2)) }
         node.listResponse = .success(KeyPage(keys: keys))
         let api = RedisAPI(service: node, connections: ConnectionBudget(limit: 1)) { 0 }
-        let arguments = "SCAN 0 \(options)".split(separator: " ").map { ByteBuffer(substring: $0) }
-        let command = try Scan.command(arguments, options: RequestOptions())
-        let query: Command.Query? = if case .query(let query) = command { query } else { nil }
-        let scan = try #require(query)
+        var listing = Listing(of: .zero, options: RequestOptions())
+        if !pattern.isEmpty { listing = try listing.matching(ByteBuffer(string: pattern)) }
         // The fake node lists on the caller's task.
         let caller = withUnsafeCurrentTask { $0?.hashValue }
-        let (reply, task): (Reply, Int?) = await withCheckedContinuation { done in
-            api.answer(scan, at: Endpoint(host: "", port: 1), in: RequestContext(via: .redis)) {
+        let (response, task): (ListResponse, Int?) = await withCheckedContinuation { done in
+            api.list(listing, in: RequestContext(via: .redis)) {
                 done.resume(returning: ($0, withUnsafeCurrentTask { $0?.hashValue }))
             }
         }
         #expect((task == caller) == isImmediate)
-        #expect(reply == .array([.string("0"), .array(keys.suffix(options.isEmpty ? 2 : 1).map(Reply.bulk))]))
+        #expect(response == .success(KeyPage(keys: keys.suffix(pattern.isEmpty ? 2 : 1))))
     }
 
-    @Test func `the number of keys is extrapolated from the members that answer`() throws {
+    @Test func `without a listing, the number of keys is extrapolated from the members that answer`() throws {
         let connection = try TestConnection(to: node)
+        node.listResponse = .failure(.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied))
         #expect(connection.send("DBSIZE").hasPrefix("-CLUSTERDOWN "))
         node.members = [(true, 61), (true, 59), (false, 0), (true, 60)].map { answered, keys in
             MemberStatus(
@@ -191,6 +190,7 @@ import Testing
                 version: "")
         }
         #expect(connection.send("DBSIZE") == ":80|")
+        #expect(connection.send("SELECT 1", "DBSIZE").hasPrefix("+OK|-CLUSTERDOWN "))
         #expect(connection.send("INFO keyspace") == "$45|# Keyspace|db0:keys=80,expires=0,avg_ttl=0||")
     }
 }

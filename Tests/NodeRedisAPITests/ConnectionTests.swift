@@ -24,7 +24,7 @@ import Testing
         node.isHolding = true
         connection.send("SET a 1", "SCAN 0", "SET b 1")
         #expect(node.heldKeys == ["a"] && node.listRequests.isEmpty)
-        #expect(connection.release() == "+OK|*2|$1|0|*0|")
+        #expect(connection.release() == "+OK|*2|$1|0|*1|$1|a|")
         #expect(node.heldKeys == ["b"])
     }
 

@@ -2,6 +2,7 @@ import Causality
 import Coordinator
 import NIOCore
 import NodeCore
+import RedisScripts
 import StateMachines
 import Tracing
 
@@ -19,7 +20,10 @@ final class FakeNode: NodeService, @unchecked Sendable {
     /// Whether requests wait for ``release(at:)``.
     var isHolding = false
     private(set) var held: [(request: Request, completion: @Sendable (Response) -> Void)] = []
-    var listResponse = ListResponse.success(KeyPage())
+    /// The response to each listing, or `nil` to list the ``objects``.
+    var listResponse: ListResponse?
+    /// The number of objects after which a page ends.
+    var pageSize = 1000
     /// The responses that come before ``listResponse``.
     var firstListResponses: [ListResponse] = []
     private(set) var listRequests: [ListRequest] = []
@@ -45,8 +49,8 @@ final class FakeNode: NodeService, @unchecked Sendable {
     }
 
     /// Writes a value as another client would.
-    func put(_ key: String, _ value: String, seeing: WriteContext = .everythingHere) {
-        let content = Sibling.Content.value(ByteBuffer(string: value), contentType: "text/plain")
+    func put(_ key: String, _ value: String, as type: String = "text/plain", seeing: WriteContext = .everythingHere) {
+        let content = Sibling.Content.value(ByteBuffer(string: value), contentType: type)
         _ = answer(.put(PutRequest(key: ByteBuffer(string: key), content: content, seeing: seeing)))
     }
 
@@ -79,7 +83,8 @@ final class FakeNode: NodeService, @unchecked Sendable {
             return .failed(.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied))
         }
         var evaluation = Evaluation(
-            of: objects[key] ?? Object(), as: actor, timestamp: timestamp, wall: wall, limits: SiblingLimits())
+            of: objects[key] ?? Object(), as: actor, timestamp: timestamp, wall: wall, limits: SiblingLimits(),
+            interpreter: RedisInterpreter.run)
         let response = evaluation.apply(operation)
         objects[key] = evaluation.object
         keysWithVotes.insert(key)
@@ -88,7 +93,18 @@ final class FakeNode: NodeService, @unchecked Sendable {
 
     func list(_ request: ListRequest, completion: @escaping @Sendable (ListResponse) -> Void) {
         listRequests.append(request)
-        completion(firstListResponses.isEmpty ? listResponse : firstListResponses.removeFirst())
+        guard firstListResponses.isEmpty else { return completion(firstListResponses.removeFirst()) }
+        if let listResponse { return completion(listResponse) }
+        let rest = objects.keys.filter { token(of: $0) >= request.cursor }.sorted { token(of: $0) < token(of: $1) }
+        let keys = rest.prefix(pageSize).filter { key in
+            key.readableBytesView.starts(with: request.prefix.readableBytesView)
+                && objects[key]?.isDeleted(at: wall) == false
+        }
+        completion(.success(KeyPage(keys: keys, next: rest.dropFirst(pageSize).first.map(token))))
+    }
+
+    private func token(of key: ByteBuffer) -> UInt64 {
+        key.readableBytesView.reduce(1) { ($0 ^ UInt64($1)) &* 0x9E37_79B9_7F4A_7C15 } << 11
     }
 
     func clusterStatus(completion: @escaping @Sendable (ClusterStatus) -> Void) {

@@ -58,6 +58,46 @@ import Tracing
         #expect(summaries == ["GET abandoned"] && spans.activeSpans.isEmpty)
     }
 
+    @Test func `each refused command is counted, and the first of its kind is logged`() throws {
+        let seen = Mutex((lines: [String](), count: 0))
+        var configuration = RedisAPIConfiguration()
+        configuration.warn = { line in seen.withLock { $0.lines.append(line) } }
+        configuration.countRefusal = { seen.withLock { $0.count += 1 } }
+        let connection = try TestConnection(configuration: configuration)
+        connection.send("RENAME secret b", "rename a b", "CONFIG SET a b", "frob secret", "s3cret", "GET", "FLUSHALL")
+        connection.send("MULTI", "INCR a", "INCR b", "EXEC")
+        let subjects = seen.withLock { $0.lines }.map {
+            $0.split(separator: "once: ")[1].split(separator: " is not")[0]
+        }
+        #expect(subjects == ["RENAME", "CONFIG SET", "FROB", "FLUSHALL", "MULTI with several keys and INCR"])
+        #expect(seen.withLock { $0.count == 7 && !$0.lines.joined().contains("secret") })
+        for length in 1...20 {
+            for letter in "abcdefghijklmnopqrstuvwxyz" { connection.send(String(repeating: letter, count: length)) }
+        }
+        connection.send("BLPOP a 0")
+        #expect(seen.withLock { $0.lines.count } == RefusalLog.unknownLimit + 1)
+    }
+
+    @Test func `no command is both served and left out`() {
+        #expect(KnownCommand.all.map(\.name).filter { Omission.byCommand[$0] != nil } == [])
+    }
+
+    @Test func `INFO counts the reads that have found a value, and the others`() throws {
+        let reply = try TestConnection().send("SET a 1", "MGET a b c", "HLEN b", "INCR b", "INFO stats")
+        #expect(reply.contains("|keyspace_hits:1|keyspace_misses:3|"))
+    }
+
+    @Test func `CLIENT LIST has the clients that are connected, as they are now`() throws {
+        let connection = try TestConnection()
+        let other = EmbeddedChannel()
+        try connection.api.serve(other)
+        let list = connection.send("CLIENT SETNAME me", "SELECT 3", "CLIENT SETINFO lib-name 'a b'", "CLIENT LIST")
+        #expect(list.contains(#/id=1 .* name=me .* db=3 .* lib-name=a_b lib-ver=\nid=2 .* name= .* db=0 /#))
+        other.close(promise: nil)
+        other.embeddedEventLoop.run()
+        #expect(connection.send("CLIENT LIST") == connection.send("CLIENT INFO"))
+    }
+
     @Test func `connections and errors are reported, and commands that succeed are not`() throws {
         let observations = Mutex<[RedisObservation]>([])
         var configuration = RedisAPIConfiguration()

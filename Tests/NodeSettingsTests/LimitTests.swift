@@ -74,6 +74,8 @@ import Testing
             "max-value-size", accepted: ["1", "7MiB", "7340032", "7168KiB"],
             rejected: ["0", "7340033", "1GiB", "1MB", "1mib", "1 MiB", "1.5MiB", "9223372036854775807KiB", "KiB"]),
         Limit("redis-strict", accepted: ["on", "off"], rejected: words + ["true"]),
+        Limit("redis-multi", accepted: ["batches", "per-key"], rejected: words + ["perKey"]),
+        Limit("redis-flush", accepted: ["numbered", "all"], rejected: words + ["on"]),
         Limit(
             "allow-origin", accepted: ["http://a", "https://a.example:8443", "http://[::1]:3000", "http://127.0.0.1"],
             rejected: [

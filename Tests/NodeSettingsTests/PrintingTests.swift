@@ -42,6 +42,8 @@ import Testing
                 timeout: "5s"
                 max-value-size: "1MiB"
                 redis-strict: "off"
+                redis-multi: batches
+                redis-flush: numbered
                 allow-origin: []
                 allow-host: []
                 # event-loops: the cores that the process may use
@@ -95,6 +97,8 @@ import Testing
                 timeout: "250ms"
                 max-value-size: "512KiB"
                 redis-strict: "on"
+                redis-multi: per-key
+                redis-flush: all
                 allow-origin:
                   - "https://a.example"
                 allow-host:

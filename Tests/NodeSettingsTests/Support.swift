@@ -107,6 +107,8 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("timeout", "250ms", "1m") { $0.server.timeout == .milliseconds(250) },
         Sample("max-value-size", "512KiB", "7MiB") { $0.server.valueByteLimit == 524_288 },
         Sample("redis-strict", "on", "off") { $0.isRedisStrict },
+        Sample("redis-multi", "per-key", "batches") { $0.redisMulti == .perKey },
+        Sample("redis-flush", "all", "numbered") { $0.redisFlush == .all },
         Sample("allow-origin", "https://a.example", "http://localhost:3000") {
             $0.allowedOrigins == ["https://a.example"]
         },

@@ -107,6 +107,12 @@ let goldenHelp = """
       --max-value-size <size> The maximum size of a value, such as 4096, 512KiB or 1MiB. (default: 1MiB)
       --redis-strict <on|off> Whether every write of a Redis client is atomic, and every read strict.
                               (default: off)
+      --redis-multi <batches|per-key>
+                              Which transactions of Redis clients may have several keys: mere batches,
+                              or all. Each key is atomic. (default: batches)
+      --redis-flush <numbered|all>
+                              Which databases Redis clients may flush: 1 to 15, or also 0, which has
+                              the keys of other clients. (default: numbered)
       --allow-origin <url>    An origin whose web pages may use the node, such as https://example.org;
                               may be repeated.
       --allow-host <name>     Another host name by which HTTP requests may address the node; may be

@@ -3,8 +3,6 @@ import Coordinator
 public import NIOCore
 public import NodeCore
 import NodeGate
-import NodeMetrics
-import RedisCommands
 public import RequestTracing
 import StateMachines
 import Synchronization
@@ -17,13 +15,18 @@ public final class RedisAPI: Sendable {
     let wallClock: @Sendable () -> UInt64
     let tracer: RequestTracer?
     let observer: RedisObserver?
+    let clients = ClientList()
+    let scripts = KnownScripts()
+    let refusals: RefusalLog
 
     /// The bytes that count towards ``RedisAPIConfiguration/inputByteLimit``.
     let inputBytes = Atomic(0)
-    let openConnections = Atomic(0)
     let acceptedConnections = Atomic(0)
     let commandCount = Atomic(0)
-    private let created = NIODeadline.now()
+    /// The reads that have found a value, and those that have not.
+    let hits = Atomic(0)
+    let misses = Atomic(0)
+    let created = NIODeadline.now()
 
     /// Creates the interface of a node.
     ///
@@ -48,6 +51,7 @@ public final class RedisAPI: Sendable {
         self.wallClock = wallClock
         self.tracer = tracer
         self.observer = observer
+        refusals = RefusalLog(warn: configuration.warn, count: configuration.countRefusal)
     }
 
     /// Creates a server for this interface.
@@ -80,55 +84,18 @@ public final class RedisAPI: Sendable {
         try handlers.addHandler(RedisConnection(api: self, account: account, channel: channel))
     }
 
-    /// Answers a question that has arrived at `endpoint`. Calls `completion` on any thread.
-    func answer(
-        _ query: Command.Query, at endpoint: Endpoint, in client: RequestContext,
-        completion: @escaping @Sendable (Reply) -> Void
-    ) {
-        func ask<Answer>(_ call: NodeCall<Answer>, then handle: @escaping @Sendable (Answer) -> Void) {
-            do {
-                try gate.perform(call, in: client, completion: handle)
-            } catch {
-                completion(Reply(error.failure))
-            }
-        }
-        switch query {
-        case .scan(let scan):
-            ask(.list(scan.request)) { response in
-                if let next = scan.continued(after: response) {
-                    return self.answer(.scan(next), at: endpoint, in: client, completion: completion)
-                }
+    /// Lists a page, and selects the keys that are wanted. Calls `completion` on any thread.
+    func list(_ listing: Listing, in client: RequestContext, completion: @escaping @Sendable (ListResponse) -> Void) {
+        do {
+            try gate.perform(.list(listing.request), in: client) { response in
                 // This is the event loop of the control plane, which must not fall behind with gossip.
-                guard scan.isSlow(for: response) else { return completion(scan.reply(to: response)) }
-                Task { completion(scan.reply(to: response)) }
+                guard case .success(let page) = response, listing.isSlow(for: page) else {
+                    return completion(response.map(listing.select))
+                }
+                Task { completion(.success(listing.select(from: page))) }
             }
-        case .size:
-            ask(.clusterStatus()) { status in
-                completion(
-                    status.estimatedKeyCount.map(Reply.integer)
-                        ?? .error("CLUSTERDOWN no member that holds a partition has reported its keys"))
-            }
-        case .info(let sections) where sections.contains(.keyspace):
-            ask(.knownStatus()) {
-                completion(self.info(port: endpoint.port, keys: $0.estimatedKeyCount).reply(with: sections))
-            }
-        case .info(let sections):
-            completion(info(port: endpoint.port, keys: nil).reply(with: sections))
-        case .cluster(let question):
-            let advertised = configuration.advertised
-            ask(.knownStatus()) { status in
-                let topology = ClusterTopology(status, at: advertised ?? endpoint, listsOthers: advertised == nil)
-                completion(topology.reply(to: question))
-            }
+        } catch {
+            completion(.failure(error.failure))
         }
-    }
-
-    private func info(port: Int, keys: Int?) -> ServerInfo {
-        ServerInfo(
-            port: port, uptimeSeconds: UInt64((NIODeadline.now() - created).nanoseconds / 1_000_000_000),
-            openConnections: openConnections.load(ordering: .relaxed),
-            acceptedConnections: acceptedConnections.load(ordering: .relaxed),
-            commands: commandCount.load(ordering: .relaxed), residentBytes: ProcessReadings.readResidentBytes() ?? 0,
-            keys: keys)
     }
 }

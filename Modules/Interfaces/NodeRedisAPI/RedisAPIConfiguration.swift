@@ -15,7 +15,7 @@ public struct RedisAPIConfiguration: Sendable {
     public var stopGrace: Duration = .seconds(5)
     /// The number of arguments of a command, including its name.
     public var argumentLimit = 65_536
-    /// The bytes of a command, and of the commands that a client sends ahead while it does not read. It is raised if
+    /// The bytes of a command or a transaction, and of the commands that a client sends ahead while it does not read. It is raised if
     /// the node's largest value needs more.
     public var commandByteLimit = 32 << 20
     /// The bytes of the commands of all connections together, not counting the first 64 KiB of each. A connection whose
@@ -26,8 +26,16 @@ public struct RedisAPIConfiguration: Sendable {
     public var advertised: Endpoint?
     /// Whether every write is an atomic operation without a fallback, and every read is strict.
     package var isStrict = false
-    /// Logs why a connection was ended, if its client may not show that.
+    /// Whether any transaction may have several keys, and is then atomic only for each.
+    package var runsTransactionsPerKey = false
+    /// Whether `FLUSHALL`, and `FLUSHDB` in database 0, are allowed.
+    package var flushesAll = false
+    /// Whether the node's writes are on a disk, for `CONFIG GET`.
+    package var isOnDisk = true
+    /// Logs why a connection was ended or a command refused, because its client may not show that.
     package var warn: @Sendable (String) -> Void = { _ in }
+    /// Counts a command that was refused or is unknown.
+    package var countRefusal: @Sendable () -> Void = {}
     /// Adds handlers in front of the protocol to each connection.
     package var prepareChannel: ChannelPreparation = { _, _ in }
 

@@ -35,6 +35,10 @@ struct ClientServers {
         var settings = RedisAPIConfiguration()
         settings.advertised = configuration.advertisedRedisEndpoint
         settings.isStrict = configuration.isRedisStrict
+        settings.runsTransactionsPerKey = configuration.redisMulti == .perKey
+        settings.flushesAll = configuration.redisFlush == .all
+        settings.isOnDisk = configuration.server.engine == .log
+        settings.countRefusal = { [node] in node.observers.countRedisRefusal() }
         settings.warn = { [logger] in logger.warning("\($0)") }
         settings.prepareChannel = configuration.server.prepareChannel
         let api = RedisAPI(

@@ -157,6 +157,12 @@ extension DaemonConfiguration: Configurable {
                 "redis-strict", \.isRedisStrict, .onOrOff,
                 "Whether every write of a Redis client is atomic, and every read strict."),
             Setting(
+                "redis-multi", \.redisMulti, .choice,
+                "Which transactions of Redis clients may have several keys: mere batches, or all. Each key is atomic."),
+            Setting(
+                "redis-flush", \.redisFlush, .choice,
+                "Which databases Redis clients may flush: 1 to 15, or also 0, which has the keys of other clients."),
+            Setting(
                 "allow-origin", each: \.allowedOrigins, .origin, plural: "origins",
                 "An origin whose web pages may use the node, such as https://example.org; may be repeated."),
             Setting(

@@ -7,6 +7,22 @@ public import StateMachines
 ///
 /// ``Configurable/load(arguments:environment:readFile:)`` returns a complete configuration within all limits.
 public struct DaemonConfiguration: Sendable {
+    /// The transactions of Redis clients that may have several keys.
+    package enum RedisMulti: String, CaseIterable, Sendable {
+        /// Those that watch nothing, and write nothing that depends on a value.
+        case batches
+        /// All, although they are atomic only for each key.
+        case perKey = "per-key"
+    }
+
+    /// The databases that Redis clients may flush.
+    package enum RedisFlush: String, CaseIterable, Sendable {
+        /// 1 to 15.
+        case numbered
+        /// Also database 0, which has the keys of all other clients.
+        case all
+    }
+
     /// The configuration of the node, which also has the defaults.
     public var server = ServerConfiguration()
     /// The origins whose web pages may use the node.
@@ -17,6 +33,8 @@ public struct DaemonConfiguration: Sendable {
     public var advertisedRedisEndpoint: Endpoint?
     /// Whether every write of a Redis client is atomic, and every read strict.
     package var isRedisStrict = false
+    package var redisMulti = RedisMulti.batches
+    package var redisFlush = RedisFlush.numbered
     /// The lowest level of messages that are logged.
     public var logLevel = Logger.Level.info
     /// The format of log lines.

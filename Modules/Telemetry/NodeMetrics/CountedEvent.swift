@@ -7,6 +7,7 @@ package enum CountedEvent: Int, CaseIterable, Sendable {
     case httpSuccess, httpRedirection, httpClientError, httpServerError
     case httpConnectionRejected, rpcConnectionRejected, peerConnectionLost, malformedMessage
     case redisConnection, redisConnectionRejected, redisError, redisMalformed, redisOutOfMemory, redisTimeout
+    case redisRefusal
 
     // Atomic operations
     case atomicDone, atomicConditionFailed, atomicNotApplied, atomicUnknown, atomicFallback

@@ -86,6 +86,9 @@ extension MetricCatalogue {
             "toystore_redis_errors_total", "Redis commands whose reply was an error, including unknown ones.",
             of: .redisError),
         .counter(
+            "toystore_redis_refused_commands_total",
+            "Redis commands that are unknown or left out. The log has the first of each kind.", of: .redisRefusal),
+        .counter(
             "toystore_lost_peer_connections_total",
             "Connections to other nodes that were lost. Each event loop has its own.", of: .peerConnectionLost),
         .counter(

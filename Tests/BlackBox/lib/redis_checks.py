@@ -102,7 +102,7 @@ def library():
         expect(pipeline.execute()[1::2], [b"%d" % number for number in range(50)], "a pipeline")
 
         for what, call in {
-            "no transactions": client.pipeline().set("never", 1).execute,
+            "--redis-multi per-key": client.pipeline().set("never", 1).incr("other").execute,
             "--max-value-size": lambda: client.set("never", large + b"!"),
         }.items():
             try:

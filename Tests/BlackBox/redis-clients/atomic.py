@@ -49,6 +49,15 @@ def races() -> None:
     for replies in race(lambda client, number: client.delete(f"lock:{number}"), 20):
         expect(sum(replies), 1, "the clients that have deleted a lock")
 
+    def increment(watching: Any) -> int:
+        total = int(watching.get("watched") or 0) + 1
+        watching.multi()
+        watching.set("watched", total)
+        return total
+
+    sums = race(lambda client, _: client.transaction(increment, "watched", value_from_callable=True), 5)
+    expect(sorted(sum(sums, ())), list(range(1, 21)), "the totals of 20 transactions that watch their key")
+
     pipeline = clients[0].pipeline(transaction=False)
     for number in range(20):
         pipeline.set("mixed", number).incr("mixed").append("mixed", 0).get("mixed").delete("mixed")

@@ -57,6 +57,11 @@ public struct NodeObservers: Sendable {
         metrics?.count(event)
     }
 
+    /// Counts a command that the Redis server has refused, or does not know.
+    package func countRedisRefusal() {
+        count(.redisRefusal)
+    }
+
     /// The observer for listeners and connections.
     var rpc: RPCObserver {
         { observe(.rpc($0)) }

@@ -2,6 +2,7 @@ import Causality
 import NIOCore
 import NIOPosix
 import NodeCore
+import RedisScripts
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -57,7 +58,10 @@ final class StorageRunner: Sendable {
         reader = store.reader
         self.engine = engine
         ring = home.ring
-        queue = Mutex(Queue(work: StoreQueue(ring: home.ring)))
+        var work = StoreQueue(ring: home.ring)
+        // Any node can be the proposer for a Redis client of another one.
+        work.interpreter = RedisInterpreter.run
+        queue = Mutex(Queue(work: work))
         membershipFile = home.membershipFile
         self.observers = observers
         writer = StorageWriter(

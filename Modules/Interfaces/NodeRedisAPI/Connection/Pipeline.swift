@@ -7,7 +7,7 @@ import RedisCommands
 ///
 /// - Replies leave in the order of the commands.
 /// - Operations on the same key run one after the other, in the order of the commands. Others overlap.
-/// - A question about all keys runs alone.
+/// - A query runs alone, and no command begins while an earlier one may take another round.
 struct Pipeline {
     /// An operation of a command.
     struct Step {
@@ -45,12 +45,18 @@ struct Pipeline {
     /// The size of the values in the replies, in bytes.
     private(set) var replyBytes = 0
 
+    /// The reads that have found a value, and those that have not, since the connection has last reported them.
+    var lookups = (hits: 0, misses: 0)
+
     var isEmpty: Bool { commands.isEmpty }
+
+    /// Whether the connection has to end in place of the next reply.
+    var isCutShort: Bool { commands.first?.endsConnection == true }
 
     /// Whether another command may be appended.
     var hasRoom: Bool {
         guard let last = commands.last else { return true }
-        return !last.isQuery && !last.hasOperationsToBegin && commands.count < window
+        return !last.isBarrier && !last.hasOperationsToBegin && commands.count < window
             && requestBytes + replyBytes < Self.byteTarget
     }
 
@@ -64,6 +70,7 @@ struct Pipeline {
     mutating func append(_ command: PendingCommand) {
         commands.append(command)
         requestBytes += command.requestBytes
+        replyBytes += command.replyBytes
     }
 
     /// Returns the next thing that may begin.
@@ -88,31 +95,34 @@ struct Pipeline {
         let command = step.command
         if case .found(let object) = response {
             // The values are in memory even if the reply does not have them.
-            let byteCount = object.siblings.reduce(0) { $0 + ($1.value?.readableBytes ?? 0) }
-            expectedValueBytes = max(expectedValueBytes, byteCount)
+            expectedValueBytes = max(expectedValueBytes, object.valueByteCount)
         }
         guard let result = command.operations[step.index].receive(response, sentAt: sent, now: now) else { return step }
+        let key = step.request.key
+        if let isHit = command.operations[step.index].isHit {
+            if isHit { lookups.hits += 1 } else { lookups.misses += 1 }
+        }
         replyBytes -= command.replyBytes
         command.finishOperation(at: step.index, with: result)
         replyBytes += command.replyBytes
         operationCount -= 1
         expectedValueBytes = max(result.valueByteCount, expectedValueBytes - expectedValueBytes / 8)
-        let key = step.request.key
         guard let queue = queues.removeValue(forKey: key), let next = queue.first else { return nil }
         queues[key] = Array(queue.dropFirst())
         return next
     }
 
-    /// Handles the reply to the question that is running.
-    mutating func finishQuery(with reply: Reply) {
+    /// Goes on with the command whose query has been answered.
+    mutating func finishQuery(with next: Command) {
         guard let command = commands.first else { return }
-        command.finishQuery(with: reply)
+        replyBytes -= command.replyBytes
+        command.begin(next)
         replyBytes += command.replyBytes
     }
 
     /// Removes the first command and writes its reply, if it has one. Returns that reply.
     mutating func writeNextReply(into output: inout ByteBuffer) -> Reply? {
-        guard let command = commands.first, let reply = command.reply else { return nil }
+        guard let command = commands.first, let reply = command.reply, !command.endsConnection else { return nil }
         command.span.take()?.end(with: reply)
         output.reserveCapacity(minimumWritableBytes: command.replyBytes + 32)
         reply.encode(as: command.version, into: &output)

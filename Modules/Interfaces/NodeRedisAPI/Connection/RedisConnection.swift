@@ -33,7 +33,7 @@ final class RedisConnection: ChannelDuplexHandler {
     private(set) var context: ChannelHandlerContext?
     private(set) var phase = Phase.open
     private(set) var parser: CommandParser
-    private(set) var session: Session
+    var session: Session
     var pipeline = Pipeline()
     var usage = Usage()
     private var output = ByteBuffer()
@@ -45,7 +45,7 @@ final class RedisConnection: ChannelDuplexHandler {
     private var isReadPending = false
     private var isAdvanceScheduled = false
     /// The work since the event loop last polled: one for each request, each command, and each 64 bytes of it.
-    private var burst = 0
+    var burst = 0
     private var isPaused = false
 
     init(api: RedisAPI, account: ClientAccount, channel: any Channel) {
@@ -53,14 +53,9 @@ final class RedisConnection: ChannelDuplexHandler {
         self.account = account
         parser = CommandParser(
             argumentLimit: api.configuration.argumentLimit, byteLimit: api.configuration.commandByteLimit)
-        // A socket that listens on `::` has IPv4 addresses in the form `::ffff:10.0.0.1`.
-        let host = channel.localAddress?.ipAddress ?? ""
-        session = Session(
-            id: api.acceptedConnections.add(1, ordering: .relaxed).newValue,
-            endpoint: Endpoint(
-                host: host.contains(".") ? String(host.trimmingPrefix("::ffff:")) : host,
-                port: channel.localAddress?.port ?? 0),
-            valueByteLimit: api.gate.valueByteLimit, isStrict: api.configuration.isStrict, wallClock: api.wallClock)
+        let id = api.acceptedConnections.add(1, ordering: .relaxed).newValue
+        let client = Client(id: id, from: Endpoint(channel.remoteAddress), to: Endpoint(channel.localAddress))
+        session = Session(of: client, at: api)
     }
 
     /// Calls ``advance()`` once, after the other work of this turn of the event loop.
@@ -77,7 +72,7 @@ final class RedisConnection: ChannelDuplexHandler {
     private func advance() {
         guard let context, phase != .closing else { return }
         var accepted = 0
-        while self.context != nil {
+        while self.context != nil, !pipeline.isCutShort {
             if output.readableBytes < Pipeline.byteTarget, let reply = pipeline.writeNextReply(into: &output) {
                 if case .error = reply { api.observer?(.failed) }
                 continue
@@ -101,12 +96,20 @@ final class RedisConnection: ChannelDuplexHandler {
         if accepted > 0 {
             api.commandCount.add(accepted, ordering: .relaxed)
         }
+        reportLookups()
         flush(context)
         updateUsage(hasAcceptedCommand: accepted > 0)
         if isReadPending, wantsInput {
             isReadPending = false
             self.context?.read()
         }
+    }
+
+    private func reportLookups() {
+        let (hits, misses) = pipeline.lookups
+        pipeline.lookups = (0, 0)
+        if hits > 0 { api.hits.add(hits, ordering: .relaxed) }
+        if misses > 0 { api.misses.add(misses, ordering: .relaxed) }
     }
 
     /// Continues after a delay, because an event loop does not poll its sockets while it has tasks that are due.
@@ -121,7 +124,7 @@ final class RedisConnection: ChannelDuplexHandler {
 
     /// Appends the next command to the pipeline. Returns `false` if there is none.
     private func acceptCommand() -> Bool {
-        let byteCount = parser.byteCount
+        let (byteCount, queued) = (parser.byteCount, session.transaction.byteCount)
         do throws(CommandParser.Failure) {
             guard let arguments = try parser.next() else {
                 needsInput = true
@@ -130,7 +133,9 @@ final class RedisConnection: ChannelDuplexHandler {
             }
             burst += 1 + (byteCount - parser.byteCount) / 64
             let command = session.interpret(arguments)
-            let pending = PendingCommand(command, version: session.version, byteCount: byteCount - parser.byteCount)
+            // EXEC takes over the commands of its transaction.
+            let size = byteCount - parser.byteCount + max(queued - session.transaction.byteCount, 0)
+            let pending = PendingCommand(command, version: session.client.version, byteCount: size)
             if let tracer = api.tracer { pending.span = CommandSpan(of: command, named: arguments[0], by: tracer) }
             pipeline.append(pending)
             if session.hasQuit { phase = .draining }
@@ -159,16 +164,16 @@ final class RedisConnection: ChannelDuplexHandler {
 
     private func flush(_ context: ChannelHandlerContext) {
         guard self.context != nil else { return }
-        guard phase == .draining, pipeline.isEmpty else {
+        guard phase == .draining && pipeline.isEmpty || pipeline.isCutShort else {
             if output.readableBytes > 0 { context.writeAndFlush(takeOutput(), promise: nil) }
             return
         }
         phase = .closing
-        if let text = finalError {
-            Reply.error(text).encode(as: session.version, into: &output)
+        if let text = finalError, !pipeline.isCutShort {
+            Reply.error(text).encode(as: session.client.version, into: &output)
         }
         // Closing a socket with unread input resets it, and the client may lose its last replies.
-        let lingers = !inputIsClosed && (finalError != nil || parser.byteCount > 0)
+        let lingers = !inputIsClosed && (finalError != nil || pipeline.isCutShort || parser.byteCount > 0)
         let channel = context.channel
         context.writeAndFlush(takeOutput()).whenComplete { _ in
             guard lingers else { return channel.close(promise: nil) }
@@ -197,7 +202,7 @@ final class RedisConnection: ChannelDuplexHandler {
 extension RedisConnection {
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
-        api.openConnections.add(1, ordering: .relaxed)
+        api.clients.insert(session.client)
         api.observer?(.opened)
         beginUsage()
     }
@@ -248,8 +253,16 @@ extension RedisConnection {
 
     private func ended() {
         guard context.take() != nil else { return }
-        api.openConnections.subtract(1, ordering: .relaxed)
+        api.clients.remove(session.client)
         pipeline.abandonSpans()
         endUsage()
+    }
+}
+
+extension Endpoint {
+    fileprivate init(_ address: SocketAddress?) {
+        // A socket that listens on `::` has IPv4 addresses in the form `::ffff:10.0.0.1`.
+        let host = address?.ipAddress ?? ""
+        self.init(host: host.contains(".") ? String(host.trimmingPrefix("::ffff:")) : host, port: address?.port ?? 0)
     }
 }

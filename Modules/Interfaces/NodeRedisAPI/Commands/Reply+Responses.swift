@@ -1,7 +1,16 @@
 import Coordinator
+import NIOCore
 import RedisCommands
 
 extension Reply {
+    static let wrongType = Reply.error(CommandError.wrongType.text)
+    static let malformedOutput = Reply.error("ERR outcome unknown: the key's coordinator has sent a malformed reply")
+
+    /// Decodes the output of a program: an array with the reply to each step.
+    init(output: ByteBuffer?) {
+        self = output.flatMap { try? Reply(unpacking: $0) } ?? .malformedOutput
+    }
+
     /// Creates the error for a failed request. Clients retry after the codes `TRYAGAIN` and `CLUSTERDOWN`, so only
     /// requests without an effect get them.
     init(_ failure: RequestFailure) {
@@ -18,13 +27,27 @@ extension Reply {
         self =
             switch failure {
             case _ where failure.outcome == .unknown: .error("ERR outcome unknown: \(failure)")
+            case .valueIsStructured: .wrongType
             case .busy: .error("TRYAGAIN not applied: \(failure)")
             case .unavailable, .timeout: .error("CLUSTERDOWN not applied: \(failure)")
-            case .tooLarge(let limit): .error("ERR string exceeds maximum allowed size (\(limit) bytes)")
+            case .tooLarge(let limit):
+                .error("ERR string exceeds maximum allowed size (\(limit) bytes, --max-value-size)")
             case .invalid(let reason): .error("ERR \(reason)")
             default: .error("ERR not applied: \(failure)")
             }
     }
+
+    var isError: Bool {
+        if case .error = self { true } else { false }
+    }
+
+    /// The elements if this is an array; otherwise none.
+    var elements: [Reply] {
+        if case .array(let elements) = self { elements } else { [] }
+    }
+
+    /// The reply to the one step of a program, given its output or its error.
+    var onlyElement: Reply { isError ? self : elements.first ?? .malformedOutput }
 
     /// Whether this is an error after which clients send the command again.
     var invitesRetry: Bool {

@@ -1,3 +1,4 @@
+import NIOCore
 import NodeCore
 import RedisCommands
 import StateMachines
@@ -32,6 +33,44 @@ struct ClusterTopology {
     private let hasQuorum: Bool
     /// Whether this node reaches too few members to serve any key, even with fallbacks.
     private let isCutOff: Bool
+
+    /// `CLUSTER`. With an address to advertise, clients get only that one.
+    static func command(
+        _ arguments: [ByteBuffer], of client: Client, advertising advertised: Endpoint?
+    ) throws(CommandError) -> Command {
+        if arguments.count == 3, arguments[1].keyword == "keyslot" {
+            return .reply(.integer(slot(of: arguments[2].readableBytesView)))
+        }
+        guard arguments.count == 2, let question = Question(rawValue: arguments[1].keyword) else {
+            return .reply(try CommandName.cluster.help(arguments))
+        }
+        // StackExchange.Redis asks every server. After an answer, it rejects commands with keys of several slots.
+        guard !client.isStackExchange else { throw CommandError("This instance has cluster support disabled") }
+        let query = Command.Query.status(asksMembers: false) { status in
+            let topology = ClusterTopology(status, at: advertised ?? client.endpoint, listsOthers: advertised == nil)
+            return .reply(topology.reply(to: question))
+        }
+        return .query(query)
+    }
+
+    /// Returns the slot that Redis Cluster gives a key: the CRC-16/XMODEM of its hash tag, or of the whole key. It has
+    /// no influence on where Toystore keeps the key.
+    private static func slot(of key: ByteBufferView) -> Int {
+        var hashed = key
+        if let open = key.firstIndex(of: UInt8(ascii: "{")), let close = key[open...].firstIndex(of: UInt8(ascii: "}")),
+            close > open + 1
+        {
+            hashed = key[(open + 1)..<close]
+        }
+        var checksum: UInt16 = 0
+        for byte in hashed {
+            checksum ^= UInt16(byte) << 8
+            for _ in 0..<8 {
+                checksum = checksum & 0x8000 == 0 ? checksum << 1 : (checksum << 1) ^ 0x1021
+            }
+        }
+        return Int(checksum) % slotCount
+    }
 
     /// Creates the topology for a client that reaches this node at `endpoint`.
     ///

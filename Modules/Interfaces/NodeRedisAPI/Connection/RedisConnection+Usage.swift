@@ -51,7 +51,8 @@ extension RedisConnection {
     }
 
     private func chargeInput() {
-        let bytes = max(parser.byteCount + pipeline.requestBytes - Self.inputAllowance, 0)
+        let bytes = max(
+            parser.byteCount + pipeline.requestBytes + session.transaction.byteCount - Self.inputAllowance, 0)
         let growth = bytes - usage.inputBytes
         guard growth != 0 else { return }
         usage.inputBytes = bytes

@@ -3,9 +3,9 @@ import Coordinator
 import NIOCore
 import RedisCommands
 
-/// What a command does with one key, as a state machine: a read, a plain write, or an atomic operation.
+/// What a command does with one key, as a state machine: a read, a plain write, an update, or a program.
 ///
-/// An atomic operation with a fallback may give way to a read. A plain write then takes its place, which has the read's
+/// An update with a fallback may give way to a read. A plain write then takes its place, which has the read's
 /// context, so it never replaces a value that the read has not seen. That alone would still hide such a value from
 /// Redis clients, which get the last write. So the write also requires that the key is unchanged, and the operation
 /// begins again if it is not.
@@ -17,26 +17,41 @@ struct KeyOperation {
     /// because they repeat the old value, which would undo a later write or delete.
     static let expiryAttempts = 16
 
+    /// What a program is made from.
+    enum Origin {
+        /// The result is the command's reply.
+        case command
+        /// The result is the script's reply.
+        case script
+        /// The result is an array of the replies, or a null array if the condition has failed.
+        case transaction
+    }
+
     /// What the request is for.
     private enum Stage {
-        case read(KeyProperty)
+        case read(Reading)
         case write
         case atomic(Update)
         /// The plain write in place of an update, and the result if it succeeds.
         case gaveWay(Update, Reply)
+        case program(Origin)
     }
 
     /// The request that the node has to serve next.
     private(set) var request: Request
     /// Whether a request has had an effect, or may have.
     private(set) var mayHaveWritten = false
+    /// Whether a read has found a value; `nil` for other operations.
+    private(set) var isHit: Bool?
+    /// Whether the connection has to end instead of sending the result.
+    private(set) var endsConnection = false
     private var stage: Stage
     private var attempts = 0
 
-    init(reading property: KeyProperty, of key: ByteBuffer, options: RequestOptions) {
+    init(reading: Reading, of key: ByteBuffer, options: RequestOptions) {
         var get = GetRequest(key: key, options: options)
         get.isStrictForRegisters = true
-        (request, stage) = (.get(get), .read(property))
+        (request, stage) = (.get(get), .read(reading))
     }
 
     init(writing value: ByteBuffer, to key: ByteBuffer, expiry: Expiry) {
@@ -46,6 +61,14 @@ struct KeyOperation {
 
     init(applying update: Update, to key: ByteBuffer) {
         (request, stage) = (.put(PutRequest(key: key, atomic: update.operation)), .atomic(update))
+    }
+
+    init(
+        running program: ByteBuffer, on key: ByteBuffer, if condition: AtomicOperation.Condition = .always,
+        as origin: Origin
+    ) {
+        request = .put(PutRequest(key: key, atomic: AtomicOperation(.program(program), if: condition)))
+        stage = .program(origin)
     }
 
     /// Handles the response to ``request``. Returns the result, or `nil` if there is another request.
@@ -66,6 +89,7 @@ struct KeyOperation {
             case .read, .write: .ok
             case .atomic(let update): update.reply(isWritten: true, with: returned?.latest(at: sent)?.value)
             case .gaveWay(_, let result): result
+            case .program(let origin): Self.result(in: returned, for: origin)
             }
         case .failed(let failure):
             if failure.outcome == .unknown { mayHaveWritten = true }
@@ -75,8 +99,11 @@ struct KeyOperation {
 
     private mutating func proceed(from object: Object, sentAt sent: UInt64, now: () -> UInt64) -> Reply? {
         switch stage {
-        case .read(let property):
-            return property.reply(for: object, at: sent, now: now)
+        case .read(let reading):
+            isHit = !object.isDeleted(at: sent)
+            return reading.reply(for: object, at: sent, now: now)
+        case .program(let origin):
+            return Self.result(in: object, for: origin)
         case .write, .gaveWay:
             return .error("ERR the node has answered a write like a read")
         case .atomic(let update) where update.operation.fallback == .never:
@@ -99,7 +126,15 @@ struct KeyOperation {
         switch (stage, failure) {
         case (.atomic(let update), .preconditionFailed):
             return update.reply(isWritten: false, with: nil)
-        case (.atomic, _):
+        case (.program(.transaction), .preconditionFailed):
+            return .nullArray
+        case (.program(.script), _):
+            // After an ordinary error of a script, django-redis silently does its work with GET and SET, and loses
+            // increments. So a script fails as it does in Redis: with LOADING, or with the end of the connection.
+            endsConnection = failure.outcome == .unknown
+            let error = Reply(ofAtomicOperation: failure)
+            return error.invitesRetry ? .error("LOADING not applied: \(failure)") : error
+        case (.atomic, _), (.program, _):
             return Reply(ofAtomicOperation: failure)
         case (.gaveWay, .preconditionFailed) where attempts == Self.expiryAttempts:
             return .error("TRYAGAIN the key changes too often to set its expiry")
@@ -110,5 +145,10 @@ struct KeyOperation {
         default:
             return Reply(failure)
         }
+    }
+
+    private static func result(in object: Object?, for origin: Origin) -> Reply {
+        let replies = Reply(output: object?.siblings.first?.value)
+        return origin == .transaction ? replies : replies.onlyElement
     }
 }

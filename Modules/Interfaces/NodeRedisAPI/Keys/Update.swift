@@ -3,10 +3,9 @@ import Coordinator
 import NIOCore
 import RedisCommands
 
-/// An atomic operation, and the way in which a command reports its outcome.
+/// An atomic operation that a plain write can stand in for, and the way in which a command reports its outcome.
 struct Update {
     enum Output {
-        /// `OK`, or null if the condition is not met.
         case ok
         /// 1 if anything was written, otherwise 0.
         case changed
@@ -14,21 +13,13 @@ struct Update {
         case oldValue
         /// The result of the change, or 0 if nothing was written.
         case integer
-        /// The result of the change, as a string.
-        case real
     }
 
     let operation: AtomicOperation
     private let output: Output
 
-    init(
-        _ change: AtomicOperation.Change, if condition: AtomicOperation.Condition, returning output: Output,
-        fallback: AtomicOperation.Fallback
-    ) {
-        // A plain write cannot check a condition.
-        operation = AtomicOperation(
-            change, if: condition, returning: output == .oldValue ? .oldValue : .result,
-            fallback: condition == .always ? fallback : .never)
+    init(_ change: AtomicOperation.Change, returning output: Output, fallback: AtomicOperation.Fallback) {
+        operation = AtomicOperation(change, returning: output == .oldValue ? .oldValue : .result, fallback: fallback)
         self.output = output
     }
 
@@ -40,9 +31,9 @@ struct Update {
     /// Returns the reply, given the value in the node's response.
     func reply(isWritten: Bool, with value: ByteBuffer?) -> Reply {
         switch output {
-        case .ok: isWritten ? .ok : .null
+        case .ok: .ok
         case .changed: .integer(isWritten ? 1 : 0)
-        case .oldValue, .real: value.map(Reply.bulk) ?? .null
+        case .oldValue: .optional(value)
         case .integer: .integer(value?.decimal ?? 0)
         }
     }
@@ -51,6 +42,7 @@ struct Update {
     /// the reply.
     func plainWrite(over object: Object, at now: UInt64) -> ((content: Sibling.Content, expiry: Expiry)?, Reply) {
         let latest = object.latest(at: now)
+        if output == .oldValue, latest?.isCollection == true { return (nil, .wrongType) }
         var write: (content: Sibling.Content, expiry: Expiry)?
         switch operation.change {
         case .set(let value, let contentType, let expiry):

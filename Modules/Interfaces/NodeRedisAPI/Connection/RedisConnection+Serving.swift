@@ -4,6 +4,8 @@ import Coordinator
 import NIOCore
 import NodeCore
 import NodeGate
+import RedisCommands
+import RedisScripts
 import StateMachines
 
 extension RedisConnection {
@@ -19,23 +21,61 @@ extension RedisConnection {
         let sent: UInt64
     }
 
-    /// Passes a request or a question through the gate to the node, which may answer on any thread.
+    /// Passes a request or a query through the gate to the node, which may answer on any thread.
     func begin(_ work: Pipeline.Work, on eventLoop: any EventLoop) {
         switch work {
         case .serve(let step):
             // Once an operation has written, its reply cannot be rejected. So a read shows first whether that fits.
             var isProbe = false
             if !api.connections.unreadAnswers.haveRoom, case .put(let put) = step.request {
-                isProbe = put.atomic?.returned == .oldValue
+                isProbe = put.atomic?.returned == .oldValue || put.atomic?.isProgram == true
             }
             send(step, isProbe: isProbe, on: eventLoop)
         case .ask(let query):
-            let bound = NIOLoopBound(self, eventLoop: eventLoop)
-            api.answer(query, at: session.endpoint, in: RequestContext(via: .redis)) { reply in
-                eventLoop.execute {
-                    bound.value.pipeline.finishQuery(with: reply)
-                    bound.value.advanceSoon()
-                }
+            ask(query, on: eventLoop)
+        }
+    }
+
+    private func ask(_ query: Command.Query, on eventLoop: any EventLoop) {
+        let client = RequestContext(via: .redis)
+        switch query {
+        case .list(let listing, let next):
+            api.list(listing, in: client, completion: resumption(on: eventLoop, next))
+        case .status(let asksMembers, let next):
+            do {
+                let call = asksMembers ? NodeCall.clusterStatus() : .knownStatus()
+                try api.gate.perform(call, in: client, completion: resumption(on: eventLoop, next))
+            } catch {
+                pipeline.finishQuery(with: .reply(Reply(error.failure)))
+            }
+        case .serve(let request, let next):
+            let resume = resumption(on: eventLoop) { (response: Response) in
+                self.noteRefusal(in: response)
+                return next(response, &self.session.transaction)
+            }
+            api.gate.serve(request, in: client, completion: resume)
+        case .evaluate(let program, let next):
+            var state = ProgramState(nil, wall: api.wallClock(), valueByteLimit: 0)
+            do {
+                pipeline.finishQuery(with: next(Reply(output: try RedisInterpreter.run(program.encoded(), &state))))
+            } catch {
+                pipeline.finishQuery(with: next(Reply(ofAtomicOperation: error)))
+            }
+            // A script can take milliseconds of the event loop.
+            burst += state.work / 8
+        }
+    }
+
+    /// Returns a function that takes the answer to a query on any thread, and goes on with its command.
+    private func resumption<Answer: Sendable>(
+        on eventLoop: any EventLoop, _ next: @escaping (Answer) -> Command
+    ) -> @Sendable (Answer) -> Void {
+        let bound = NIOLoopBound((connection: self, next: next), eventLoop: eventLoop)
+        return { answer in
+            eventLoop.execute {
+                let (connection, next) = bound.value
+                connection.pipeline.finishQuery(with: next(answer))
+                connection.advanceSoon()
             }
         }
     }
@@ -59,6 +99,7 @@ extension RedisConnection {
 
     private func receive(_ response: Response, to call: Call) {
         guard let context else { return }
+        noteRefusal(in: response)
         let fits = hasRoom(for: response)
         if fits, call.isProbe { return send(call.step, isProbe: false, on: context.eventLoop) }
         let response = fits ? response : .failed(.busy(retryAfterMilliseconds: 1000))
@@ -66,6 +107,11 @@ extension RedisConnection {
             begin(.serve(next), on: context.eventLoop)
         }
         advanceSoon()
+    }
+
+    private func noteRefusal(in response: Response) {
+        guard case .failed(let failure) = response, failure.refusesAtomicOperations else { return }
+        api.refusals.note(Refusal("an atomic command", because: "\(failure)"))
     }
 
     private func hasRoom(for response: Response) -> Bool {

@@ -1,0 +1,50 @@
+import NIOCore
+import RedisCommands
+
+/// A command that a node serves.
+enum KnownCommand {
+    /// A function of a key's value, and its shortcut if it has one.
+    case value(ValueCommand, KeyRouter.Shortcut?)
+    case other(CommandName)
+
+    static let all: [KnownCommand] =
+        ValueCommand.all.map { .value($0, KeyRouter.Shortcut(rawValue: $0.name)) } + CommandName.allCases.map(other)
+
+    private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
+
+    /// Returns the command with a name in lower case.
+    static func named(_ keyword: String) -> KnownCommand? { byName[keyword] }
+
+    var name: String {
+        switch self {
+        case .value(let command, _): command.name
+        case .other(let name): name.rawValue
+        }
+    }
+
+    /// The number of arguments, including the name. A negative number stands for at least that many.
+    var arity: Int {
+        switch self {
+        case .value(let command, _): command.arity
+        case .other(let name): name.arity
+        }
+    }
+
+    func accepts(argumentCount count: Int) -> Bool {
+        let arity = arity
+        return arity < 0 ? count >= -arity : count == arity
+    }
+}
+
+extension CommandName {
+    /// Returns the reply to the subcommand `HELP`. Throws the error for any other one that was not served.
+    func help(_ arguments: [ByteBuffer]) throws(CommandError) -> Reply {
+        let (command, subcommand) = (rawValue.uppercased(), arguments[1].keyword)
+        if subcommands.contains(subcommand) { throw .argumentCount(of: "\(rawValue)|\(subcommand)") }
+        guard subcommand == "help" else {
+            throw CommandError("unknown subcommand '\(arguments[1].excerpt)'. Try \(command) HELP.")
+        }
+        let title = "\(command) <subcommand> [<arg> ...]. Subcommands are:"
+        return .array(([title] + subcommands.map { $0.uppercased() }).map(Reply.status))
+    }
+}

@@ -1,0 +1,85 @@
+/// A group of commands that Redis has, and that are left out here for the same reason.
+enum Omission: CaseIterable {
+    case severalKeys, blocking, streams, otherTypes, functions, messaging, insides, administration
+
+    /// Why the commands are left out, and what to do instead.
+    var reason: String {
+        switch self {
+        case .severalKeys:
+            "Toystore reads or changes only one key atomically. Send a command for each key"
+        case .blocking:
+            "Toystore has no commands that wait for a value. Poll with the one that does not wait, such as LPOP"
+        case .streams:
+            "Toystore has no streams, because it rewrites the whole value for each change. Use a message broker"
+        case .otherTypes:
+            "Toystore has only strings, hashes, lists, sets and sorted sets, and does not sort them on request"
+        case .functions:
+            "Toystore neither stores functions nor debugs scripts. Send the script with EVAL"
+        case .messaging:
+            "Toystore does not pass messages between clients"
+        case .insides:
+            "Toystore does not store values in the formats of Redis. Copy them with the commands of their type"
+        case .administration:
+            "Toystore is configured and operated through toystore-node and toystore. See their --help"
+        }
+    }
+
+    private var commands: String {
+        switch self {
+        case .severalKeys:
+            """
+            msetnx rename renamenx copy move swapdb lcs bitop lmove rpoplpush lmpop \
+            smove sinter sintercard sinterstore sunion sunionstore sdiff sdiffstore \
+            zinter zintercard zinterstore zunion zunionstore zdiff zdiffstore zrangestore zmpop
+            """
+        case .blocking: "blpop brpop blmove brpoplpush blmpop bzpopmin bzpopmax bzmpop"
+        case .streams:
+            """
+            xack xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange xread xreadgroup xrevrange xsetid xtrim
+            """
+        case .otherTypes:
+            """
+            pfadd pfcount pfmerge geoadd geodist geohash geopos georadius georadius_ro georadiusbymember \
+            georadiusbymember_ro geosearch geosearchstore sort sort_ro
+            """
+        case .functions: "function fcall fcall_ro script|debug"
+        case .messaging:
+            """
+            publish spublish subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe pubsub \
+            client|tracking
+            """
+        case .insides: "dump restore migrate object memory|stats memory|doctor"
+        case .administration:
+            """
+            save bgsave bgrewriteaof lastsave shutdown replicaof slaveof sync psync role failover wait monitor debug \
+            acl module config|set config|rewrite config|resetstat client|kill client|pause client|unpause
+            """
+        }
+    }
+
+    /// The group of each command, by its name in lower case. That of a subcommand is as in `config|set`.
+    static let byCommand = Dictionary(
+        uniqueKeysWithValues: allCases.flatMap { group in
+            group.commands.split(separator: " ").map { (String($0), group) }
+        })
+}
+
+/// The reason why a node does not do something that Redis does.
+struct Refusal: Error, Equatable {
+    /// What is refused. It never quotes a key or a value, because it is logged.
+    let subject: String
+    let reason: String
+
+    init(_ subject: String, because reason: String) {
+        self.subject = subject
+        self.reason = reason
+    }
+
+    /// Creates the refusal of a command or a subcommand, or returns `nil` if that is not an ``Omission``.
+    init?(ofOmitted name: String) {
+        guard let omission = Omission.byCommand[name] else { return nil }
+        self.init(name.uppercased().split(separator: "|").joined(separator: " "), because: omission.reason)
+    }
+
+    var message: String { "\(subject) is not supported: \(reason)" }
+}

@@ -1,0 +1,206 @@
+import NIOCore
+import NodeGate
+import RedisCommands
+import StateMachines
+
+/// The state of a connection that commands can change. It turns the arguments of each command into a ``Command``.
+struct Session {
+    private let api: RedisAPI
+    private(set) var client: Client {
+        didSet {
+            router.database = client.database
+            api.clients.update(client)
+        }
+    }
+    var transaction = Transaction()
+    private var router: KeyRouter
+    private(set) var hasQuit = false
+
+    init(of client: Client, at api: RedisAPI) {
+        self.api = api
+        self.client = client
+        router = KeyRouter(
+            valueByteLimit: api.gate.valueByteLimit, isStrict: api.configuration.isStrict, wallClock: api.wallClock)
+    }
+
+    /// Returns what has to be done for a command. The first argument is its name.
+    mutating func interpret(_ arguments: [ByteBuffer]) -> Command {
+        router.isWatching = transaction.isWatching
+        let keyword = arguments[0].keyword
+        guard let known = KnownCommand.named(keyword) else {
+            if let refusal = Refusal(ofOmitted: keyword) { return refuse(refusal) }
+            api.refusals.note(unknown: keyword)
+            return reject(.unknownCommand(arguments))
+        }
+        guard known.accepts(argumentCount: arguments.count) else { return reject(.argumentCount(of: keyword)) }
+        do throws(CommandError) {
+            switch known {
+            case .value(let command, let shortcut):
+                if transaction.isOpen { return queue(known, arguments) }
+                return try router.command(command, shortcut, arguments)
+            case .other(let name):
+                if !name.subcommands.isEmpty, arguments.count > 1,
+                    let refusal = Refusal(ofOmitted: "\(keyword)|\(arguments[1].keyword)")
+                {
+                    return refuse(refusal)
+                }
+                if transaction.isOpen, !name.isNeverQueued { return queue(known, arguments) }
+                return try command(name, arguments)
+            }
+        } catch {
+            return .reply(.error(error.text))
+        }
+    }
+
+    private mutating func command(_ name: CommandName, _ arguments: [ByteBuffer]) throws(CommandError) -> Command {
+        switch name {
+        case .siblings: try router.read(.siblings, of: arguments[1])
+        case .memory: try memory(arguments)
+
+        case .scan: try Scan(arguments, of: listing).command()
+        case .keys: try Keyspace.keys(listing.matching(arguments[1]))
+        case .randomkey: Keyspace.randomKey(listing, near: .random(in: 0 ... .max))
+        case .dbsize: KeyCount(listing).command()
+        case .flushdb, .flushall: try flush(name, arguments)
+
+        case .multi: .reply(try transaction.begin())
+        case .exec: try execute()
+        case .discard: .reply(try transaction.discard())
+        case .watch: try watch(arguments)
+        case .unwatch: .reply(transaction.unwatch())
+
+        case .eval, .evalsha, .evalReadOnly, .evalshaReadOnly: try evaluate(name, arguments)
+        case .script: .reply(try Scripting(cache: api.scripts).manage(arguments))
+
+        case .info: ServerInfo.command(arguments, at: api, port: client.endpoint.port)
+        case .time: .reply(ServerFacts.time(api.wallClock()))
+        case .config: .reply(try ServerFacts.parameters(arguments, of: api))
+        case .slowlog, .latency: .reply(try ServerFacts.emptyLog(name, arguments))
+        case .command: .reply(try CommandCatalogue.reply(to: arguments))
+        case .cluster: try ClusterTopology.command(arguments, of: client, advertising: api.configuration.advertised)
+        case .readonly, .readwrite: .reply(.ok)
+
+        case .ping: .reply(try ping(arguments))
+        case .echo: .reply(.bulk(arguments[1]))
+        case .hello: .reply(try client.hello(arguments))
+        case .auth: .reply(try Client.authenticate(arguments.dropFirst()))
+        case .select: .reply(try client.select(arguments[1]))
+        case .client: .reply(try client.manage(arguments, among: api.clients))
+        case .quit: .reply(quit())
+        case .reset: .reply(reset())
+        }
+    }
+
+    // MARK: Errors
+
+    /// Returns an error that Redis has too. As there, it makes a transaction fail.
+    private mutating func reject(_ error: CommandError) -> Command {
+        transaction.noteError()
+        return .reply(.error(error.text))
+    }
+
+    /// Returns an error that Redis does not have. Inside a transaction it waits for `EXEC`, because a client that gets
+    /// it earlier may never end the transaction.
+    private mutating func refuse(_ refusal: Refusal) -> Command {
+        guard transaction.isOpen else {
+            api.refusals.note(refusal)
+            return .reply(.error("ERR \(refusal.message)"))
+        }
+        transaction.note(refusal)
+        return .reply(Transaction.queued)
+    }
+
+    // MARK: Transactions and scripts
+
+    private mutating func queue(_ command: KnownCommand, _ arguments: [ByteBuffer]) -> Command {
+        transaction.queue(command, arguments, byteLimit: api.configuration.commandByteLimit)
+        return .reply(Transaction.queued)
+    }
+
+    private mutating func watch(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
+        guard !transaction.isOpen else { throw CommandError("WATCH inside MULTI is not allowed") }
+        return Watching.command(for: try transaction.watch(arguments.dropFirst(), in: client.database))
+    }
+
+    private mutating func execute() throws(CommandError) -> Command {
+        let ended = try transaction.end()
+        do throws(Refusal) {
+            var plan = TransactionPlan(watching: ended.watches, router: router)
+            if let refusal = ended.refusal { throw refusal }
+            for (command, arguments) in ended.commands { add(command, arguments, to: &plan) }
+            return try plan.command(allowsAnyKeys: api.configuration.runsTransactionsPerKey)
+        } catch {
+            api.refusals.note(error)
+            throw CommandError("Transaction discarded because of: \(error.message)", code: "EXECABORT")
+        }
+    }
+
+    private mutating func add(_ known: KnownCommand, _ arguments: [ByteBuffer], to plan: inout TransactionPlan) {
+        do throws(CommandError) {
+            switch known {
+            case .value(let command, _):
+                try plan.add(command, arguments)
+            case .other(let name) where name.runsScript:
+                try plan.add(Scripting(cache: api.scripts).script(name, arguments))
+            case .other(let name):
+                guard case .reply(let reply) = try command(name, arguments) else {
+                    preconditionFailure("\(name) was queued, and has no immediate reply")
+                }
+                plan.add(reply)
+            }
+        } catch {
+            plan.add(.error(error.text))
+        }
+    }
+
+    private mutating func evaluate(_ name: CommandName, _ arguments: [ByteBuffer]) throws(CommandError) -> Command {
+        let script = try Scripting(cache: api.scripts).script(name, arguments)
+        return script.hasSeveralKeys ? refuse(.scriptWithSeveralKeys) : try router.command(running: script)
+    }
+
+    // MARK: Other commands
+
+    private var listing: Listing { Listing(of: client.database, options: router.readOptions) }
+
+    /// `FLUSHDB [ASYNC | SYNC]`, `FLUSHALL [ASYNC | SYNC]`
+    private mutating func flush(_ name: CommandName, _ arguments: [ByteBuffer]) throws(CommandError) -> Command {
+        guard arguments.count == 1 || arguments.count == 2 && ["async", "sync"].contains(arguments[1].keyword) else {
+            throw .syntax
+        }
+        guard api.configuration.flushesAll || name == .flushdb && client.database != .zero else {
+            return refuse(
+                Refusal(
+                    name == .flushdb ? "FLUSHDB in database 0" : "FLUSHALL",
+                    because: "it would delete the keys of HTTP and Swift clients too. "
+                        + "Use a database from 1 to 15, or start the nodes with --redis-flush all"))
+        }
+        let doomed = name == .flushdb ? listing : Listing(of: nil, options: router.readOptions)
+        return Keyspace.flush(doomed, by: router.deletion)
+    }
+
+    /// `MEMORY USAGE key [SAMPLES count]`
+    private func memory(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
+        guard arguments.count >= 3, arguments[1].keyword == "usage" else {
+            return .reply(try CommandName.memory.help(arguments))
+        }
+        guard arguments.count == 3 || arguments.count == 5 && arguments[3].keyword == "samples" else { throw .syntax }
+        if arguments.count == 5 { _ = try arguments[4].integer() }
+        return try router.read(.size(ofKey: arguments[2].readableBytes), of: arguments[2])
+    }
+
+    private func ping(_ arguments: [ByteBuffer]) throws(CommandError) -> Reply {
+        guard arguments.count <= 2 else { throw .argumentCount(of: "ping") }
+        return arguments.count == 2 ? .bulk(arguments[1]) : .status("PONG")
+    }
+
+    private mutating func quit() -> Reply {
+        hasQuit = true
+        return .ok
+    }
+
+    private mutating func reset() -> Reply {
+        client.reset()
+        transaction = Transaction()
+        return .status("RESET")
+    }
+}

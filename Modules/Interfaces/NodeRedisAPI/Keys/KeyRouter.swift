@@ -1,0 +1,190 @@
+import Causality
+import Coordinator
+import NIOCore
+import RedisCommands
+
+/// Chooses the requests for the commands that name keys.
+///
+/// As a rule, a read runs on the result of a get, and a write is a program. A ``Shortcut`` is an exception. All keys
+/// are checked first, so a command with an invalid one writes nothing.
+struct KeyRouter {
+    /// The commands that have several keys, that are plain writes, or that become plain writes without a majority. `GET`
+    /// is here for its speed.
+    enum Shortcut: String {
+        case get, mget, exists, touch
+        case set, setex, psetex, mset
+        case del, unlink, getset, getdel, getex, expire, pexpire, expireat, pexpireat, persist
+    }
+
+    let valueByteLimit: Int
+    /// Whether every write is atomic, and every read strict.
+    let isStrict: Bool
+    /// Returns the time in milliseconds since 1970.
+    let wallClock: @Sendable () -> UInt64
+    var database = Database.zero
+    /// Whether the client watches keys. Its reads are then strict, because they must not be older than its `WATCH`.
+    var isWatching = false
+
+    /// The options of reads and listings.
+    var readOptions: RequestOptions {
+        isStrict || isWatching ? RequestOptions(read: .quorum, sloppy: false) : RequestOptions()
+    }
+
+    /// What `DEL` does with a key.
+    var deletion: Update { Update(.delete, returning: .integer, fallback: isStrict ? .never : .withoutVote) }
+
+    /// The maximum size of a program, in bytes. It has room for a value and the one that it is compared with.
+    var programByteLimit: Int { 2 * valueByteLimit + 1 << 20 }
+
+    func command(_ command: ValueCommand, _ shortcut: Shortcut?, _ arguments: [ByteBuffer]) throws(CommandError)
+        -> Command
+    {
+        let key = arguments[1]
+        return switch shortcut {
+        case nil where command.isWrite: try program(arguments)
+        case nil: try read(.command(command, arguments), of: key)
+        case .get: try read(.string(rejectsCollections: true), of: key)
+        case .mget: try read(.string(rejectsCollections: false), ofEach: arguments, as: .array)
+        case .exists, .touch: try read(.command(command, Array(arguments[...1])), ofEach: arguments, as: .sum)
+
+        case .set: try set(arguments)
+        case .setex: try set(arguments, as: command.name, expiring: .ex)
+        case .psetex: try set(arguments, as: command.name, expiring: .px)
+        case .mset: try setSeveral(arguments)
+
+        case .del, .unlink: try each(of: arguments, as: .sum) { [deletion] in KeyOperation(applying: deletion, to: $0) }
+        case .getset: try update(key, .set(value(arguments[2]), contentType: "", .never), returning: .oldValue)
+        case .getdel: try update(key, .delete, returning: .oldValue)
+        case .getex: try getAndExpire(arguments, as: command)
+        case .expire: try expire(arguments, as: command.name, .ex)
+        case .pexpire: try expire(arguments, as: command.name, .px)
+        case .expireat: try expire(arguments, as: command.name, .exat)
+        case .pexpireat: try expire(arguments, as: command.name, .pxat)
+        case .persist: try update(key, .expire(.never), returning: .changed)
+        }
+    }
+
+    /// Returns the command that reads a key.
+    func read(_ reading: Reading, of name: ByteBuffer) throws(CommandError) -> Command {
+        .keys([KeyOperation(reading: reading, of: try database.key(named: name), options: readOptions)], .any)
+    }
+
+    /// Returns the command that runs a script with at most one key.
+    func command(running script: Program.Script) throws(CommandError) -> Command {
+        let program = Program([.script(script)])
+        guard let name = script.keys.first else { return .query(.evaluate(program) { .reply($0.onlyElement) }) }
+        return .keys([try KeyOperation(running: encoded(program), on: database.key(named: name), as: .script)], .any)
+    }
+
+    /// Returns the bytes of a program. Throws if they are too many.
+    func encoded(_ program: Program) throws(CommandError) -> ByteBuffer {
+        let bytes = program.encoded()
+        guard bytes.readableBytes <= programByteLimit else {
+            throw CommandError(
+                "the arguments for one key have \(bytes.readableBytes) bytes, and the limit is \(programByteLimit) "
+                    + "(twice --max-value-size, and 1 MiB)")
+        }
+        return bytes
+    }
+
+    private func program(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
+        let key = try database.key(named: arguments[1])
+        return .keys([KeyOperation(running: try encoded(Program([.command(arguments)])), on: key, as: .command)], .any)
+    }
+
+    /// Returns the command that reads the keys in all arguments after the name.
+    private func read(
+        _ reading: Reading, ofEach arguments: [ByteBuffer], as combination: Command.Combination
+    ) throws(CommandError) -> Command {
+        try each(of: arguments, as: combination) { KeyOperation(reading: reading, of: $0, options: readOptions) }
+    }
+
+    /// Returns the command that changes a key atomically, or with a plain write if there is no majority.
+    private func update(
+        _ name: ByteBuffer, _ change: AtomicOperation.Change, returning output: Update.Output
+    ) throws(CommandError) -> Command {
+        let update = Update(change, returning: output, fallback: isStrict ? .never : .withoutMajority)
+        return .keys([KeyOperation(applying: update, to: try database.key(named: name))], .any)
+    }
+
+    /// `SET key value [option …]`
+    private func set(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
+        let options = try SetOptions(arguments.dropFirst(3))
+        let expiry: Expiry? =
+            options.expiry.hasAlternative ? nil : try options.expiry.expiry(of: "set", at: wallClock()) ?? .never
+        if let expiry, options.condition == .always, !options.returnsOldValue {
+            return .keys([try write(arguments[2], to: arguments[1], expiry: expiry)], .any)
+        }
+        let change = AtomicOperation.Change.set(try value(arguments[2]), contentType: "", expiry)
+        // A plain write cannot check a condition.
+        guard options.condition == .always else { return try program(arguments) }
+        return try update(arguments[1], change, returning: options.returnsOldValue ? .oldValue : .ok)
+    }
+
+    /// `SETEX key seconds value`, `PSETEX key milliseconds value`
+    private func set(_ arguments: [ByteBuffer], as name: String, expiring format: ExpiryFormat) throws(CommandError)
+        -> Command
+    {
+        let expiry = try format.expiry(arguments[2], of: name, at: wallClock())
+        return .keys([try write(arguments[3], to: arguments[1], expiry: expiry)], .any)
+    }
+
+    /// `MSET key value [key value …]`
+    private func setSeveral(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
+        guard !arguments.count.isMultiple(of: 2) else { throw .argumentCount(of: "mset") }
+        var operations: [KeyOperation] = []
+        operations.reserveCapacity(arguments.count / 2)
+        for index in stride(from: 1, to: arguments.count, by: 2) {
+            operations.append(try write(arguments[index + 1], to: arguments[index], expiry: .never))
+        }
+        return .keys(operations, .any)
+    }
+
+    /// `GETEX key [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | PERSIST]`
+    private func getAndExpire(_ arguments: [ByteBuffer], as command: ValueCommand) throws(CommandError) -> Command {
+        var options = ExpiryOptions(alternative: "persist")
+        var rest = arguments.dropFirst(2)
+        while let option = rest.popFirst()?.keyword {
+            try options.read(option, from: &rest)
+        }
+        // An invalid time is an error only if the key has a string.
+        guard let expiry = options.hasAlternative ? .never : try? options.expiry(of: "getex", at: wallClock()) else {
+            return try read(.command(command, arguments), of: arguments[1])
+        }
+        return try update(arguments[1], .expire(expiry), returning: .oldValue)
+    }
+
+    /// `EXPIRE key seconds [condition …]`, and its variants
+    private func expire(_ arguments: [ByteBuffer], as name: String, _ format: ExpiryFormat) throws(CommandError)
+        -> Command
+    {
+        guard arguments.count == 3 else { return try program(arguments) }
+        let expiry = try format.expiry(arguments[2], of: name, at: wallClock())
+        return try update(arguments[1], .expire(expiry), returning: .changed)
+    }
+
+    private func value(_ argument: ByteBuffer) throws(CommandError) -> ByteBuffer {
+        guard argument.readableBytes <= valueByteLimit else {
+            throw CommandError(
+                "the value has \(argument.readableBytes) bytes, and the limit is \(valueByteLimit) (--max-value-size)")
+        }
+        return argument
+    }
+
+    /// Returns the operation that writes a value whatever the key has: a plain write, unless the node is strict.
+    private func write(_ bytes: ByteBuffer, to name: ByteBuffer, expiry: Expiry) throws(CommandError) -> KeyOperation {
+        let (value, key) = (try value(bytes), try database.key(named: name))
+        guard isStrict else { return KeyOperation(writing: value, to: key, expiry: expiry) }
+        return KeyOperation(
+            applying: Update(.set(value, contentType: "", expiry), returning: .ok, fallback: .never), to: key)
+    }
+
+    private func each(
+        of arguments: [ByteBuffer], as combination: Command.Combination, _ operation: (ByteBuffer) -> KeyOperation
+    ) throws(CommandError) -> Command {
+        var operations: [KeyOperation] = []
+        operations.reserveCapacity(arguments.count - 1)
+        for name in arguments.dropFirst() { operations.append(operation(try database.key(named: name))) }
+        return .keys(operations, combination)
+    }
+}

@@ -1,0 +1,62 @@
+import Coordinator
+import NIOCore
+import RedisCommands
+
+/// A position in a listing of the cluster's keys, and which of them a command wants.
+struct Listing: Sendable {
+    /// The request for the next page.
+    var request: ListRequest
+    /// The database, or `nil` for all.
+    let database: Database?
+    private var pattern: GlobPattern?
+
+    init(of database: Database?, options: RequestOptions) {
+        request = ListRequest(prefix: database?.prefix ?? ByteBuffer(), options: options)
+        self.database = database
+    }
+
+    /// Returns the listing of the keys whose names match a pattern.
+    func matching(_ text: ByteBuffer) throws(CommandError) -> Listing {
+        let pattern = try GlobPattern(argument: text)
+        var listing = self
+        listing.pattern = pattern
+        let prefix = Array(buffer: database?.prefix ?? ByteBuffer()) + pattern.prefix
+        listing.request.prefix = ByteBuffer(bytes: prefix.prefix(RequestLimits.keyBytes))
+        return listing
+    }
+
+    /// Returns the listing from a token on.
+    func from(_ cursor: UInt64) -> Listing {
+        var listing = self
+        listing.request.cursor = cursor
+        return listing
+    }
+
+    /// Returns the name by which the client knows a key.
+    func name(of key: ByteBuffer) -> ByteBuffer { database?.name(of: key) ?? key }
+
+    /// Returns a page with only the keys that are wanted.
+    func select(from page: KeyPage) -> KeyPage {
+        var page = page
+        page.keys = page.keys.filter { key in
+            (database == nil || Database.of(key) == database) && pattern?.matches(name(of: key)) ?? true
+        }
+        return page
+    }
+
+    /// Returns whether selecting from a page may take milliseconds. Each byte of a key can cost a pass over the pattern.
+    func isSlow(for page: KeyPage) -> Bool {
+        pattern != nil && page.keys.reduce(0) { $0 + $1.readableBytes } > 4 << 10
+    }
+
+    /// Returns the round that lists the next page. If that fails, the command does.
+    func page(then next: @escaping (KeyPage) -> Command) -> Command {
+        let query = Command.Query.list(self) { response in
+            switch response {
+            case .success(let page): next(page)
+            case .failure(let failure): .reply(Reply(failure))
+            }
+        }
+        return .query(query)
+    }
+}

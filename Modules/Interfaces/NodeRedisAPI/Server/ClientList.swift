@@ -1,0 +1,44 @@
+import NIOCore
+import RedisCommands
+import Synchronization
+
+/// The clients that are connected to this node's Redis port. Thread-safe.
+final class ClientList: Sendable {
+    private let clients = Mutex<[Int: Client]>([:])
+
+    var count: Int { clients.withLock { $0.count } }
+
+    func insert(_ client: Client) {
+        clients.withLock { $0[client.id] = client }
+    }
+
+    /// Replaces the entry of a client, unless it has gone.
+    func update(_ client: Client) {
+        clients.withLock { if $0[client.id] != nil { $0[client.id] = client } }
+    }
+
+    func remove(_ client: Client) {
+        clients.withLock { $0[client.id] = nil }
+    }
+
+    /// Returns the reply to the options of `CLIENT LIST [TYPE type | ID id …]`.
+    func reply(to options: ArraySlice<ByteBuffer>) throws(CommandError) -> Reply {
+        var chosen = clients.withLock { Array($0.values) }
+        switch (options.first?.keyword, options.last) {
+        case (nil, _):
+            break
+        case ("type", let type?) where options.count == 2:
+            guard ["normal", "master", "replica", "slave", "pubsub"].contains(type.keyword) else {
+                throw CommandError("Unknown client type '\(type.excerpt)'")
+            }
+            if type.keyword != "normal" { chosen = [] }
+        case ("id", _) where options.count > 1:
+            let ids = Set(options.dropFirst().map(\.decimal))
+            guard !ids.contains(nil) else { throw CommandError("Invalid client ID") }
+            chosen.removeAll { !ids.contains($0.id) }
+        default:
+            throw .syntax
+        }
+        return .text(chosen.sorted { $0.id < $1.id }.map(\.line).joined())
+    }
+}

@@ -1,0 +1,82 @@
+import ConnectionAdmission
+import NIOCore
+import NodeCore
+import NodeMetrics
+import RedisCommands
+import StateMachines
+import Synchronization
+
+/// `INFO`
+struct ServerInfo {
+    private enum Section: String, CaseIterable {
+        case server, clients, memory, persistence, stats, replication, cluster, keyspace
+    }
+
+    /// The release of Redis whose replies these are. Clients choose their commands by it.
+    static let redisVersion = "7.0.0"
+
+    private let api: RedisAPI
+    private let port: Int
+    /// The number of keys in the cluster, if it is known.
+    private let keys: Int?
+
+    /// `INFO [section …]`. It asks no other member.
+    static func command(_ arguments: [ByteBuffer], at api: RedisAPI, port: Int) -> Command {
+        let names = arguments.dropFirst().map(\.keyword)
+        let wantsAll = names.isEmpty || names.contains { ["all", "default", "everything"].contains($0) }
+        let sections = Section.allCases.filter { wantsAll || names.contains($0.rawValue) }
+        func reply(keys: Int?) -> Command { .reply(ServerInfo(api: api, port: port, keys: keys).reply(with: sections)) }
+        // As a query, it also waits for the earlier reads of its connection, which count as hits or misses.
+        guard sections.contains(.keyspace) || sections.contains(.stats) else { return reply(keys: nil) }
+        return .query(.status(asksMembers: false) { reply(keys: $0.estimatedKeyCount) })
+    }
+
+    private func reply(with sections: [Section]) -> Reply {
+        let paragraphs = sections.map { section in
+            let title = "# " + section.rawValue.prefix(1).uppercased() + String(section.rawValue.dropFirst())
+            return ([title] + lines(of: section)).map { $0 + "\r\n" }.joined()
+        }
+        return .text(paragraphs.joined(separator: "\r\n"))
+    }
+
+    private func lines(of section: Section) -> [String] {
+        switch section {
+        case .server:
+            return [
+                "redis_version:\(Self.redisVersion)", "redis_mode:standalone", "toystore_version:\(Release.version)",
+                "tcp_port:\(port)", "uptime_in_seconds:\(api.created.secondsAgo)",
+            ]
+        case .clients:
+            return [
+                "connected_clients:\(api.clients.count)", "maxclients:\(api.connections.limit)", "blocked_clients:0",
+            ]
+        case .memory:
+            let bytes = ProcessReadings.readResidentBytes() ?? 0
+            return [
+                "used_memory:\(bytes)", "used_memory_rss:\(bytes)", "number_of_cached_scripts:\(api.scripts.count)",
+                "maxmemory:0", "maxmemory_policy:noeviction",
+            ]
+        case .persistence:
+            return ["loading:0", "rdb_bgsave_in_progress:0", "aof_rewrite_in_progress:0"]
+        case .stats:
+            return [
+                "total_connections_received:\(api.acceptedConnections.load(ordering: .relaxed))",
+                "total_commands_processed:\(api.commandCount.load(ordering: .relaxed))", "evicted_keys:0",
+                "keyspace_hits:\(api.hits.load(ordering: .relaxed))",
+                "keyspace_misses:\(api.misses.load(ordering: .relaxed))",
+            ]
+        case .replication:
+            return ["role:master", "connected_slaves:0"]
+        case .cluster:
+            // The cluster client of redis-py 4 insists on it.
+            return ["cluster_enabled:1"]
+        case .keyspace:
+            // Some parsers of this line need all three fields. Members do not count the keys that expire.
+            return keys.flatMap { $0 > 0 ? ["db0:keys=\($0),expires=0,avg_ttl=0"] : nil } ?? []
+        }
+    }
+}
+
+extension NIODeadline {
+    var secondsAgo: Int64 { (NIODeadline.now() - self).nanoseconds / 1_000_000_000 }
+}

@@ -1,0 +1,175 @@
+import Coordinator
+import NIOCore
+import RedisCommands
+
+/// Turns the commands of a transaction into one program for each key, and their results into the reply to `EXEC`.
+///
+/// With one key, that is atomic. With several it is not, so they are allowed only if the transaction is a mere batch:
+/// nothing is watched, and nothing that it writes depends on what a key has.
+struct TransactionPlan {
+    /// The steps for one key.
+    private struct Group {
+        /// The key, or `nil` as long as there are only scripts without one.
+        var key: ByteBuffer?
+        var steps: [Program.Step] = []
+        var isReadOnly = true
+    }
+
+    /// The origin of the reply to a command.
+    private enum Source {
+        case known(Reply)
+        /// A step for each key of the command.
+        case steps([(group: Int, step: Int)])
+    }
+
+    private let router: KeyRouter
+    private let watches: [Watch]
+    /// The watched keys first, and then the others in the order of their commands.
+    private var groups: [Group] = []
+    /// The index of each key's group. Never iterated.
+    private var indices: [ByteBuffer: Int] = [:]
+    private var sources: [Source] = []
+    /// The first command that is more than a read, an unconditional write of a string, a delete or an expiry.
+    private var dependentCommand: String?
+    private var hasScriptWithSeveralKeys = false
+
+    init(watching watches: [Watch], router: KeyRouter) {
+        self.router = router
+        self.watches = watches
+        for watch in watches { _ = group(of: watch.key) }
+    }
+
+    /// Adds a command whose reply is known.
+    mutating func add(_ reply: Reply) {
+        sources.append(.known(reply))
+    }
+
+    /// Adds a command. If it has several keys, each gets its part.
+    mutating func add(_ command: ValueCommand, _ arguments: [ByteBuffer]) throws(CommandError) {
+        let width = command.keyStep > 0 ? command.keyStep : arguments.count - 1
+        guard (arguments.count - 1).isMultiple(of: width) else { throw .argumentCount(of: command.name) }
+        var parts: [(key: ByteBuffer, step: Program.Step)] = []
+        for start in stride(from: 1, to: arguments.count, by: width) {
+            let key = try router.database.key(named: arguments[start])
+            parts.append((key, .command([arguments[0]] + arguments[start..<start + width])))
+        }
+        sources.append(.steps(parts.map { append($0.step, to: $0.key, isRead: !command.isWrite) }))
+        if !Self.isIndependent(command, arguments) { dependentCommand = dependentCommand ?? command.name }
+    }
+
+    mutating func add(_ script: Program.Script) throws(CommandError) {
+        let key = try script.keys.first.map { (name) throws(CommandError) in try router.database.key(named: name) }
+        sources.append(.steps([append(.script(script), to: key, isRead: false)]))
+        if script.hasSeveralKeys { hasScriptWithSeveralKeys = true }
+        if key != nil, !script.isReadOnly { dependentCommand = dependentCommand ?? "eval" }
+    }
+
+    /// Returns what has to be done for `EXEC`.
+    ///
+    /// - Parameter allowsAnyKeys: Whether any transaction may have several keys, and is then atomic for each.
+    func command(allowsAnyKeys: Bool) throws(Refusal) -> Command {
+        if hasScriptWithSeveralKeys { throw .scriptWithSeveralKeys }
+        if groups.count > 1, !allowsAnyKeys, let cause = watches.isEmpty ? dependentCommand : "watch" {
+            throw Refusal(
+                "MULTI with several keys and \(cause.uppercased())",
+                because: "Toystore changes only one key atomically. If it is enough that each key is, start the nodes "
+                    + "with --redis-multi per-key, or send a pipeline without MULTI (in redis-py: transaction=False)")
+        }
+        let conditions = watches.compactMap { $0.condition(at: router.wallClock()) }
+        guard conditions.count == watches.count else { return .reply(.nullArray) }
+        var operations: [KeyOperation] = []
+        for (index, group) in groups.enumerated() {
+            guard let key = group.key else {
+                return .query(.evaluate(Program(group.steps)) { .reply($0.isError ? $0 : reply(from: [$0])) })
+            }
+            operations.append(try operation(for: group, on: key, if: index < watches.count ? conditions[index] : nil))
+        }
+        guard watches.count > 1 else { return run(operations) }
+        // Most conflicts are found before any key is written.
+        let checks = zip(watches, conditions).map {
+            KeyOperation(running: Program([]).encoded(), on: $0.key, if: $1, as: .transaction)
+        }
+        return .keys(checks, .followed { $0.contains(.nullArray) ? .reply(.nullArray) : run(operations) })
+    }
+
+    /// Returns the rounds of the operations: those of the watched keys, and if these are unchanged, the others.
+    private func run(_ operations: [KeyOperation]) -> Command {
+        let (guarded, others) = (Array(operations[..<watches.count]), Array(operations[watches.count...]))
+        func finish(after first: [Reply]) -> Command {
+            others.isEmpty ? .reply(reply(from: first)) : .keys(others, .assembled { reply(from: first + $0) })
+        }
+        guard !guarded.isEmpty else { return finish(after: []) }
+        let combination = Command.Combination.followed { results in
+            guard results.contains(.nullArray) else { return finish(after: results) }
+            guard results.contains(where: { !$0.elements.isEmpty }) else { return .reply(.nullArray) }
+            return .reply(.error("ERR a watched key has changed, and the commands for another one have already run"))
+        }
+        return .keys(guarded, combination)
+    }
+
+    private func operation(
+        for group: Group, on key: ByteBuffer, if condition: AtomicOperation.Condition?
+    ) throws(Refusal) -> KeyOperation {
+        let program = Program(group.steps)
+        if group.isReadOnly, condition == nil {
+            return KeyOperation(reading: .commands(program), of: key, options: router.readOptions)
+        }
+        guard let bytes = try? router.encoded(program) else {
+            throw Refusal(
+                "a MULTI with more than \(router.programByteLimit) bytes for one key",
+                because: "send smaller transactions, or raise --max-value-size")
+        }
+        return KeyOperation(running: bytes, on: key, if: condition ?? .always, as: .transaction)
+    }
+
+    /// Returns the reply to `EXEC`, given an array of replies for each group.
+    private func reply(from results: [Reply]) -> Reply {
+        let replies = results.map(\.elements)
+        guard replies.map(\.count) == groups.map(\.steps.count) else { return .malformedOutput }
+        return .array(
+            sources.map { source in
+                switch source {
+                case .known(let reply): reply
+                case .steps(let places): Self.merge(places.map { replies[$0.group][$0.step] })
+                }
+            })
+    }
+
+    /// Returns the reply to a command, given one for each of its keys.
+    private static func merge(_ parts: [Reply]) -> Reply {
+        guard parts.count > 1 else { return parts[0] }
+        return switch parts.first(where: \.isError) ?? parts[0] {
+        case .array: .array(parts.flatMap(\.elements))
+        case .integer: .integer(parts.count { $0 == .integer(1) })
+        case let other: other
+        }
+    }
+
+    private static func isIndependent(_ command: ValueCommand, _ arguments: [ByteBuffer]) -> Bool {
+        switch KeyRouter.Shortcut(rawValue: command.name) {
+        case nil: !command.isWrite
+        case .set: ((try? SetOptions(arguments.dropFirst(3)))?.condition ?? .always) == .always
+        case .expire, .pexpire, .expireat, .pexpireat: arguments.count == 3
+        case .get, .mget, .exists, .touch, .setex, .psetex, .mset, .del, .unlink, .getset, .getdel, .getex, .persist:
+            true
+        }
+    }
+
+    private mutating func append(_ step: Program.Step, to key: ByteBuffer?, isRead: Bool) -> (group: Int, step: Int) {
+        let index = group(of: key)
+        groups[index].steps.append(step)
+        if !isRead { groups[index].isReadOnly = false }
+        return (index, groups[index].steps.count - 1)
+    }
+
+    /// Returns the index of a key's group. Scripts without a key share the first one.
+    private mutating func group(of key: ByteBuffer?) -> Int {
+        if groups.isEmpty { groups.append(Group()) }
+        guard let key else { return 0 }
+        if let index = indices[key] { return index }
+        if groups[0].key != nil { groups.append(Group()) }
+        groups[groups.count - 1].key = key
+        indices[key] = groups.count - 1
+        return groups.count - 1
+    }
+}

@@ -1,0 +1,82 @@
+import Coordinator
+import NIOCore
+import Testing
+
+@testable import NodeRedisAPI
+
+/// Databases, and the commands that take several pages of a listing.
+@Suite struct KeyspaceTests {
+    private let node = FakeNode()
+
+    /// Returns a connection to a node with five keys in each of the databases 0, 1 and 10, in pages of two.
+    private func connect(flushesAll: Bool = false) throws -> TestConnection {
+        var configuration = RedisAPIConfiguration()
+        configuration.flushesAll = flushesAll
+        let connection = try TestConnection(to: node, configuration: configuration)
+        for number in [10, 1, 0] { connection.send("SELECT \(number)", "MSET a 1 b 1 c 1 d 1", "SADD e 1") }
+        node.pageSize = 2
+        return connection
+    }
+
+    private func sizes(at connection: TestConnection) -> [String] {
+        [0, 1, 10].map { String(connection.send("SELECT \($0)", "DBSIZE").dropFirst(4)) }
+    }
+
+    @Test func `a key of another database than 0 is stored behind a prefix, which counts against its limit`() throws {
+        let connection = try TestConnection(to: node)
+        connection.send("SELECT 15", "SET a 1")
+        #expect(Array(node.objects.keys) == [ByteBuffer(bytes: [0xFF] + Array("db15/a".utf8))])
+        #expect(
+            connection.send("GET " + String(repeating: "x", count: 4091)) == "-ERR a key must have 1 to 4090 bytes|")
+    }
+
+    @Test(arguments: [0, 1])
+    func `a database lists and counts only its own keys that have not expired`(number: Int) throws {
+        let connection = try connect()
+        connection.send("SELECT \(number)", "PEXPIRE a 1")
+        node.wall += 1
+        #expect(connection.send("DBSIZE") == ":4|")
+        #expect(
+            connection.send("KEYS *").split(separator: "|$1|").map { $0.prefix(1) }.sorted() == [
+                "*", "b", "c", "d", "e",
+            ])
+        #expect(connection.send("KEYS [a-b]") == "*1|$1|b|")
+        connection.send("DEL b c d")
+        for _ in 0..<50 { #expect(connection.send("RANDOMKEY") == "$1|e|") }
+    }
+
+    @Test(arguments: [
+        (1, "FLUSHDB", false, [5, 0, 5]), (0, "FLUSHDB", false, [5, 5, 5]), (1, "FLUSHALL", false, [5, 5, 5]),
+        (0, "FLUSHDB", true, [0, 5, 5]), (1, "FLUSHALL", true, [0, 0, 0]),
+    ])
+    func `a flush deletes its database, and database 0 only with the setting`(
+        number: Int, command: String, flushesAll: Bool, left: [Int]
+    ) throws {
+        let connection = try connect(flushesAll: flushesAll)
+        let reply = connection.send("SELECT \(number)", command)
+        #expect(left.contains(0) ? reply == "+OK|+OK|" : reply.contains("--redis-flush all"))
+        #expect(sizes(at: connection) == left.map { ":\($0)|" })
+    }
+
+    @Test func `a flush that cannot delete a key fails`() throws {
+        let connection = try connect(flushesAll: true)
+        node.failures[ByteBuffer(string: "c")] = .busy(retryAfterMilliseconds: 1)
+        #expect(connection.send("FLUSHDB").hasPrefix("-"))
+    }
+
+    @Test func `no command reads pages without end`() throws {
+        let connection = try TestConnection(to: node)
+        node.listResponse = .success(KeyPage(next: 1 << 60))
+        #expect(connection.send("KEYS *").contains("use SCAN") && node.listRequests.count == Keyspace.pageLimit)
+        #expect(connection.send("RANDOMKEY").contains("use SCAN"))
+        node.listResponse = .success(
+            KeyPage(keys: Array(repeating: ByteBuffer(string: "a"), count: 1000), next: 1 << 60))
+        #expect(connection.send("KEYS *").hasPrefix("-ERR KEYS returns at most 100000 keys"))
+        #expect(connection.send("DBSIZE") == ":\(KeyCount.pageLimit * 1000 * 16)|")
+    }
+
+    @Test(arguments: [(nil, 40_000), (41_000, 41_000), (42_000, 40_000)] as [(Int?, Int)])
+    func `an estimate is the members' count if the sample agrees with it`(reported: Int?, estimate: Int) {
+        #expect(KeyCount.estimate(from: 10_000, before: 1 << 62, reported: reported) == estimate)
+    }
+}

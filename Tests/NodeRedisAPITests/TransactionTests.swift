@@ -1,0 +1,149 @@
+import Causality
+import Coordinator
+import NIOCore
+import Synchronization
+import Testing
+
+@testable import NodeRedisAPI
+
+/// What the tables cannot show: other clients, time, failures, and the requests of a transaction.
+@Suite struct TransactionTests {
+    private let node = FakeNode()
+
+    private func connect(perKey: Bool = false) throws -> TestConnection {
+        var configuration = RedisAPIConfiguration()
+        configuration.runsTransactionsPerKey = perKey
+        return try TestConnection(to: node, configuration: configuration)
+    }
+
+    /// Sends a transaction, and returns the reply to `EXEC`.
+    private func execute(_ commands: String..., on connection: TestConnection) -> String {
+        for command in ["MULTI"] + commands { connection.send(command) }
+        return connection.send("EXEC")
+    }
+
+    @Test func `a value and its expiry are one write, and a key that is only read gets no atomic operation`() throws {
+        node.isHolding = true
+        _ = execute("MSET a 1 b 2", "EXPIRE a 9", "EXPIRE b 9", "GET c", "TTL c", on: try connect())
+        #expect(node.heldKeys == ["a", "b", "c"])
+        #expect(node.held.map { if case .get = $0.request { true } else { false } } == [false, false, true])
+        node.release()
+        #expect(node.siblings(of: "a").map(\.expiry) == [node.wall + 9000])
+    }
+
+    @Test(arguments: ["INCR b", "SET b 1 NX", "SETNX b 1", "EXPIRE b 9 GT", "HSET b f 1", "EVAL return 1 b"])
+    func `a write that depends on a value needs the setting if there is another key`(command: String) throws {
+        let refusal = execute("SET a 1", command, on: try connect())
+        #expect(refusal.hasPrefix("-EXECABORT ") && refusal.contains("--redis-multi per-key") && node.objects.isEmpty)
+        #expect(execute("SET a 1", command, on: try connect(perKey: true)).hasPrefix("*2|+OK|"))
+    }
+
+    @Test func `a watched key counts as a key of the transaction`() throws {
+        let connection = try connect()
+        connection.send("WATCH a")
+        #expect(execute("SET b 1", on: connection).contains("MULTI with several keys and WATCH"))
+        #expect(connection.send("GET b") == "$-1|")
+    }
+
+    @Test func `a script with several keys is refused whatever the setting`() throws {
+        #expect(execute("EVAL return 2 a b", on: try connect(perKey: true)).contains("a script with several keys"))
+    }
+
+    @Test(arguments: [("WATCH a", "a"), ("WATCH a b", "a"), ("WATCH a b", "b")])
+    func `for each key, nothing is written if a watched key has changed`(watch: String, changed: String) throws {
+        let connection = try connect(perKey: true)
+        connection.send(watch)
+        node.put(changed, "7")
+        #expect(execute("INCR c", "INCR a", "INCR b", on: connection) == "*-1|")
+        #expect(["a", "b", "c"].flatMap(node.siblings).map(\.value) == [ByteBuffer(string: "7")])
+        connection.send(watch)
+        #expect(execute("INCR c", "DEL a b", on: connection) == "*2|:1|:1|")
+    }
+
+    @Test func `for each key, a change between the check and the write is not reported as an abort`() throws {
+        let connection = try connect(perKey: true)
+        connection.send("WATCH a b")
+        node.isHolding = true
+        _ = execute("INCR a", "INCR b", on: connection)
+        for _ in 0..<3 { connection.release() }
+        node.put("b", "7")
+        #expect(connection.release().hasPrefix("-ERR a watched key has changed"))
+    }
+
+    @Test func `a failure of one key does not hide that another was written`() throws {
+        node.failures[ByteBuffer(string: "b")] = .tooLarge(limit: 1)
+        #expect(execute("SET a 1", "SET b 1", on: try connect()).hasPrefix("-ERR some keys may have been written"))
+    }
+
+    @Test func `a key that was written, deleted and reaped since it was watched aborts`() throws {
+        let connection = try connect()
+        connection.send("WATCH a")
+        try connect().send("SET a 1", "DEL a")
+        node.objects = [:]
+        #expect(execute("SET a 2", on: connection) == "*-1|")
+    }
+
+    @Test func `a second watcher of a missing key does not abort the first`() throws {
+        let (first, second) = (try connect(), try connect())
+        node.isHolding = true
+        for connection in [first, second] { connection.send("WATCH a") }
+        while !node.held.isEmpty { _ = (first.release(), second.replies()) }
+        node.isHolding = false
+        #expect([first, second].map { execute("INCR a", on: $0) } == ["*1|:1|", "*-1|"])
+    }
+
+    @Test(arguments: [(true, "*-1|"), (false, "*1|:1|")])
+    func `an expiry is a change only if it follows the WATCH`(isLater: Bool, reply: String) throws {
+        let connection = try connect()
+        connection.send("SET a 5 PX 10")
+        if isLater { connection.send("WATCH a") }
+        node.wall += 10
+        connection.send("WATCH a")
+        #expect(execute("INCR a", on: connection) == reply)
+    }
+
+    @Test func `the expiry of a value that hides a sibling is a change too`() throws {
+        let connection = try connect()
+        connection.send("SET a 5 PX 10")
+        var object = try #require(node.objects[ByteBuffer(string: "a")])
+        _ = object.write(
+            .value(ByteBuffer(), contentType: ""), expiry: 0, timestamp: HybridTimestamp(milliseconds: 1, counter: 0),
+            seeing: .seen(CausalContext()), as: try #require(object.siblings.first).dot.actor)
+        node.objects[ByteBuffer(string: "a")] = object
+        connection.send("WATCH a")
+        node.wall += 10
+        #expect(execute("INCR a", on: connection) == "*-1|")
+    }
+
+    @Test func `a transaction does not run after a WATCH that has failed`() throws {
+        let connection = try connect()
+        node.hasMajority = false
+        #expect(connection.send("WATCH a").hasPrefix("-CLUSTERDOWN "))
+        node.hasMajority = true
+        #expect(execute("INCR a", on: connection) == "*-1|")
+        #expect(connection.send("WATCH ''").hasPrefix("-ERR a key must have"))
+        #expect(execute("INCR a", on: connection).hasPrefix("-EXECABORT ") && node.objects.isEmpty)
+    }
+
+    @Test func `reads are strict while a key is watched`() throws {
+        let connection = try connect()
+        connection.send("WATCH a")
+        node.isHolding = true
+        connection.send("GET a", "UNWATCH", "GET b")
+        #expect(node.held.map(\.request.options.sloppy) == [false, true])
+    }
+
+    @Test func `the queue and the watched keys are bounded`() throws {
+        var configuration = RedisAPIConfiguration()
+        configuration.commandByteLimit = 0
+        let connection = try TestConnection(to: node, configuration: configuration)
+        let value = String(repeating: "x", count: 60_000)
+        connection.send("MULTI")
+        for number in 0..<20 { #expect(connection.send("SET \(number) \(value)") == "+QUEUED|") }
+        #expect(connection.api.inputBytes.load(ordering: .relaxed) > 900_000)
+        #expect(connection.send("EXEC").contains("a MULTI of more than") && node.objects.isEmpty)
+        #expect(connection.api.inputBytes.load(ordering: .relaxed) == 0)
+        let keys = (0...Transaction.watchLimit).map(String.init).joined(separator: " ")
+        #expect(connection.send("WATCH \(keys)").hasPrefix("-ERR a connection watches at most"))
+    }
+}
