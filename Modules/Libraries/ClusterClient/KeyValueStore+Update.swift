@@ -91,6 +91,7 @@ struct UpdatePause {
     private(set) var longest: Duration = .milliseconds(2)
 
     mutating func wait() async {
+        // If the task is cancelled, the next request reports that.
         try? await Task.sleep(for: longest * Double.random(in: 0...1))
         longest = min(longest * 2, .milliseconds(100))
     }

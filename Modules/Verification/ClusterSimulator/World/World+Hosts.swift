@@ -158,7 +158,7 @@ extension World {
             home: home, engine: engine, configuration: configuration, seed: generator.next(), at: instant)
         host.node?.store.willRemove = { [unowned self, unowned host] in evidence.removals.append((host, $0, $1, $2)) }
         host.hasLackedRecords = host.hasLackedRecords || host.node?.reader.mayLackRecords == true
-        host.failure = nil
+        host.failure = engine.statistics.isReadOnly ? .readOnly : nil
         host.started = now
         evidence.handoverEvents.append(.ring(host))
         let isDamaged = host.node?.reader.mayLackRecords ?? false
