@@ -56,7 +56,7 @@ private final class Starter {
     }
 
     func forsakeAll() {
-        machine.forsake(.all(of: machine.doubted.capacity))
+        machine.restart(forsaking: .all(of: machine.doubted.capacity), at: now)
     }
 
     func run(for duration: Duration) {

@@ -76,16 +76,17 @@ package struct CatchUp: Sendable {
         view?.held.subtracting(doubted).subtracting(trusted) ?? .none(of: doubted.capacity)
     }
 
-    /// Doubts partitions for as long as this node still holds them.
-    package mutating func forsake(_ partitions: PartitionSet) {
+    /// Doubts all partitions again: those that this node is about to give up, for as long as it holds them.
+    package mutating func restart(forsaking partitions: PartitionSet, at now: Instant) {
         forsaken.formUnion(partitions)
-        doubted.formUnion(partitions)
+        nextDeadline = now
+        (doubted, trusted, holders) = (.all(of: doubted.capacity), .none(of: doubted.capacity), [])
+        review(at: now)
     }
 
     /// Doubts all partitions again.
     package mutating func restart(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        (doubted, trusted, holders) = (.all(of: doubted.capacity), .none(of: doubted.capacity), [])
-        review(at: now)
+        restart(forsaking: forsaken, at: now)
         expire(at: now, into: &effects)
     }
 

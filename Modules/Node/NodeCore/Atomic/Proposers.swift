@@ -91,8 +91,7 @@ struct Proposers {
     mutating func committed(_ call: CallID, _ failure: StorageFailure?, _ context: inout Context) {
         guard let slot = rounds[call.slot], let proposer = proposers[slot], let own = proposer.coordination.round?.own
         else { return }
-        let step = proposer.coordination.receive(failure == nil ? proposer.ownAnswer : .abstains, from: own)
-        apply(step, proposer, slot, &context)
+        receive(failure == nil ? proposer.ownAnswer : .abstains, from: own, by: proposer, slot, &context)
     }
 
     mutating func answered(_ call: CallID, _ answer: ExchangeAnswer, _ context: inout Context) {
@@ -100,7 +99,7 @@ struct Proposers {
             plan.map.replicas.contains(call.position)
         else { return }
         if answer == .differentView { context.disagreeing.append(plan.node(at: call.position)) }
-        apply(proposer.coordination.receive(answer, from: call.position), proposer, slot, &context)
+        receive(answer, from: call.position, by: proposer, slot, &context)
     }
 
     /// Stops waiting for the replicas that can no longer be reached.
@@ -126,6 +125,15 @@ struct Proposers {
     // MARK: - Steps
 
     private var busy: RequestFailure { .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds) }
+
+    /// A process that was paused reads its answers before its timers run, and no round may outlast its deadlines.
+    private mutating func receive(
+        _ answer: ExchangeAnswer, from position: Int, by proposer: KeyProposer, _ slot: SlotID, _ context: inout Context
+    ) {
+        proposer.expire(at: context.now, into: &context.effects)
+        guard proposer.hasBatch else { return beginBatch(proposer, slot, &context) }
+        apply(proposer.coordination.receive(answer, from: position), proposer, slot, &context)
+    }
 
     private mutating func failCalls(of proposer: KeyProposer, _ slot: SlotID, _ context: inout Context) {
         guard proposer.coordination.isAwaitingAnswers, let (round, plan) = proposer.round else { return }

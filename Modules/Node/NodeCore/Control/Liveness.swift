@@ -127,7 +127,7 @@ final class Liveness {
         case .digestDiffers(let peer, _):
             cluster.exchange(with: peer, at: now, into: &effects)
         case .metNewerSelf:
-            rollback.recover(into: &effects)
+            rollback.recover(at: now, into: &effects)
         case .datagramsBlocked, .datagramsPass, .dropped, .full, .refuted, .wrongCluster, .healthChanged, .wokeLate,
             .started, .departed:
             break

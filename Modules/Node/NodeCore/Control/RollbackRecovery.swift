@@ -28,7 +28,7 @@ final class RollbackRecovery {
             correctOwnRecord(at: now, into: &effects)
         case .rollback:
             correctOwnRecord(at: now, into: &effects)
-            recover(into: &effects)
+            recover(at: now, into: &effects)
         }
     }
 
@@ -47,8 +47,8 @@ final class RollbackRecovery {
 
     /// Handles the discovery that the disk was rolled back, or that another node runs on a copy of it. Dots and
     /// acknowledgements may exist that this node has forgotten, so it uses a new actor for its writes. It also gives up
-    /// the partitions that others hold, and pulls them again, unless it has caught up with their registers already.
-    func recover(into effects: inout Effects<ControlEffect>) {
+    /// the partitions that others hold, and pulls them again. With those for which it may have voted, it catches up instead.
+    func recover(at now: Instant, into effects: inout Effects<ControlEffect>) {
         if PlantedBug.restoredNodeGoesOn.isPlanted { return }
         guard detector.noteRollback() else { return }
         effects.emit(.observe(.rolledBack))
@@ -57,8 +57,8 @@ final class RollbackRecovery {
         for record in cluster.durable.pending.records where record.id != cluster.own && record.effectiveState.isInRing {
             heldByOthers.formUnion(record.holdings)
         }
-        let held = cluster.durable.pending[cluster.own]?.holdings ?? heldByOthers
-        let forsaken = machines.forsake(afterRollback: held.intersection(heldByOthers))
+        let held = cluster.ownRecord?.holdings ?? heldByOthers
+        let forsaken = machines.forsake(afterRollback: held.intersection(heldByOthers), at: now)
         cluster.amendOwnRecord(into: &effects) { $0.holdings.subtract(forsaken) }
     }
 }

@@ -50,7 +50,7 @@ final class ReapingService {
         if effect == .observe(.reaping(.revalidating(hasMissedGenerations: true))),
             handoff.inventory?.mayLackRecords != true, cluster.isInRing
         {
-            rollback.recover(into: &effects)
+            rollback.recover(at: now, into: &effects)
         }
     }
 

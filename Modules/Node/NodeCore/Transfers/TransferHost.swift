@@ -86,13 +86,13 @@ final class TransferHost {
         return effects.takeAll()
     }
 
-    /// Returns those of some partitions that a node gives up when it finds a rollback, and stops voting for them.
+    /// Returns those of some partitions that a node gives up when it finds a rollback, and begins to catch up again.
     ///
     /// It keeps those with which it has caught up. It may have voted for them since, and to give them up without a
     /// handover would take these votes out of the quorums.
-    func forsake(afterRollback partitions: PartitionSet) -> PartitionSet {
+    func forsake(afterRollback partitions: PartitionSet, at now: Instant) -> PartitionSet {
         let forsaken = store?.hasRegisters == true ? partitions.subtracting(catchUp.complete) : partitions
-        catchUp.forsake(forsaken)
+        catchUp.restart(forsaking: forsaken, at: now)
         return forsaken
     }
 
