@@ -47,13 +47,20 @@ import Testing
         ),
         (
             RegisterScenario(
-                increments(at: .a), hasStrictRead: true, change: .join, loss: .removed, without: [.holderKnowsPuller]),
+                increments(at: .a), hasStrictRead: true, change: .join, loss: .removed,
+                without: [.holderKnowsPuller, .pullHasOneView]),
             "C pulls from B"
         ),
         (
             RegisterScenario(
                 increments(at: .b), hasStrictRead: true, change: .join, loss: .wiped, without: [.readAsksNewOwners]),
             "E answers"
+        ),
+        (
+            RegisterScenario(
+                increments(at: .a), hasStrictRead: true, change: .join, loss: .wiped, victim: .c,
+                without: [.pullHasOneView]),
+            "E claims"
         ),
         (
             RegisterScenario(

@@ -139,6 +139,17 @@ import Testing
         #expect(bench.tell(.viewChanged(view(owners: [1, 2, 3], holders: [2, 3]))).contains(pull(2)))
     }
 
+    @Test func `a holder agrees with a pull only about the same owners and holders, in whatever order`() {
+        var request = PullRequest(partitions: partitions(0), from: 0, byteLimit: 1, epoch: .zero)
+        let holder = view(owners: [1, 2, 4], holders: [1, 2])
+        #expect(holder.agrees(with: request))
+        let agreements = [([2, 4, 1], [1, 2]), ([1, 2, 4], [1, 2, 3]), ([1, 3, 4], [1, 2])].map { owners, holders in
+            request.placement = view(owners: owners, holders: holders, measure: 2).placement(of: request.partitions)
+            return holder.agrees(with: request)
+        }
+        #expect(agreements == [true, false, false])
+    }
+
     @Test("A holder may pull only under the same view, whether or not it is an owner", arguments: [1, 2] as [UInt64])
     func pullByHolder(measure: UInt64) {
         let request = PullRequest(

@@ -21,6 +21,24 @@ extension TransferView {
         }
     }
 
+    /// Returns whether the sender of a pull knows the same owners and holders of its partitions as this node.
+    ///
+    /// Otherwise it could count on the copy of a holder that this node knows to be removed or rolled back, and claim a
+    /// partition although too few of the remaining holders have heard of it.
+    package func agrees(with request: PullRequest) -> Bool {
+        request.placement.map { $0 == placement(of: request.partitions) } ?? true
+    }
+
+    /// Returns a fingerprint of the owners and holders of some partitions. Nodes compare it, so it must not change.
+    package func placement(of partitions: PartitionSet) -> UInt64 {
+        func mix(_ hash: UInt64, _ word: UInt64) -> UInt64 {
+            ((hash << 23 | hash >> 41) ^ word) &* 0x9e37_79b9_7f4a_7c15
+        }
+        return partitions.flatMap { [owners(of: $0).sorted(), holders(of: $0)] }.reduce(0) { hash, nodes in
+            nodes.reduce(mix(hash, UInt64(nodes.count))) { mix(mix($0, $1.high), $1.low) }
+        }
+    }
+
     /// Returns whether this node may take part in a bulk copy: it holds all of its partitions, and knows the requesting
     /// node as their owner.
     public func canAnswer(_ request: BulkRequest, of requester: NodeID) -> Bool {

@@ -94,7 +94,8 @@ struct MessageGenerator {
             .pull(
                 PullRequest(
                     partitions: partitions(), from: number(), byteLimit: count(),
-                    known: coin() ? KnownEntries(offered(), through: number()) : KnownEntries(), epoch: epoch()))
+                    known: coin() ? KnownEntries(offered(), through: number()) : KnownEntries(), epoch: epoch()
+                ).with(placement: coin() ? number() : nil))
         case 1: .offer(OfferRequest(partition: partition(), entries: offered(), epoch: epoch()))
         case 2: .inspect(.digests(partitions(), groupSize: 1), epoch: epoch())
         case 3: .inspect(.cells(.all(of: 64), Int(random.below(300))..<300, seed: number()), epoch: epoch())
@@ -323,5 +324,13 @@ extension MessageGenerator {
         below limit: UInt64, _ draw: (inout MessageGenerator) -> Element
     ) -> [Element] {
         (0..<random.below(max(limit, 1))).map { _ in draw(&self) }
+    }
+}
+
+extension PullRequest {
+    fileprivate func with(placement: UInt64?) -> PullRequest {
+        var request = self
+        request.placement = placement
+        return request
     }
 }

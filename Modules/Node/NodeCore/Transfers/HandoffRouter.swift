@@ -38,7 +38,7 @@ struct HandoffRouter {
         var task: StorageTask?
         switch request {
         case .pull(let pull):
-            guard pull.partitions.capacity == view.partitionCount else { break }
+            guard pull.partitions.capacity == view.partitionCount, view.agrees(with: pull) else { break }
             var refused = view.refusals(of: pull, by: node)
             // A new holder must not take a copy that may lack votes for one of those that it needs.
             refused.formUnion(pull.partitions.filtered { cluster.view.isCatchingUp($0) })

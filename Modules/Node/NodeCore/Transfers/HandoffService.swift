@@ -35,7 +35,7 @@ final class HandoffService {
     ) {
         switch effect {
         case .send(let request, let node, let ticket):
-            effects.emit(.handoff(request.readable(by: cluster.membership[node]), to: node, .transfer(kind, ticket)))
+            effects.emit(.handoff(prepared(request, for: node), to: node, .transfer(kind, ticket)))
         case .store(let task, let ticket):
             let task = kind == .inbound ? task : pacing.paced(task, at: now)
             submit(task, .transfer(kind, ticket), at: now, into: &effects)
@@ -55,6 +55,17 @@ final class HandoffService {
             let name = observation.peer.flatMap { cluster.membership[$0]?.name }
             effects.emit(.observe(.repair(observation, name: name)))
         }
+    }
+
+    /// Gives a pull this node's view of its partitions, or leaves out what the member cannot read.
+    private func prepared(_ request: HandoffRequest, for node: NodeID) -> HandoffRequest {
+        guard case .pull(var pull) = request else { return request }
+        if cluster.membership[node]?.supports(.knownEntries) == false {
+            pull.known = KnownEntries()
+        } else {
+            pull.placement = cluster.publisher.latestForTransfers.placement(of: pull.partitions)
+        }
+        return .pull(pull)
     }
 
     /// Has the store carry out a task. Entries from another node may belong to a partition that this node no longer
@@ -111,14 +122,5 @@ final class HandoffService {
 extension TransferEntry {
     func partition(in view: TransferView) -> PartitionID {
         view.tokenSpace.partition(of: view.tokenSpace.token(of: key).value)
-    }
-}
-
-extension HandoffRequest {
-    /// Leaves out what a member cannot read. It then sends known entries too.
-    fileprivate func readable(by member: Member?) -> HandoffRequest {
-        guard case .pull(var request) = self, let member, !member.supports(.knownEntries) else { return self }
-        request.known = KnownEntries()
-        return .pull(request)
     }
 }

@@ -47,4 +47,6 @@ extension ExtensionTag {
     static let problems = ExtensionTag(rawValue: 22)
     /// In the survey of a store: whether it has registers, 1 byte, and the epoch that all shards of its node use.
     static let registers = ExtensionTag(rawValue: 23)
+    /// In a pull: the fingerprint of the owners and holders of its partitions, 8 bytes.
+    static let placement = ExtensionTag(rawValue: 24)
 }

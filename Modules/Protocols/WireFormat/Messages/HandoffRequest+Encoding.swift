@@ -37,6 +37,7 @@ extension HandoffRequest {
                     OfferRequest.encode(request.known.entries, into: &field)
                 }
             }
+            if let placement = request.placement { buffer.writeExtension(.placement) { $0.writeInteger(placement) } }
         case .bulk(let request):
             buffer.writeInteger(Tag.bulk.rawValue)
             request.epoch.encode(into: &buffer)
@@ -84,6 +85,7 @@ extension HandoffRequest {
             var request = PullRequest(
                 partitions: try PartitionSet(decoding: &buffer), from: from, byteLimit: byteLimit, epoch: epoch)
             try buffer.decodeExtensions("handoff request") { (tag, field) throws(DecodingFailure) in
+                if tag == .placement { request.placement = try field.decodeInteger(as: UInt64.self, "placement") }
                 guard tag == .knownEntries else { return }
                 let through = try field.decodeInteger(as: UInt64.self, "last known token")
                 request.known = KnownEntries(try OfferRequest.decodeEntries(from: &field), through: through)

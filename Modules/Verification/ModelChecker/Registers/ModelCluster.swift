@@ -16,6 +16,7 @@ final class ModelCluster {
     private let catchesUp: Bool
     private let reachesHolders: Bool
     private let keepsVotes: Bool
+    private let pullsCompareViews: Bool
 
     init(_ scenario: RegisterScenario) {
         let views = ViewTable(scenario)
@@ -26,6 +27,7 @@ final class ModelCluster {
         catchesUp = !scenario.brokenRules.contains(.startCatchesUp)
         reachesHolders = !scenario.brokenRules.contains(.restoredNodeReachesHolders)
         keepsVotes = !scenario.brokenRules.contains(.rollbackKeepsVotes)
+        pullsCompareViews = !scenario.brokenRules.contains(.pullHasOneView)
     }
 
     /// Returns the state after a node has adopted a view.
@@ -72,11 +74,15 @@ final class ModelCluster {
         let (known, sources) = (state[node].view, state[node].sources)
         let isRestored = views[known].restarted.contains(node)
         for source in nodes where !sources.contains(source) && views[state[source].view].holders.contains(source) {
-            views.forEachLeast(from: known, in: state.published) {
-                $0.owners.contains(node) && $0.holders.contains(source)
-            } _: { view in
+            var tried: [ViewTable.Index] = []
+            for view in views.all(in: state.published) where views.includes(view, known) {
+                let placement = views[view]
+                guard placement.owners.contains(node), placement.holders.contains(source),
+                    !tried.contains(where: { views.includes(view, $0) && agree(views[$0], placement) })
+                else { continue }
+                tried.append(view)
                 views.forEachLeast(from: state[source].view, in: state.published) {
-                    $0.pullers.contains(node) && $0.holders.contains(source)
+                    $0.pullers.contains(node) && $0.holders.contains(source) && agree($0, placement)
                 } _: { sourceView in
                     var next = adopting(sourceView, at: source, in: adopting(view, at: node, in: state))
                     guard !next[source].isCatchingUp else { return }
@@ -94,6 +100,11 @@ final class ModelCluster {
         } _: { view in
             emit(.claim(node), amending(node, holds: true, under: view, in: state))
         }
+    }
+
+    /// As `TransferView.agrees(with:)`.
+    private func agree(_ left: ViewTable.Placement, _ right: ViewTable.Placement) -> Bool {
+        !pullsCompareViews || left.owners == right.owners && left.holders == right.holders
     }
 
     /// As `OutboundTransfer`, for a holder.

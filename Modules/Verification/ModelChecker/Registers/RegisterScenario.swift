@@ -68,6 +68,8 @@ package struct RegisterScenario: Sendable {
         case viewHasBootIDs
         /// A holder refuses the pull of a node that it takes for a holder.
         case holderKnowsPuller
+        /// A holder refuses the pull of a node that knows of other owners or holders.
+        case pullHasOneView
         /// A strict read needs as many owners and holders together as a strict write.
         case readAsksNewOwners
         /// A node that finds a rollback keeps the partitions with which it has caught up.
