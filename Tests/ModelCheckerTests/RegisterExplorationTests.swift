@@ -68,6 +68,12 @@ import Testing
                 without: [.rollbackKeepsVotes]),
             "C finds the rollback"
         ),
+        (
+            RegisterScenario(
+                increments(at: .c), hasStrictRead: true, change: .join, loss: .restored, victim: .d,
+                without: [.roundEndsBeforePull]),
+            "D is restored"
+        ),
     ])
     func `the search fails without any one rule`(scenario: RegisterScenario, step: String) throws {
         let counterexample = try #require(RegisterExploration.run(scenario).counterexample)

@@ -44,6 +44,20 @@ import WireFormat
         return try cluster.ask(.get(get), of: owners[owner])
     }
 
+    private func stored(at owner: Int) throws -> [String] {
+        let reader = try #require(cluster.hosts[owners[owner]].node).reader
+        let copy = try reader.read(token: cluster.ring.tokenSpace.token(of: key).value, key: key)
+        return copy.flatMap { Response.found($0.visible).values } ?? []
+    }
+
+    /// Shows a node a later version of its own record.
+    private func revealRollback(at owner: Int) throws {
+        let host = cluster.hosts[owners[owner]]
+        var exchange = try #require(host.node?.exchange)
+        exchange.membership.amend(host.id) { _ in }
+        cluster.announce(exchange, to: owners[owner])
+    }
+
     private func isolate(_ owner: Int, _ loss: Loss) {
         cluster.partition([owners[owner]], from: owners.filter { $0 != owners[owner] })
         if loss == .known { cluster.run(.seconds(30)) }
@@ -163,9 +177,7 @@ import WireFormat
     func `a node that finds a rollback after it has voted keeps its partitions`(hasVoted: Bool) throws {
         if hasVoted { #expect(try set("a").dot != nil) }
         let host = cluster.hosts[owners[0]]
-        var exchange = try #require(host.node?.exchange)
-        exchange.membership.amend(host.id) { _ in }
-        cluster.announce(exchange, to: owners[0])
+        try revealRollback(at: 0)
         let givesUp = cluster.run(within: .seconds(5)) {
             host.node?.exchange.membership[host.id]?.holdings.isEmpty == true
         }
@@ -175,6 +187,29 @@ import WireFormat
         cluster.rest()
         isolate(2, .known)
         #expect(try set("b").dot != nil)
+    }
+
+    @Test func `a running node that finds a rollback catches up again`() throws {
+        #expect(try set("a").dot != nil)
+        isolate(0, .known)
+        #expect(try set("b", at: 1).dot != nil)
+        cluster.heal()
+        cluster.run(.seconds(30))
+        try #require(try stored(at: 0) == ["a"])
+        try revealRollback(at: 0)
+        cluster.run(.seconds(5))
+        #expect(try stored(at: 0) == ["b"])
+    }
+
+    @Test func `answers that a paused proposer reads after the deadline do not count`() throws {
+        let operation = AtomicOperation(.increment(1))
+        let client = cluster.submit(
+            .put(PutRequest(key: key, atomic: operation, timeout: 1_000_000_000)), to: owners[0])
+        for _ in 0..<100_000 where try stored(at: 1).isEmpty && stored(at: 2).isEmpty { cluster.run(.microseconds(5)) }
+        try #require(cluster.answer(to: client) == nil)
+        cluster.hosts[owners[0]].busyUntil = cluster.world.now + 2_000_000_000
+        cluster.run(.seconds(3))
+        #expect(cluster.answer(to: client)?.failure?.outcome == .unknown)
     }
 
     @Test func `a copy that was rebuilt from a stale one does not make a quorum with it`() throws {
