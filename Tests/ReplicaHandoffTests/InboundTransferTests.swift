@@ -143,7 +143,8 @@ import Testing
         var request = PullRequest(partitions: partitions(0), from: 0, byteLimit: 1, epoch: .zero)
         let holder = view(owners: [1, 2, 4], holders: [1, 2])
         #expect(holder.agrees(with: request))
-        let agreements = [([2, 4, 1], [1, 2]), ([1, 2, 4], [1, 2, 3]), ([1, 3, 4], [1, 2])].map { owners, holders in
+        let known: [([UInt64], [UInt64])] = [([2, 4, 1], [1, 2]), ([1, 2, 4], [1, 2, 3]), ([1, 3, 4], [1, 2])]
+        let agreements = known.map { owners, holders in
             request.placement = view(owners: owners, holders: holders, measure: 2).placement(of: request.partitions)
             return holder.agrees(with: request)
         }

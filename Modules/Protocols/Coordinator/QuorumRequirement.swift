@@ -19,10 +19,10 @@ import PlantedBugs
 /// read asks all owners, whether they hold the partition or not.
 ///
 /// While an owner does not hold the partition yet, a strict majority also leaves out at most N − W of the owners and
-/// holders *together*, and a strict read at most a minority of N. The joint quorum alone could leave out a former owner,
-/// and a new one that has pulled its data before the write. Once that one is a holder, the removal of a third would
-/// lower a read to exactly those two. And the holders that a read asks could both have missed a claim and a removal,
-/// after which a write needs neither of them.
+/// holders *together*, and a strict read at most a minority of N. The joint quorum alone could leave out a former
+/// owner, and a new one that has pulled its data before the write. Once that one is a holder, the removal of a third
+/// would lower a read to exactly those two. And the holders that a read asks could both have missed a claim and a
+/// removal, after which a write needs neither of them.
 public struct QuorumRequirement: Hashable, Sendable {
     /// The number of holders that have to answer or acknowledge.
     public var holders: Int
@@ -32,7 +32,8 @@ public struct QuorumRequirement: Hashable, Sendable {
     public var primaries: Int
     /// The number of replicas that must have the write on disk (DW).
     public var durable: Int
-    /// The number of owners and holders together that have to take part in a strict request; 0 if the other counts imply it.
+    /// The number of owners and holders together that have to take part in a strict request; 0 if the other
+    /// counts imply it.
     package var replicas = 0
 
     /// Returns the requirement of a read with R and PR.

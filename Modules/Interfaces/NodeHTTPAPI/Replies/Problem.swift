@@ -106,7 +106,7 @@ extension Problem {
         return problem
     }
 
-    /// The problem with a POST to a key that is no increment.
+    /// The problem with a POST to a key that is not an increment.
     static var postWithoutIncrement: Problem {
         var problem = Problem(
             .methodNotAllowed, "method-not-allowed",

@@ -47,7 +47,8 @@ final class RollbackRecovery {
 
     /// Handles the discovery that the disk was rolled back, or that another node runs on a copy of it. Dots and
     /// acknowledgements may exist that this node has forgotten, so it uses a new actor for its writes. It also gives up
-    /// the partitions that others hold, and pulls them again. With those for which it may have voted, it catches up instead.
+    /// the partitions that others hold, and pulls them again. With those for which it may have voted, it catches
+    /// up instead.
     func recover(at now: Instant, into effects: inout Effects<ControlEffect>) {
         if PlantedBug.restoredNodeGoesOn.isPlanted { return }
         guard detector.noteRollback() else { return }
