@@ -82,7 +82,7 @@ extension Simulation {
             tellAll(.resumeReaping)
             // If the common time has followed a clock that was behind, its return counts only after an hour. Until
             // then, the node does not agree that values have expired.
-            let patience = options.faults.contains(.clock) ? 3600 * FaultInjector.second : 0
+            let patience = injector.options[.clock] > 0 ? 3600 * FaultInjector.second : 0
             let isOver = try run(for: Self.restLimit + patience) {
                 $0.world.hosts.allSatisfy { $0.node?.reader.usage(of: 0...UInt64.max).deleted ?? 0 == 0 }
             }

@@ -62,7 +62,7 @@ extension ReplicaRequest: Message {}
 extension HandoffRequest: Message {
     func encodePlain(into buffer: inout ByteBuffer) {
         guard case .pull(var request) = self else { return encode(into: &buffer) }
-        request.known = KnownEntries()
+        (request.known, request.placement) = (KnownEntries(), nil)
         HandoffRequest.pull(request).encode(into: &buffer)
     }
 
