@@ -55,7 +55,7 @@ import Testing
         #expect(state.work * 10 >= TimeShare.standardLimit)
     }
 
-    @Test(arguments: [false])
+    @Test(arguments: [true, false])
     func `the outputs of a batch are bounded`(isScript: Bool) {
         let get = Program.Step.command([ByteBuffer(string: "get"), ByteBuffer(string: "k")])
         let step = isScript ? .script(script("return redis.call('get', KEYS[1])")) : get

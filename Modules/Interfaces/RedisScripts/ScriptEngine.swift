@@ -42,7 +42,7 @@ final class ScriptEngine {
         defer { share.record(allowance - time, hasHitLimit: hasHitLimit, on: &state) }
         do {
             let reply = try reply(of: script, on: &state, within: &time)
-            state.work += reply.packedByteLimit / TimeShare.replyBytesPerWork
+            state.work += TimeShare.work(ofReply: reply.packedByteLimit)
             return reply
         } catch {
             if case .rejected(let reason) = error { return .error(reason.text) }

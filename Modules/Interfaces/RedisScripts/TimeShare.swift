@@ -15,8 +15,6 @@ struct TimeShare {
     static let standardLimit = 5_000_000 * slowdown
     /// The work of each program that does not count for its batch, so that a full batch of small scripts fits.
     static let freeWork = 2_500 * slowdown
-    /// A reply counts as work, because its batch keeps it.
-    static let replyBytesPerWork = 16
     static let busy = RequestFailure.busy(retryAfterMilliseconds: 5)
 
     let limit: Int
@@ -27,6 +25,9 @@ struct TimeShare {
     init(limit: Int = standardLimit) {
         self.limit = limit
     }
+
+    /// Returns the work that the bytes of a script's reply count as, because its batch keeps them.
+    static func work(ofReply byteCount: Int) -> Int { byteCount / 16 * slowdown }
 
     /// Returns the time that the next script may take. If it needs more, and that is not the ``limit``, it is ``busy``.
     ///
