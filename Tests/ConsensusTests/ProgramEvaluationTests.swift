@@ -1,0 +1,75 @@
+import Causality
+import Coordinator
+import StateMachines
+import Testing
+
+@testable import Consensus
+
+@Suite struct ProgramEvaluationTests {
+    /// Does what the program names. The output has the value that it has found, and the work before it.
+    private static let interpreter: ProgramInterpreter = { (program, state) throws(RequestFailure) in
+        let found = state.value.map { "\(String(buffer: $0.bytes)):\($0.contentType):\($0.expiry)" } ?? "nothing"
+        let output = ByteBuffer(string: "\(found) after \(state.work)")
+        state.work += 1
+        switch String(buffer: program) {
+        case "read": break
+        case "delete": state.value = nil
+        case "grow": state.value = .init(ByteBuffer(repeating: 0, count: state.valueByteLimit + 1))
+        case let text:
+            state.value = .init(program, contentType: "new", expiry: state.wall + 5)
+            if text == "fail" { throw .invalid("failed") }
+        }
+        return output
+    }
+
+    private func evaluation(of value: String?, interpreter: ProgramInterpreter? = interpreter) -> Evaluation {
+        var object = Object()
+        if let value {
+            object.write(
+                .value(ByteBuffer(string: value), contentType: "old"), expiry: 2000, timestamp: .zero,
+                seeing: .seen(CausalContext()), as: actor(9))
+        }
+        return Evaluation(
+            of: object, as: actor(1), timestamp: .zero, wall: 1000, limits: SiblingLimits(valueBytes: 24),
+            interpreter: interpreter)
+    }
+
+    private func program(_ text: String, if condition: AtomicOperation.Condition = .always) -> AtomicOperation {
+        AtomicOperation(.program(ByteBuffer(string: text)), if: condition)
+    }
+
+    @Test func `each program sees the value and the work of those before it`() {
+        var evaluation = evaluation(of: "a")
+        #expect(
+            ["b", "read", "delete", "read"].map { describe(evaluation.apply(program($0))) } == [
+                "wrote a:old:2000 after 0", "found b:new:1005 after 1", "wrote b:new:1005 after 2",
+                "found nothing after 3",
+            ])
+        #expect(evaluation.object.siblings.map(\.content) == [.tombstone])
+    }
+
+    @Test func `a program that reads, or deletes what is not there, writes nothing`() {
+        var (present, absent) = (evaluation(of: "a"), evaluation(of: nil))
+        #expect(describe(present.apply(program("read"))) == "found a:old:2000 after 0" && !present.hasWritten)
+        #expect(describe(absent.apply(program("delete"))) == "found nothing after 0" && !absent.hasWritten)
+    }
+
+    @Test func `a program that fails or leaves too much writes nothing, but its work counts`() {
+        var evaluation = evaluation(of: "a")
+        #expect(evaluation.apply(program("fail")) == .failed(.invalid("failed")))
+        #expect(evaluation.apply(program("grow")) == .failed(.tooLarge(limit: 24)))
+        #expect(describe(evaluation.apply(program("read"))) == "found a:old:2000 after 2" && !evaluation.hasWritten)
+    }
+
+    @Test func `a program runs only if its condition holds`() {
+        var evaluation = evaluation(of: "a")
+        #expect(evaluation.apply(program("b", if: .unchanged(since: CausalContext()))) == .failed(.preconditionFailed))
+        let context = evaluation.object.context
+        #expect(describe(evaluation.apply(program("b", if: .unchanged(since: context)))) == "wrote a:old:2000 after 0")
+    }
+
+    @Test func `a program fails without an interpreter`() {
+        var evaluation = evaluation(of: "a", interpreter: nil)
+        #expect(describe(evaluation.apply(program("b"))).hasSuffix("runs no programs") && !evaluation.hasWritten)
+    }
+}
