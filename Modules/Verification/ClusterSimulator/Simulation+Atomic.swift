@@ -23,6 +23,8 @@ final class AtomicClients: ClusterUnderTest {
     var deleted: [Int] = []
     /// A duel begins in one of this many seconds.
     let duelRarity: UInt64
+    /// The requests that were sent as programs, and have no response yet. Only looked up, never iterated.
+    private var programs: Set<Int> = []
     private var votes = VoteChecker()
     private let world: World
 
@@ -46,7 +48,18 @@ final class AtomicClients: ClusterUnderTest {
     func life(of node: Int) -> UInt32 { world.life(of: node) }
 
     func submit(_ request: Request, operation: Int, to node: Int) {
+        var request = request
+        if operation.isMultiple(of: 3), let program = SimulatedProgram.request(like: request) {
+            request = program
+            programs.insert(operation)
+        }
         world.submit(request, operation: Self.firstRequest + operation, to: node)
+    }
+
+    /// Records the response to a request of the workload.
+    func receive(_ response: Response, to request: Int) {
+        let isOfProgram = programs.remove(request) != nil
+        workload.handle(isOfProgram ? SimulatedProgram.response(like: response) : response, to: request, in: self)
     }
 
     func setTimer(_ timer: WorkloadTimer, after nanoseconds: Int64) {
@@ -104,7 +117,7 @@ extension Simulation {
             atomic.workload.handle(.turn(client: client - AtomicClients.firstClient), in: atomic)
         case .reply(let number, let response) where number >= AtomicClients.firstRequest:
             world.evidence.clockReadings[number] = nil
-            atomic.workload.handle(response, to: number - AtomicClients.firstRequest, in: atomic)
+            atomic.receive(response, to: number - AtomicClients.firstRequest)
         case .giveUp(let number) where number >= AtomicClients.firstRequest:
             let (call, key) = atomic.workload.call(number - AtomicClients.firstRequest)
             atomic.workload.handle(.giveUp(operation: number - AtomicClients.firstRequest), in: atomic)

@@ -114,6 +114,12 @@ public final class SingleThreadedNode: StateMachine {
 
     // MARK: - State for drivers
 
+    /// What runs the atomic operations that are programs.
+    package var interpreter: ProgramInterpreter? {
+        get { queue.interpreter }
+        set { queue.interpreter = newValue }
+    }
+
     /// The current view of the cluster.
     public var view: ClusterView { control.view }
 

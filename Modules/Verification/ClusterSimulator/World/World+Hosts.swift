@@ -156,6 +156,7 @@ extension World {
         if host.isEarlierRelease { configuration.shard.leaseDuration = 0 }
         host.node = try SingleThreadedNode(
             home: home, engine: engine, configuration: configuration, seed: generator.next(), at: instant)
+        host.node?.interpreter = SimulatedProgram.interpreter
         host.node?.store.willRemove = { [unowned self, unowned host] in evidence.removals.append((host, $0, $1, $2)) }
         host.hasLackedRecords = host.hasLackedRecords || host.node?.reader.mayLackRecords == true
         host.failure = engine.statistics.isReadOnly ? .readOnly : nil
