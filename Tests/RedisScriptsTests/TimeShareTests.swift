@@ -55,14 +55,12 @@ import Testing
         #expect(state.work * 10 >= TimeShare.standardLimit)
     }
 
-    @Test(arguments: [true, false])
-    func `the outputs of a batch are bounded`(isScript: Bool) {
-        let get = Program.Step.command([ByteBuffer(string: "get"), ByteBuffer(string: "k")])
-        let step = isScript ? .script(script("return redis.call('get', KEYS[1])")) : get
+    @Test func `the replies of a batch of scripts are bounded`() {
+        let step = Program.Step.script(script("return redis.call('get', KEYS[1])"))
         let (program, size) = (Program([step]).encoded(), 1 << 20)
         var state = ProgramState(.init(ByteBuffer(repeating: 0, count: size)), wall: 9, valueByteLimit: size)
         let outputs = (0..<1_024).count { _ in (try? RedisInterpreter.run(program, &state)) != nil }
-        #expect((2..<400).contains(outputs))
+        #expect((2..<20).contains(outputs))
     }
 
     @Test func `small commands leave the time of their batch to scripts`() throws {

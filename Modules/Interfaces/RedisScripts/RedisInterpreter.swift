@@ -10,8 +10,6 @@ package enum RedisInterpreter {
         guard let program = try? Program(decoding: bytes) else {
             throw .invalid("the node that coordinates this key cannot read the program: upgrade it")
         }
-        // The work includes the size of the replies, all of which the batch keeps.
-        guard state.work <= Program.workLimit else { throw TimeShare.busy }
         let earlierWork = state.work
         defer { state.work = max(earlierWork, state.work - TimeShare.freeWork) }
         let replies = try program.run(on: &state) { (script, state) throws(RequestFailure) in
