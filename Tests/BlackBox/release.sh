@@ -3,6 +3,7 @@
 # The release runs without Swift, with only the libraries that its README names. The debug build of this source tree
 # opens a data directory that the released node has written, and the other way round.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
+require_packages redis-tools || exit 1
 
 "$root/tools/release" "$folder" >"$folder/making.log" 2>&1 || fail "tools/release fails" "$folder/making.log"
 tarball=$(tail -n 1 "$folder/making.log")
@@ -48,6 +49,7 @@ new_port
 node_program=$folder/released-node start released --data-dir /data --port "$port"
 says released '^ready ' 30
 put_and_get "$port" first
+[[ $(redis-cli -p $((port + 2)) eval 'return cjson.encode(bit.bor(1, 2))' 0) == 3 ]] || fail "the release lacks Lua"
 kill -TERM "$pid"
 ends "$pid" 20
 node_program=$debug_node start debug --data-dir "$jail/data" --port "$port"

@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# A node that cannot load a library for scripts names its package, and serves all that does not need it.
+# shellcheck source=Tests/BlackBox/lib/nodes.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
+require_packages redis-tools || exit 1
+
+# start_without FILE: starts a node that finds an empty file in place of a library.
+start_without() {
+    mkdir "$folder/$1" && touch "$folder/$1/$1"
+    new_port
+    LD_LIBRARY_PATH=$folder/$1 start "$1" --port "$port" --data-dir "$folder/$1/data"
+    says "$1" '^ready ' 60
+}
+# replies PATTERN ARGUMENT…
+replies() {
+    redis-cli -p $((port + 2)) "${@:2}" >"$folder/out" 2>&1
+    grep -q "$1" "$folder/out" || fail "the reply to ${*:2} does not match $1" "$folder/out"
+}
+
+start_without liblua5.1.so.0
+replies 'install the Debian package liblua5.1-0' eval 'return 1' 1 key
+replies 'install the Debian package liblua5.1-0' script load 'return 1'
+replies '^1$' hset key field value
+
+start_without liblua5.1-cjson.so.0
+replies 'install the Debian package lua-cjson' eval 'return cjson.encode(1)' 0
+replies '^3$' eval "return redis.call('incrby', KEYS[1], bit.bor(1, 2))" 1 key
+echo "a missing library for scripts is named, and stops nothing else"
