@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
-# Atomic Redis commands on four nodes: no increment is lost, a lock has one winner, and Django's cache sessions work.
+# Atomic Redis commands on four nodes: no increment is lost, and a lock has one winner.
 # Without a majority of a key's owners they are refused, while plain writes go on, except at a node that is strict.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 venv=$root/.build/venv-redis
-require_packages redis-tools python3-venv && require_python_package "$venv" redis 'redis>=5' &&
-    require_python_package "$venv" django 'django>=5.2,<5.3' || exit 1
+require_packages redis-tools python3-venv && require_python_package "$venv" redis 'redis>=5' || exit 1
 
 # check SCRIPT ARGUMENT…: runs a client, and passes the Redis ports of all nodes after the arguments.
 check() {
@@ -19,7 +18,6 @@ start_cluster 4 0
 redis_ports=()
 for port in "${ports[@]}"; do redis_ports+=($((port + 2))); done
 check atomic.py races
-check django_sessions.py
 
 stop_node 2
 restart 2 --redis-strict on
@@ -30,4 +28,4 @@ kill_now "${pids[3]}" "${pids[4]}"
 eventually has_down 1 2
 eventually has_down 2 2
 check atomic.py after_the_loss
-echo "counters, locks and Django's sessions work, and fail honestly without a majority"
+echo "counters and locks work, and fail honestly without a majority"

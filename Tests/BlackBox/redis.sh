@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
 # redis-cli, redis-benchmark and redis-py work with three nodes, also when one is killed. The table of commands that the
 # unit tests use gets the same replies from the nodes and from Redis. Values are the same through all interfaces.
-source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-venv=$root/.build/venv-redis
+source "$(dirname "${BASH_SOURCE[0]}")/lib/redis.sh"
 require_packages redis-tools python3-venv && require_python_package "$venv" redis 'redis>=5' || exit 1
 cases=$root/Tests/NodeRedisAPITests/Cases
 
@@ -17,13 +16,7 @@ check() { "$venv/bin/python" "$root/Tests/BlackBox/lib/redis_checks.py" "$@" || 
 has_keys() { [[ $(cli 2 dbsize) == "$1" ]]; }
 statistics() { cli 1 --stat -i 0.1 | head -n 3; }
 
-# In Debian, the server is this program under another name. Its own package would start a service.
-ln -s "$(command -v redis-check-rdb)" "$folder/redis-server"
-: >"$folder/redis.log"
-new_port
-"$folder/redis-server" --bind 127.0.0.1 --port "$port" --save '' --dir "$folder" >"$folder/redis.log" 2>&1 &
-started+=("$!")
-says redis 'Ready to accept' 60
+start_redis redis
 check cases "$port" "$cases/like-redis.txt"
 for name in expiry scan; do check "$name" "$port"; done
 

@@ -1,0 +1,46 @@
+#!/usr/bin/env bash
+# runs: release
+# PHP's sessions, the cache of Rails, Rack::Attack and Prometheus' exporter work with three nodes. Redis passes the same
+# checks, and those of Python's libraries. 100,000 random commands get the replies of Redis; SEED and COUNT draw others.
+cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
+if [[ -z ${PROGRAMS-} ]]; then
+    # A debug build would take minutes for these commands.
+    source tools/lib/builds.sh && build_programs toystore-node toystore || exit 1
+    PROGRAMS=$PWD/$static_programs
+fi
+# shellcheck source=Tests/BlackBox/lib/redis.sh
+source Tests/BlackBox/lib/redis.sh
+exporter=$root/.build/redis-exporter
+require_libraries && require_packages php-cli php-redis ruby ruby-activesupport ruby-rack-attack ruby-redis &&
+    unpack_package prometheus-redis-exporter "$exporter" || exit 1
+
+# other_libraries_work PORT
+other_libraries_work() {
+    passes php "$clients/sessions.php" "$1"
+    passes ruby "$clients/rails.rb" "$1"
+    new_port
+    "$exporter/usr/bin/prometheus-redis-exporter" -redis.addr "127.0.0.1:$1" -web.listen-address "127.0.0.1:$port" \
+        >"$folder/exporter.log" 2>&1 &
+    started+=("$!")
+    eventually curl -sf "http://127.0.0.1:$port/metrics"
+    for series in 'redis_up 1' 'redis_keyspace_hits_total [1-9]' 'redis_db_keys{db="db0"} [1-9]'; do
+        grep -q "^$series" "$folder/out" || fail "the exporter does not have $series for port $1" "$folder/exporter.log"
+    done
+}
+has_all_slots() { redis-cli -p "$1" cluster info | grep -q cluster_state:ok; }
+
+new_port
+start_redis redis-cluster --cluster-enabled yes --cluster-port "$port" --cluster-announce-ip 127.0.0.1
+cluster_port=$port
+passes redis-cli -e -p "$cluster_port" cluster addslotsrange 0 16383 >/dev/null
+start_redis redis
+redis_port=$port
+other_libraries_work "$redis_port"
+eventually has_all_slots "$cluster_port"
+python_libraries_work "$cluster_port" "$redis_port"
+passes "$venv/bin/python" "$clients/django_increments.py" "$redis_port"
+
+start_flushable_cluster
+other_libraries_work "${redis_ports[0]}"
+replies_equal "${SEED:-2}" "${COUNT:-100000}" "$redis_port"
+echo "the libraries of PHP and Ruby work with the nodes, and all libraries with Redis"
