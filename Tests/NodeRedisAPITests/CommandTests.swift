@@ -181,7 +181,8 @@ import Testing
 
     @Test func `without a listing, the number of keys is extrapolated from the members that answer`() throws {
         let connection = try TestConnection(to: node)
-        node.listResponse = .failure(.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied))
+        let missing = [MissingMember(id: .zero, name: "n2")]
+        node.listResponse = .failure(.unavailable(required: 2, available: 1, missing: missing, outcome: .notApplied))
         #expect(connection.send("DBSIZE").hasPrefix("-CLUSTERDOWN "))
         node.members = [(true, 61), (true, 59), (false, 0), (true, 60)].map { answered, keys in
             MemberStatus(

@@ -15,8 +15,8 @@ public struct RedisAPIConfiguration: Sendable {
     public var stopGrace: Duration = .seconds(5)
     /// The number of arguments of a command, including its name.
     public var argumentLimit = 65_536
-    /// The bytes of a command or a transaction, and of the commands that a client sends ahead while it does not read. It is raised if
-    /// the node's largest value needs more.
+    /// The bytes of a command or a transaction, and of the commands that a client sends ahead while it does not
+    /// read. It is raised if the node's largest value needs more.
     public var commandByteLimit = 32 << 20
     /// The bytes of the commands of all connections together, not counting the first 64 KiB of each. A connection whose
     /// commands grow beyond it gets an error, and is closed.

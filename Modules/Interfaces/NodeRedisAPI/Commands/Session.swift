@@ -32,7 +32,11 @@ struct Session {
             api.refusals.note(unknown: keyword)
             return reject(.unknownCommand(arguments))
         }
-        guard known.accepts(argumentCount: arguments.count) else { return reject(.argumentCount(of: keyword)) }
+        guard known.accepts(argumentCount: arguments.count) else {
+            guard case .other(.exec) = known else { return reject(.argumentCount(of: keyword)) }
+            transaction = Transaction()
+            return .reply(.error(Transaction.discarded(because: "wrong number of arguments for 'exec' command").text))
+        }
         do throws(CommandError) {
             switch known {
             case .value(let command, let shortcut):
@@ -131,7 +135,7 @@ struct Session {
             return try plan.command(allowsAnyKeys: api.configuration.runsTransactionsPerKey)
         } catch {
             api.refusals.note(error)
-            throw CommandError("Transaction discarded because of: \(error.message)", code: "EXECABORT")
+            throw Transaction.discarded(because: error.message)
         }
     }
 

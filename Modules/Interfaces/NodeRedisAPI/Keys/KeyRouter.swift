@@ -8,8 +8,8 @@ import RedisCommands
 /// As a rule, a read runs on the result of a get, and a write is a program. A ``Shortcut`` is an exception. All keys
 /// are checked first, so a command with an invalid one writes nothing.
 struct KeyRouter {
-    /// The commands that have several keys, that are plain writes, or that become plain writes without a majority. `GET`
-    /// is here for its speed.
+    /// The commands that have several keys, that are plain writes, or that become plain writes without a majority.
+    /// `GET` is here for its speed.
     enum Shortcut: String {
         case get, mget, exists, touch
         case set, setex, psetex, mset
@@ -110,13 +110,12 @@ struct KeyRouter {
     /// `SET key value [option …]`
     private func set(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
         let options = try SetOptions(arguments.dropFirst(3))
-        let expiry: Expiry? =
-            options.expiry.hasAlternative ? nil : try options.expiry.expiry(of: "set", at: wallClock()) ?? .never
-        if let expiry, options.condition == .always, !options.returnsOldValue {
-            return .keys([try write(arguments[2], to: arguments[1], expiry: expiry)], .any)
-        }
-        let change = AtomicOperation.Change.set(try value(arguments[2]), contentType: "", expiry)
-        // A plain write cannot check a condition.
+        let keepsExpiry = options.expiry.hasAlternative
+        let expiry = try options.expiry.expiry(of: "set", at: wallClock()) ?? .never
+        let isPlain = !keepsExpiry && options.condition == .always && !options.returnsOldValue
+        if isPlain { return .keys([try write(arguments[2], to: arguments[1], expiry: expiry)], .any) }
+        let change = AtomicOperation.Change.set(try value(arguments[2]), contentType: "", keepsExpiry ? nil : expiry)
+        // A plain write cannot stand in for one with a condition.
         guard options.condition == .always else { return try program(arguments) }
         return try update(arguments[1], change, returning: options.returnsOldValue ? .oldValue : .ok)
     }

@@ -20,7 +20,7 @@ struct KeyCount {
             switch response {
             case .success(let page):
                 return proceed(after: page)
-            case .failure(let failure) where listing.database != .zero:
+            case .failure(let failure) where listing.database != .zero || !failure.isOfMembers:
                 return .reply(Reply(failure))
             case .failure(let failure):
                 // The members that are left still know how many keys they have.
@@ -54,6 +54,17 @@ struct KeyCount {
 
     private static func askMembers(then reply: @escaping (Int?) -> Reply) -> Command {
         .query(.status(asksMembers: true) { .reply(reply($0.estimatedKeyCount)) })
+    }
+}
+
+extension RequestFailure {
+    /// Whether members were missing or busy, as opposed to a refusal by this node.
+    fileprivate var isOfMembers: Bool {
+        switch self {
+        case .unavailable(_, _, let missing, _): !missing.isEmpty
+        case .timeout, .busy: true
+        default: false
+        }
     }
 }
 

@@ -44,7 +44,7 @@ struct Listing: Sendable {
         return page
     }
 
-    /// Returns whether selecting from a page may take milliseconds. Each byte of a key can cost a pass over the pattern.
+    /// Returns whether selecting may take milliseconds. Each byte of a key can cost a pass over the pattern.
     func isSlow(for page: KeyPage) -> Bool {
         pattern != nil && page.keys.reduce(0) { $0 + $1.readableBytes } > 4 << 10
     }

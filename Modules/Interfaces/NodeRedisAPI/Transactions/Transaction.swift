@@ -75,8 +75,8 @@ struct Transaction {
         return unwatch()
     }
 
-    /// `WATCH`. Returns the keys whose versions have to be found. Until they are, the keys count as changed, so a client
-    /// that has not waited for the reply never runs its transaction unguarded.
+    /// `WATCH`. Returns the keys whose versions have to be found. Until they are, the keys count as changed, so a
+    /// client that has not waited for the reply never runs its transaction unguarded.
     mutating func watch(_ names: ArraySlice<ByteBuffer>, in database: Database) throws(CommandError) -> [ByteBuffer] {
         var keys: [ByteBuffer] = []
         do throws(CommandError) {
@@ -108,6 +108,11 @@ struct Transaction {
     mutating func unwatch() -> Reply {
         self = Transaction()
         return .ok
+    }
+
+    /// Returns the error of an `EXEC` that has ended its transaction without any effect.
+    static func discarded(because reason: String) -> CommandError {
+        CommandError("Transaction discarded because of: \(reason)", code: "EXECABORT")
     }
 
     private static let tooManyWatches = CommandError("a connection watches at most \(watchLimit) keys")
