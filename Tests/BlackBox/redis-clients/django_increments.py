@@ -55,8 +55,8 @@ for key in keys:
     done = [result for thread in threads[key] for result in thread.result() if result is not None]
     failed, final = 400 - len(done), cache.get(key)
     summary = f"{len(done)} increments have returned {len(set(done))} numbers, {failed} have failed, the sum is {final}"
-    # Only the death of its proposer fails an increment. It may have taken effect, and the thread's next one succeeds.
-    if failed > (4 if key == doomed else 0) or len(set(done)) < len(done) or not max(done) <= final <= 400:
+    # Only the death of its proposer fails increments, normally one for each thread. They may have taken effect.
+    if failed > (20 if key == doomed else 0) or len(set(done)) < len(done) or not max(done) <= final <= 400:
         sys.exit(f"django-redis: {summary}")
     if victim:
         print(f"django-redis, {'the proposer' if key == doomed else 'another owner'} is killed: {summary}")
