@@ -7,9 +7,9 @@ import StateMachines
 /// known. So a bulk copy may leave out entries, and is given up whenever it does not go well.
 ///
 /// ```
-///   counting ──► beginning ── ranges ──► reading, a lane for each range: read ──► merge ──► read … ──► over
-///      │             └─────── no ranges: the holder declines ───────────────────────────────────────────▲
-///      └───────────────────── this node has more than a page already ───────────────────────────────────┘
+///   counting ──► beginning ── ranges ──► reading, a lane for each range ── all have ended ──► draining
+///      │             └─────── no ranges: the holder declines ────────────────────────────────────▲
+///      └───────────────────── this node has more than a page already ────────────────────────────┘
 /// ```
 struct BulkCopy: Sendable {
     /// A request that is under way.
@@ -22,22 +22,24 @@ struct BulkCopy: Sendable {
     }
 
     enum Phase: Sendable {
-        /// The store lists a page of the entries that this node has already.
+        /// The store scans a page of the entries that this node has already.
         case counting(TransferTicket)
         /// The holder is asked for the ranges of its log.
         case beginning(storedCount: Int, Request?)
-        /// The ranges are read. Without lanes, the copy only waits for its ``merges``.
+        /// The ranges are read, and each batch is merged. There is at least one lane.
         case reading([Lane])
+        /// Nothing more is requested: all is read, or the copy was given up. It is over once its ``merges`` are.
+        case draining
     }
 
     /// What the transfer has to do after a result.
     enum Step {
-        /// Store a batch, and add it to the ``merges``.
-        case merge(EncodedEntries, byteCount: Int)
+        /// Store a batch.
+        case merge(EncodedEntries, byteCount: Int, TransferTicket)
         /// Count a batch that is on disk.
         case countMerged(byteCount: Int)
-        /// Call ``fail(at:_:using:)``. If the holder has a different view, also exchange memberships with it.
-        case backOff(viewsDiffer: Bool)
+        /// Exchange memberships with the holder, which has a different view.
+        case exchangeMemberships
     }
 
     /// The number of failures without a stored batch between them after which the copy is given up. They take some
@@ -47,14 +49,14 @@ struct BulkCopy: Sendable {
     var partitions: PartitionSet
     private var phase: Phase
     /// The batches that are being stored.
-    var merges: [(ticket: TransferTicket, byteCount: Int)] = []
+    private var merges: [(ticket: TransferTicket, byteCount: Int)] = []
     /// The size of the partitions at the holder, or `nil` before it has reported it.
     var byteCount: UInt64?
     var bytesMerged: UInt64 = 0
     var readyAt = Instant.zero
     var backoff = Backoff()
 
-    /// Creates a copy that waits for the listing with this ticket.
+    /// Creates a copy that waits for the scan with this ticket.
     init(of partitions: PartitionSet, counting ticket: TransferTicket) {
         self.partitions = partitions
         phase = .counting(ticket)
@@ -62,13 +64,13 @@ struct BulkCopy: Sendable {
 
     /// Whether nothing is left to do or to wait for.
     var isOver: Bool {
-        if case .reading(let lanes) = phase { lanes.isEmpty && merges.isEmpty } else { false }
+        if case .draining = phase { merges.isEmpty } else { false }
     }
 
     /// The requests that are under way.
     var requests: [Request] {
         switch phase {
-        case .counting: []
+        case .counting, .draining: []
         case .beginning(_, let request): request.map { [$0] } ?? []
         case .reading(let lanes): lanes.compactMap(\.request)
         }
@@ -77,7 +79,7 @@ struct BulkCopy: Sendable {
     /// Whether a request has yet to be sent.
     var hasUnsentRequest: Bool {
         switch phase {
-        case .counting: false
+        case .counting, .draining: false
         case .beginning(_, let request): request == nil
         case .reading(let lanes): lanes.contains { $0.request == nil }
         }
@@ -109,36 +111,53 @@ struct BulkCopy: Sendable {
             lanes[index].request = request
             phase = .reading(lanes)
             return .read(lanes[index].range, byteLimit: byteLimit)
-        case .counting, .beginning:
+        case .counting, .beginning, .draining:
             return nil
         }
     }
 
     /// Handles a result that the copy ``awaits(_:)``.
-    mutating func receive(_ result: TransferEvent) -> Step? {
+    mutating func receive(
+        _ result: TransferEvent, at now: Instant, _ configuration: BackoffConfiguration, _ tickets: inout TicketSource,
+        using generator: inout SeededGenerator
+    ) -> Step? {
         switch (phase, result) {
         case (.counting, .stored(_, .scanned(let entries, next: nil))):
-            // The listing has no further page, so these are all entries.
             phase = .beginning(storedCount: entries.count, nil)
+        case (.counting, _):
+            // The scan has a further page, so this node has too many entries. Or it has failed.
+            phase = .draining
         case (.beginning, .answered(_, .bulk(.ranges(let ranges, let byteCount)), _)):
-            phase = .reading(ranges.prefix(BulkRequest.rangeLimit).map { Lane(range: $0) })
+            read(ranges.prefix(BulkRequest.rangeLimit).map { Lane(range: $0) })
             self.byteCount = byteCount
         case (.reading(let lanes), .answered(let ticket, .bulk(.batch(let entries, let next)), let byteCount)):
             guard advance(lanes, of: ticket, to: next), entries.count > 0 else { break }
-            return .merge(entries, byteCount: byteCount)
-        case (.reading, .stored(let ticket, let answer)):
-            return finishMerge(ticket, isStored: answer == .done)
-        case (.counting, _), (_, .answered(_, .bulk, _)):
-            // This node has too many entries, or the response does not fit its request.
-            giveUp()
-        case (_, .answered(let ticket, .differentView, _)):
-            forgetRequest(ticket)
-            return .backOff(viewsDiffer: true)
+            let mergeTicket = tickets.next()
+            merges.append((mergeTicket, byteCount))
+            return .merge(entries, byteCount: byteCount, mergeTicket)
+        case (_, .answered(_, .bulk, _)):
+            // The response does not fit its request.
+            phase = .draining
+        case (.reading, .stored(let ticket, let answer)), (.draining, .stored(let ticket, let answer)):
+            guard let index = merges.firstIndex(where: { $0.ticket == ticket }) else { break }
+            let byteCount = merges.remove(at: index).byteCount
+            if answer == .done {
+                backoff.reset()
+                bytesMerged += UInt64(clamping: byteCount)
+                return .countMerged(byteCount: byteCount)
+            }
+            // The batch is not requested again, because the pulls will bring its entries.
+            fail(at: now, configuration, using: &generator)
         default:
             forgetRequest(result.ticket)
-            return .backOff(viewsDiffer: false)
+            fail(at: now, configuration, using: &generator)
+            if case .answered(_, .differentView, _) = result { return .exchangeMemberships }
         }
         return nil
+    }
+
+    private mutating func read(_ lanes: [Lane]) {
+        phase = lanes.isEmpty ? .draining : .reading(lanes)
     }
 
     /// Moves the lane of a request on. If that makes no progress, gives up and returns `false`.
@@ -146,45 +165,32 @@ struct BulkCopy: Sendable {
         guard let range = lanes.first(where: { $0.request?.ticket == ticket })?.range,
             next >= range.upperBound || next > range.lowerBound
         else {
-            giveUp()
+            phase = .draining
             return false
         }
         // The rest goes to the end, so that the lanes take turns while few requests are allowed.
         let rest = next < range.upperBound ? [Lane(range: next..<range.upperBound)] : []
-        phase = .reading(lanes.filter { $0.request?.ticket != ticket } + rest)
+        read(lanes.filter { $0.request?.ticket != ticket } + rest)
         return true
-    }
-
-    private mutating func finishMerge(_ ticket: TransferTicket, isStored: Bool) -> Step? {
-        guard let index = merges.firstIndex(where: { $0.ticket == ticket }) else { return nil }
-        let byteCount = merges.remove(at: index).byteCount
-        // The batch is not requested again, because the pulls will bring its entries.
-        guard isStored else { return .backOff(viewsDiffer: false) }
-        backoff.reset()
-        bytesMerged += UInt64(clamping: byteCount)
-        return .countMerged(byteCount: byteCount)
     }
 
     /// Forgets a request that has failed, so that it is sent again.
     private mutating func forgetRequest(_ ticket: TransferTicket?) {
         switch phase {
-        case .counting: break
+        case .counting, .draining: break
         case .beginning(let storedCount, _): phase = .beginning(storedCount: storedCount, nil)
         case .reading(let lanes):
             phase = .reading(lanes.map { $0.request?.ticket == ticket ? Lane(range: $0.range) : $0 })
         }
     }
 
-    /// Requests nothing more.
-    private mutating func giveUp() {
-        phase = .reading([])
-    }
-
     /// Delays further requests after one has failed, or a batch could not be stored.
-    mutating func fail(at now: Instant, _ configuration: BackoffConfiguration, using generator: inout SeededGenerator) {
+    private mutating func fail(
+        at now: Instant, _ configuration: BackoffConfiguration, using generator: inout SeededGenerator
+    ) {
         // One lost connection fails all lanes, and counts once.
         guard readyAt <= now else { return }
         readyAt = backoff.fail(at: now, configuration, using: &generator)
-        if backoff.failures >= Self.failureLimit { giveUp() }
+        if backoff.failures >= Self.failureLimit { phase = .draining }
     }
 }

@@ -30,8 +30,8 @@ struct InboundSource: Sendable {
     enum Phase: Sendable {
         /// There is none.
         case idle
-        /// The store lists what this node has already, so that the holder need not send it.
-        case listing(TransferTicket)
+        /// The store scans what this node has already, so that the holder need not send it.
+        case scanning(TransferTicket)
         /// The batch has been requested.
         case pulling(TransferTicket, deadline: Instant)
         /// The batch has arrived, and is stored after the one before it.
@@ -43,6 +43,11 @@ struct InboundSource: Sendable {
         let ticket: TransferTicket
         let next: UInt64?
         let byteCount: Int
+    }
+
+    /// A result that a pass waits for.
+    enum Awaited {
+        case scan, batch, merge
     }
 
     let node: NodeID
@@ -64,7 +69,7 @@ struct InboundSource: Sendable {
     var refused: PartitionSet
     /// Everything in this pass before this token has been merged.
     var cursor: UInt64 = 0
-    /// What this node has of the pass from ``position`` on, or `nil` if that has to be listed.
+    /// What this node has of the pass from ``position`` on, or `nil` if that has to be scanned.
     var known: KnownEntries?
     var readyAt = Instant.zero
     var backoff = Backoff()
@@ -82,11 +87,12 @@ struct InboundSource: Sendable {
         refused = .none(of: partitionCount)
     }
 
-    /// Returns whether the pass waits for the result with this ticket.
-    func awaits(_ ticket: TransferTicket) -> Bool {
+    /// Returns which result has this ticket, or `nil` if the pass does not wait for it.
+    func awaited(_ ticket: TransferTicket) -> Awaited? {
         switch phase {
-        case .listing(ticket), .pulling(ticket, _): true
-        default: merge?.ticket == ticket
+        case .scanning(ticket): .scan
+        case .pulling(ticket, _): .batch
+        default: merge?.ticket == ticket ? .merge : nil
         }
     }
 

@@ -55,26 +55,24 @@ extension InboundTransfer {
     mutating func continueBulkCopy(
         from index: Int, with result: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {
-        guard var bulk = sources[index].bulk else { return }
-        switch bulk.receive(result) {
-        case .merge(let entries, let byteCount):
-            let ticket = tickets.next()
-            bulk.merges.append((ticket, byteCount))
+        guard let partitions = sources[index].bulk?.partitions else { return }
+        switch sources[index].bulk?.receive(result, at: now, configuration.backoff, &tickets, using: &generator) {
+        case .merge(let entries, let byteCount, let ticket):
             throttle.charge(byteCount, at: now)
-            effects.emit(.store(.mergeBulk(entries, of: bulk.partitions), ticket))
+            effects.emit(.store(.mergeBulk(entries, of: partitions), ticket))
         case .countMerged(let byteCount):
             sources[index].bytesMerged += UInt64(clamping: byteCount)
             meter.count(byteCount, at: now)
-        case .backOff(let viewsDiffer):
-            if viewsDiffer { effects.emit(.exchangeNeeded(with: sources[index].node)) }
-            bulk.fail(at: now, configuration.backoff, using: &generator)
+        case .exchangeMemberships:
+            effects.emit(.exchangeNeeded(with: sources[index].node))
         case nil:
             break
         }
-        sources[index].bulk = bulk.isOver ? nil : bulk
+        guard let bulk = sources[index].bulk, bulk.isOver else { return }
+        sources[index].bulk = nil
         // It may have ended early, or left out large records. The sizes are only estimates.
         let leastFractionToCount = 0.75
-        if bulk.isOver, bulk.fractionMerged >= leastFractionToCount { copiedForProgress.formUnion(bulk.partitions) }
+        if bulk.fractionMerged >= leastFractionToCount { copiedForProgress.formUnion(partitions) }
     }
 
     /// Sends the requests of bulk copies that are due, as far as the memory for batches allows.

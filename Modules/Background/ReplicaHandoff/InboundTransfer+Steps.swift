@@ -112,22 +112,24 @@ extension InboundTransfer {
         return merged >= Self.requiredCopies(owners: owners, holders: holders)
     }
 
-    /// Handles the result that the pass over a holder waits for: of its listing, its request, or the merge of a batch.
+    /// Handles a result that the pass over a holder waits for.
     mutating func continuePass(
-        from index: Int, with result: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
+        from index: Int, with result: TransferEvent, for ticket: TransferTicket, at now: Instant,
+        into effects: inout Effects<TransferEffect>
     ) {
-        switch result {
-        case .stored(let ticket, let answer) where sources[index].merge?.ticket != ticket:
-            handleListing(answer, for: index, at: now, into: &effects)
-        case .answered(_, .pulled(let batch), let byteCount):
+        switch (sources[index].awaited(ticket), result) {
+        case (.scan, .stored(_, let answer)):
+            handleScan(answer, for: index, at: now, into: &effects)
+        case (.batch, .answered(_, .pulled(let batch), let byteCount)):
             receive(batch, byteCount: byteCount, from: index, at: now, into: &effects)
-        case .stored(_, let answer) where answer == .done || PlantedBug.cursorIsAheadOfDisk.isPlanted:
+        case (.merge, .stored(_, let answer)) where answer == .done || PlantedBug.cursorIsAheadOfDisk.isPlanted:
             finishMerge(at: index, at: now, into: &effects)
-        case .stored:
+        case (.merge, .stored):
+            // The store has failed to merge the batch.
             sources[index].merge = nil
             sources[index].known = nil
             fail(index, at: now)
-        case .answered(_, .differentView, _):
+        case (.batch, .answered(_, .differentView, _)):
             effects.emit(.exchangeNeeded(with: sources[index].node))
             fail(index, at: now)
         default:
@@ -257,19 +259,19 @@ extension InboundTransfer {
                 pull(from: index, known, view, at: now, into: &effects)
             } else {
                 let ticket = tickets.next()
-                sources[index].phase = .listing(ticket)
+                sources[index].phase = .scanning(ticket)
                 // A record that cannot be read may still be listed, and must be sent again.
                 let intact = sources[index].pass.subtracting(damaged)
-                effects.emit(.store(.scan(intact, from: sources[index].position, limit: Self.listingLimit), ticket))
+                effects.emit(.store(.scan(intact, from: sources[index].position, limit: Self.scanLimit), ticket))
             }
         }
     }
 
-    /// The number of entries to list at a time. There can be more if several keys have the same token.
-    private static let listingLimit = HandoffLimits.offerEntries / 2
+    /// The number of entries to scan at a time. There can be more if several keys have the same token.
+    private static let scanLimit = HandoffLimits.offerEntries / 2
 
     /// Handles the list of what this node has already, and requests the rest.
-    private mutating func handleListing(
+    private mutating func handleScan(
         _ answer: StorageAnswer, for index: Int, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {
         guard let view, case .scanned(let entries, let next) = answer,

@@ -48,8 +48,8 @@ public struct InboundTransferConfiguration: Sendable {
 ///  the pulls from each holder with partitions that this node needs:
 ///
 ///          free stream, holder reachable,
-///          no backoff or throttling              known entries are listed            batch
-///   idle ───────────────────────────────► listing ───────────────────────► pulling ───────► received
+///          no backoff or throttling              known entries are scanned           batch
+///   idle ───────────────────────────────► scanning ──────────────────────► pulling ───────► received
 ///    ▲ ▲                                                                     │                 │
 ///    │ └─────────── failure, timeout, busy or differentView ─────────────────┘                 │
 ///    └────────── the batch before it is on disk, and this one is being stored ─────────────────┘
@@ -133,8 +133,8 @@ public struct InboundTransfer: TransferMachine, Sendable {
         case .answered(let ticket, _, _), .failed(let ticket), .stored(let ticket, _):
             if let index = sources.firstIndex(where: { $0.bulk?.awaits(ticket) == true }) {
                 continueBulkCopy(from: index, with: event, at: now, into: &effects)
-            } else if let index = sources.firstIndex(where: { $0.awaits(ticket) }) {
-                continuePass(from: index, with: event, at: now, into: &effects)
+            } else if let index = sources.firstIndex(where: { $0.awaited(ticket) != nil }) {
+                continuePass(from: index, with: event, for: ticket, at: now, into: &effects)
             } else {
                 return
             }

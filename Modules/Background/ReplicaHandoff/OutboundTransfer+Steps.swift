@@ -36,7 +36,7 @@ extension OutboundTransfer {
                 schedule(partition, at: now)
             case .sharingFormerStrays, .releasing:
                 reconsider(partition, view, before: before, at: now)
-            case .keeping:
+            case .awaitingRelinquishment, .keeping:
                 forget(partition)
             case .newlyStray:
                 // A push that began while this node owned or held the partition does not drop entries. There must be
@@ -57,7 +57,9 @@ extension OutboundTransfer {
         case sharingFormerStrays
         /// Every owner holds the partition, and this node hands over in order to relinquish it.
         case releasing
-        /// It owns or holds the partition. That includes one that it has relinquished, until the view shows this.
+        /// It has handed over, and waits until the view no longer shows it as a holder.
+        case awaitingRelinquishment
+        /// It owns the partition, or holds it for owners that do not yet.
         case keeping
         /// It has just stopped owning or holding the partition.
         case newlyStray
@@ -66,7 +68,9 @@ extension OutboundTransfer {
 
     private func role(for partition: PartitionID, in view: TransferView, before: TransferView?) -> Role {
         if formerStrays.contains(partition) { return .sharingFormerStrays }
-        if view.releasable.contains(partition), !relinquished.contains(partition) { return .releasing }
+        if view.releasable.contains(partition) {
+            return relinquished.contains(partition) ? .awaitingRelinquishment : .releasing
+        }
         if view.owned.contains(partition) || view.held.contains(partition) { return .keeping }
         guard let before else { return .stray }
         return before.owned.contains(partition) || before.held.contains(partition) ? .newlyStray : .stray
@@ -100,8 +104,8 @@ extension OutboundTransfer {
     /// partitions are still being compared with their owners.
     private static let relinquishDelay = (short: Duration.milliseconds(500), long: Duration.seconds(4))
 
-    /// Relinquishes a partition of which every owner has this node's entries, after ``relinquishDelay``.
-    private mutating func relinquish(_ partition: PartitionID, _ view: TransferView, at now: Instant) {
+    /// Queues a partition of which every owner has this node's entries. `expire` relinquishes it after the delay.
+    private mutating func queueForRelinquishing(_ partition: PartitionID, _ view: TransferView, at now: Instant) {
         relinquished.insert(partition)
         scheduleRelinquish(view, at: now)
     }
@@ -231,7 +235,7 @@ extension OutboundTransfer {
             view.releasable.contains(partition)
         {
             forget(partition)
-            relinquish(partition, view, at: now)
+            queueForRelinquishing(partition, view, at: now)
             return
         }
         let owners = otherOwners(of: partition, view)
@@ -282,7 +286,7 @@ extension OutboundTransfer {
         case (.confirmed, .releasing):
             // Damaged entries do not prevent the handover, since a read would not find them here either.
             forget(partition)
-            relinquish(partition, view, at: now)
+            queueForRelinquishing(partition, view, at: now)
         case (.confirmed, .sharingFormerStrays):
             forget(partition)
         case (.confirmed, .stray) where !active.hasNewEntries && !push.hasDamagedEntries:
