@@ -67,6 +67,7 @@ struct ReapRound: Sendable {
         case .advance: configuration.generationTime
         case .confirmAgain(isFirstBatch: true):
             // The advances have waited for three generations at least: another round may have taken the first step.
+            // With the default configuration, that is longer than `leastAge`, so nothing is left to wait.
             max(configuration.leastAge - configuration.generationTime * (Self.distance - 1), .zero)
         default: .zero
         }

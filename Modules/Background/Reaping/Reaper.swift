@@ -76,57 +76,82 @@ public struct Reaper: TransferMachine, Sendable {
         case .directed(.reap): isRequested = true
         case .directed(.pauseReaping): isPaused = true
         case .directed(.resumeReaping): isPaused = false
-        case .answered, .failed, .stored: handle(result: event, at: now, into: &effects)
+        case .answered, .failed, .stored: handleResult(event, at: now, into: &effects)
         default: return
         }
-        expire(at: now, into: &effects)
+        proceed(at: now, into: &effects)
     }
 
-    /// Begins the round or the step that is due.
+    /// Ends a step whose time is up, and begins the round or the step that is due.
     public mutating func expire(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        if case .asking(let inquiry) = phase, inquiry.isOver(at: now) {
-            round?.handle(inquiry.replies)
-            phase = .waiting(until: now.advanced(by: round?.delay ?? .zero))
-            if round?.isOver == true { finish(blockedBy: round?.blockers.sorted() ?? [], at: now, into: &effects) }
-        }
-        let isDue = nextDeadline.map { $0 <= now } ?? false
-        if case .idle = phase, isDue || isRequested, let view {
-            (isServingRequest, isRequested) = (isRequested, false)
-            roundCount += 1
-            let isFull = roundCount.isMultiple(of: Self.fullRoundRarity) && !isServingRequest
-            let ownedFirst = view.owned.filtered { view.owners(of: $0).first == view.own }
-            list(isFull ? view.owned : ownedFirst, into: &effects)
-        } else if case .waiting = phase, isDue, let round {
-            let deadline = now.advanced(by: configuration.requestTimeout)
-            phase = .asking(Inquiry(round.requests, under: round.view.epoch, until: deadline, &tickets, into: &effects))
-        }
+        proceed(at: now, into: &effects)
     }
 
-    private mutating func handle(result: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>) {
+    /// Ends each event and each timeout.
+    private mutating func proceed(at now: Instant, into effects: inout Effects<TransferEffect>) {
+        finishStepIfOver(at: now, into: &effects)
+        beginListingIfDue(at: now, into: &effects)
+        askIfDue(at: now, into: &effects)
+    }
+
+    private mutating func finishStepIfOver(at now: Instant, into effects: inout Effects<TransferEffect>) {
+        guard case .asking(let inquiry) = phase, inquiry.isOver(at: now) else { return }
+        round?.handle(inquiry.replies)
+        phase = .waiting(until: now.advanced(by: round?.delay ?? .zero))
+        if round?.isOver == true { finish(blockedBy: round?.blockers.sorted() ?? [], at: now, into: &effects) }
+    }
+
+    private mutating func beginListingIfDue(at now: Instant, into effects: inout Effects<TransferEffect>) {
+        guard case .idle = phase, isRequested || nextDeadline.map({ $0 <= now }) == true, let view else { return }
+        (isServingRequest, isRequested) = (isRequested, false)
+        roundCount += 1
+        let isFull = roundCount.isMultiple(of: Self.fullRoundRarity) && !isServingRequest
+        let ownedFirst = view.owned.filtered { view.owners(of: $0).first == view.own }
+        list(isFull ? view.owned : ownedFirst, into: &effects)
+    }
+
+    private mutating func askIfDue(at now: Instant, into effects: inout Effects<TransferEffect>) {
+        guard case .waiting(let end) = phase, end <= now, let round else { return }
+        let deadline = now.advanced(by: configuration.requestTimeout)
+        phase = .asking(Inquiry(round.requests, under: round.view.epoch, until: deadline, &tickets, into: &effects))
+    }
+
+    private mutating func handleResult(
+        _ result: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
+    ) {
         switch (phase, result) {
         case (.asking(var inquiry), _):
             inquiry.record(result)
             phase = .asking(inquiry)
         case (.listing(let partitions, let expected), .stored(let ticket, let answer)) where ticket == expected:
-            guard case .scanned(let entries, let next) = answer, let view else {
-                return finish(blockedBy: view.map { [$0.own] } ?? [], at: now, into: &effects)
-            }
-            var absent = view.members.filter { !view.isReachable($0) || !view.supports(.reaping, at: $0) }
-            if PlantedBug.absentMemberIsNotPolled.isPlanted { absent = view.members(lacking: .reaping) }
-            listed += entries
-            guard listed.isEmpty || absent.isEmpty else {
-                cursor = 0
-                return finish(blockedBy: absent, at: now, into: &effects)
-            }
-            cursor = next ?? 0
-            guard next == nil || listed.count >= configuration.roundLimit else {
-                return list(partitions, into: &effects)
-            }
-            guard !listed.isEmpty else { return finish(blockedBy: [], at: now, into: &effects) }
-            round = ReapRound(listed, view: view, highest: highest, configuration: configuration)
-            (listed, phase) = ([], .waiting(until: now))
+            handleListing(answer, of: partitions, at: now, into: &effects)
         default:
             break
+        }
+    }
+
+    /// Collects a page of tombstones, and then lists the next one or begins the round.
+    private mutating func handleListing(
+        _ answer: StorageAnswer, of partitions: PartitionSet, at now: Instant,
+        into effects: inout Effects<TransferEffect>
+    ) {
+        guard case .scanned(let entries, let next) = answer, let view else {
+            return finish(blockedBy: view.map { [$0.own] } ?? [], at: now, into: &effects)
+        }
+        var absent = view.members.filter { !view.isReachable($0) || !view.supports(.reaping, at: $0) }
+        if PlantedBug.absentMemberIsNotPolled.isPlanted { absent = view.members(lacking: .reaping) }
+        listed += entries
+        let isBlocked = !listed.isEmpty && !absent.isEmpty
+        cursor = isBlocked ? 0 : next ?? 0
+        if isBlocked {
+            finish(blockedBy: absent, at: now, into: &effects)
+        } else if next != nil, listed.count < configuration.roundLimit {
+            list(partitions, into: &effects)
+        } else if listed.isEmpty {
+            finish(blockedBy: [], at: now, into: &effects)
+        } else {
+            round = ReapRound(listed, view: view, highest: highest, configuration: configuration)
+            (listed, phase) = ([], .waiting(until: now))
         }
     }
 

@@ -108,7 +108,8 @@ struct HandoffRouter {
             if case .pulled(let batch) = answer, isInDoubt(batch, at: now, into: &effects) {
                 return effects.emit(.answerHandoff(.busy, caller))
             }
-            effects.emit(.answerHandoff(HandoffResponse(background.reaping.forPeer(answer)), caller))
+            let response = HandoffResponse(background.reaping.addingStartAndEpoch(to: answer))
+            effects.emit(.answerHandoff(response, caller))
         case .listing(let requester):
             listing.endScan(with: KeyScan.reply(ofStore: answer).answer, for: requester, at: now, into: &effects)
         }

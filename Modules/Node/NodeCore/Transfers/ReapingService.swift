@@ -75,9 +75,9 @@ final class ReapingService {
         return (agrees || PlantedBug.roundIgnoresMembership.isPlanted) && handover.member == nil
     }
 
-    /// Returns the store's answer as other nodes get it. The store counts its incidents from 0 at each start, so a
-    /// leader would not notice a restart between two surveys.
-    func forPeer(_ answer: StorageAnswer) -> StorageAnswer {
+    /// Adds to a survey what the store does not know: which start this is, and the epoch that all shards use.
+    /// The store counts its incidents from 0 at each start, so a leader would not notice a restart between two surveys.
+    func addingStartAndEpoch(to answer: StorageAnswer) -> StorageAnswer {
         guard case .inspected(.surveyed(var survey)) = answer else { return answer }
         survey.incidents &+= firstIncident
         if cluster.view.hasAtomicOperations { survey.adoptedEpoch = cluster.publisher.adopted.epoch }
