@@ -106,7 +106,7 @@ struct Restore: Verb {
         var run = RestoreRun(plan, links: links)
         if plan.needsSurvey {
             var reader = reader
-            try await forEachBatch(of: &reader, "comparing", at: nil, on: console) { try await run.compare($0) }
+            try await forEachBatch(of: &reader, "comparing", at: nil, on: console) { try await run.addToSurvey($0) }
             try plan.check(run.session.survey)
         }
         return run

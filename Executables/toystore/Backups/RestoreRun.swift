@@ -14,8 +14,8 @@ struct RestoreRun {
     }
 
     /// Adds keys to the session's survey. Writes nothing.
-    mutating func compare(_ entries: [TransferEntry]) async throws {
-        try await carryOut(session.compare(entries))
+    mutating func addToSurvey(_ entries: [TransferEntry]) async throws {
+        try await carryOut(session.addToSurvey(entries))
     }
 
     mutating func restore(_ entries: [TransferEntry]) async throws {

@@ -1,4 +1,4 @@
-public import Causality
+import Causality
 import Hashing
 import PlantedBugs
 public import ReplicaHandoff
@@ -19,14 +19,8 @@ extension ObjectReader {
     private static let outOfService = BackupResponse.failed("its store is being checked against the other members")
 
     /// Decides whether this store of a member may merge copies that were read under a generation. If that is `nil`,
-    /// they come from another cluster, whose generations mean nothing here. Never touches the disk.
-    public func admit(
-        _ entries: [TransferEntry], readUnder generation: ReapGeneration?, at member: NodeID, in ring: HashRing
-    ) -> MergeAdmission {
-        admit(entries, heldKeys: Set(entries.map(\.key)), readUnder: generation, at: member, in: ring)
-    }
-
-    /// Decides the same for a merge in which the member has to own all keys but the `heldKeys`.
+    /// they come from another cluster, whose generations mean nothing here. The member has to own all keys but the
+    /// `heldKeys`. Never touches the disk.
     func admit(
         _ entries: [TransferEntry], heldKeys: Set<ByteBuffer>, readUnder generation: ReapGeneration?, at member: NodeID,
         in ring: HashRing

@@ -6,9 +6,9 @@ public import StateMachines
 /// Brings some keys of a backup into a cluster.
 ///
 /// ```
-///   merge ── stored ──────────────────────────────────────────► done
-///     └── too old ──► compare ── unknown values ──► quarantine ──► done
-///   owners and        holders                       one member
+///   merging ── stored ───────────────────────────────────────────────────► done
+///     └── too old ──► askingHolders ── unknown values ──► quarantining ──► done
+///   owners and        holders                             one member
 ///    holders
 /// ```
 /// A step needs a quorum for each key (`RestoreRecipients`), and can be repeated until it has that.
@@ -63,10 +63,7 @@ public struct RestoreBatch: Sendable {
     private let time: UInt64
     /// The entries that the next step is about.
     private var entries: [TransferEntry]
-    /// Whether ``entries`` has only those that the holders do not know.
-    private var isFiltered = false
-    /// The mode, which changes to ``RestoreMode/quarantine`` if the backup has become too old.
-    public internal(set) var mode: RestoreMode
+    private var phase: Phase
     /// What has happened so far.
     public private(set) var tally = Tally()
 
@@ -74,7 +71,7 @@ public struct RestoreBatch: Sendable {
     /// milliseconds since 1970, do not go there.
     public init(_ entries: [TransferEntry], mode: RestoreMode, keeper: NodeID, time: UInt64) {
         self.entries = []
-        self.mode = mode
+        phase = if case .merge(let generation) = mode { .merging(readUnder: generation) } else { .askingHolders }
         self.keeper = keeper
         self.time = time
         for entry in entries {
@@ -87,9 +84,9 @@ public struct RestoreBatch: Sendable {
     /// Whether nothing is left to do.
     public var isDone: Bool { entries.isEmpty }
 
-    private var phase: Phase {
-        if case .merge(let generation) = mode { return .merging(readUnder: generation) }
-        return isFiltered ? .quarantining : .askingHolders
+    /// The mode, which changes to ``RestoreMode/quarantine`` if the backup has become too old.
+    public var mode: RestoreMode {
+        if case .merging(let generation) = phase { .merge(readUnder: generation) } else { .quarantine }
     }
 
     /// Returns the requests of the next step, which can be sent at the same time.
@@ -105,12 +102,9 @@ public struct RestoreBatch: Sendable {
         }
     }
 
-    /// Handles the responses to the ``requests(in:)`` for the same ring, in their order. Returns `false` if too few
-    /// have succeeded, so that the step has to be repeated.
-    public mutating func handle(_ responses: [BackupResponse], in ring: HashRing) -> Bool {
-        let outcome = advance(with: RestoreReplies(of: step(in: ring).shares.map(\.member), responses), in: ring)
-        if outcome == .tooOld { mode = .quarantine }
-        return outcome != .lacksQuorum
+    /// Gives up the merge, after ``Outcome/tooOld``.
+    mutating func turnToQuarantine() {
+        phase = .askingHolders
     }
 
     /// Handles the replies to the ``requests(in:)`` for the same ring.
@@ -149,13 +143,13 @@ public struct RestoreBatch: Sendable {
             entry.object.liveSiblings(at: time).contains { !context.contains($0.dot) }
         }
         tally.known += entries.count - unknown.count
-        (entries, isFiltered) = (unknown.map(\.0), true)
+        (entries, phase) = (unknown.map(\.0), .quarantining)
     }
 
     private func step(in ring: HashRing) -> RestoreRecipients {
         switch phase {
         case .merging: RestoreRecipients(merging: entries, in: ring)
-        case .askingHolders: RestoreRecipients(comparing: entries, in: ring)
+        case .askingHolders: RestoreRecipients(askingHoldersOf: entries, in: ring)
         case .quarantining: RestoreRecipients(storing: entries, at: keeper)
         }
     }

@@ -1,5 +1,4 @@
 public import Causality
-public import StateMachines
 
 /// What a restore does with the values that the cluster does not know.
 ///
@@ -19,21 +18,5 @@ public enum RestoreMode: Equatable, Sendable {
         case undecided
         /// Values cannot be revived with their old dots in the cluster that may have deleted them.
         case sameCluster
-    }
-
-    /// Chooses the mode for a backup and a cluster.
-    ///
-    /// - Parameters:
-    ///   - backup: The manifest of the backup.
-    ///   - damaged: The members whose files in the backup are damaged.
-    ///   - cluster: The cluster to restore into.
-    ///   - isEmpty: Whether that cluster is known to have neither keys nor tombstones.
-    ///   - revives: The operator's choice, if there is one.
-    public init(
-        for backup: BackupManifest, damaged: Set<NodeID> = [], into cluster: ClusterDescription, isEmpty: Bool = false,
-        revives: Bool?
-    ) throws(Refusal) {
-        let contents: RestorePlan.Contents = isEmpty ? .nothing : .keys
-        self = try RestorePlan(for: backup, damaged: damaged, into: cluster, with: contents, revives: revives).mode
     }
 }

@@ -3,11 +3,11 @@ import PlantedBugs
 import Ring
 package import StateMachines
 
-/// Decides what a restore does in a cluster: its mode, whether it compares first, and when it refuses or stops.
+/// Decides what a restore does in a cluster: its mode, whether a survey comes first, and when it refuses or stops.
 ///
 /// ```
 ///   init ──┬───────────────────────────────────────────────► restore each batch, in the mode
-///          └─ needsSurvey ──► compare each batch ──► check ──┘
+///          └─ needsSurvey ──► survey each batch ───► check ──┘
 /// ```
 package struct RestorePlan: Sendable {
     /// What the cluster has before the restore.
@@ -60,11 +60,11 @@ package struct RestorePlan: Sendable {
             let isCurrent = backup.generation.overlaps(cluster.generation) && !readsDamagedLog
             mode =
                 isCurrent || PlantedBug.oldBackupIsMerged.isPlanted ? .merge(readUnder: backup.generation) : .quarantine
-        case (false, true?): mode = .merge(readUnder: nil)
+        case (false, true?): mode = .mergeRegardlessOfReaping
         case (false, nil):
             guard cluster.generation == .first else { throw .undecided }
             // The tombstones of a cluster in use may be for keys of an earlier restore, and be reaped during this one.
-            mode = .merge(readUnder: contents == .nothing ? nil : .first)
+            mode = contents == .nothing ? .mergeRegardlessOfReaping : .mergeUntilFirstReaping
         }
     }
 
@@ -78,6 +78,13 @@ package struct RestorePlan: Sendable {
         throw MixedHistories(conflictCount: survey.conflictCount)
     }
 
-    /// The mode for the rest of the restore once the cluster has reaped, or `nil` if the operator has to choose.
-    var modeAfterReaping: RestoreMode? { isSameCluster ? .quarantine : nil }
+    /// Whether the restore turns to the quarantine once the cluster has reaped. If not, the operator has to choose.
+    var quarantinesAfterReaping: Bool { isSameCluster }
+}
+
+// The merges into another cluster, where the backup's generation means nothing.
+extension RestoreMode {
+    fileprivate static let mergeRegardlessOfReaping = merge(readUnder: nil)
+    /// The copies claim the first generation, so the owners answer `tooOld` once their cluster has reaped.
+    fileprivate static let mergeUntilFirstReaping = merge(readUnder: .first)
 }

@@ -9,7 +9,7 @@ import StateMachines
 struct RestoreRecipients {
     /// The members that are asked about one entry.
     struct Quorum {
-        /// A majority of these has to answer: the owners for a merge, the holders for a comparison.
+        /// A majority of these has to answer: the owners for a merge, the holders for their contexts.
         let voters: [NodeID]
         /// The holders, for a merge. Reads ask them, and they differ from the owners while partitions move.
         var holders: [NodeID] = []
@@ -49,7 +49,7 @@ struct RestoreRecipients {
             })
     }
 
-    init(comparing entries: [TransferEntry], in ring: HashRing) {
+    init(askingHoldersOf entries: [TransferEntry], in ring: HashRing) {
         self.init(
             entries.map { Quorum(voters: ring.holderIDs(of: ring.partition(of: ring.tokenSpace.token(of: $0.key)))) })
     }

@@ -27,7 +27,8 @@ package struct RestoreSession: Sendable {
     }
 
     private enum Work {
-        case comparing([TransferEntry])
+        case idle
+        case surveying([TransferEntry])
         case restoring(RestoreBatch)
     }
 
@@ -46,7 +47,7 @@ package struct RestoreSession: Sendable {
     private let timeout: Duration
     private var mode: RestoreMode
     private var ring: HashRing
-    private var work = Work.comparing([])
+    private var work = Work.idle
     private var attempt = Attempt.first
     /// The members that the current step has asked, in the order of the requests.
     private var asked: [NodeID] = []
@@ -57,7 +58,7 @@ package struct RestoreSession: Sendable {
     package private(set) var cluster: ClusterDescription
     /// What has happened to the keys so far.
     package private(set) var tally = RestoreBatch.Tally()
-    /// What the comparisons have found so far.
+    /// What the survey has found so far.
     package private(set) var survey = RestoreSurvey()
 
     /// Creates a restore that repeats the steps of a batch for at most `timeout`.
@@ -71,8 +72,8 @@ package struct RestoreSession: Sendable {
     }
 
     /// Begins to add keys to the ``survey``, which writes nothing.
-    package mutating func compare(_ entries: [TransferEntry]) -> Step {
-        (work, attempt) = (.comparing(entries), .first)
+    package mutating func addToSurvey(_ entries: [TransferEntry]) -> Step {
+        (work, attempt) = (.surveying(entries), .first)
         return nextStep()
     }
 
@@ -93,7 +94,9 @@ package struct RestoreSession: Sendable {
         let replies = RestoreReplies(of: asked, responses)
         failing.merge(replies.filter { $0.value.problem != nil }) { _, latest in latest }
         switch work {
-        case .comparing(let entries):
+        case .idle:
+            return .done
+        case .surveying(let entries):
             return survey.handle(replies, for: entries, in: ring) ? .done : retry(at: now)
         case .restoring(var batch):
             // If the ring has changed, a quorum of the former one would leave out the new owners.
@@ -102,8 +105,9 @@ package struct RestoreSession: Sendable {
             case .advanced: break
             case .lacksQuorum: return retry(at: now)
             case .tooOld:
-                guard let next = plan.modeAfterReaping else { return .refuse(.undecided) }
-                (mode, batch.mode) = (next, next)
+                guard plan.quarantinesAfterReaping else { return .refuse(.undecided) }
+                mode = .quarantine
+                batch.turnToQuarantine()
             }
             work = .restoring(batch)
             return nextStep()
@@ -113,7 +117,9 @@ package struct RestoreSession: Sendable {
     private mutating func nextStep() -> Step {
         let requests: [BackupRequest]
         switch work {
-        case .comparing(let entries):
+        case .idle:
+            return .done
+        case .surveying(let entries):
             requests = survey.requests(for: entries, in: ring)
         case .restoring(let batch) where batch.isDone:
             tally.add(batch.tally)

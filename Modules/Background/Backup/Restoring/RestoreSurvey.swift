@@ -19,7 +19,7 @@ package struct RestoreSurvey: Equatable, Sendable {
 
     /// Returns the requests for some keys of the backup, which can be sent at the same time.
     func requests(for entries: [TransferEntry], in ring: HashRing) -> [BackupRequest] {
-        RestoreRecipients(comparing: entries, in: ring).shares.map { share in
+        RestoreRecipients(askingHoldersOf: entries, in: ring).shares.map { share in
             BackupRequest(.contexts(share.indices.map { entries[$0].key }), to: share.member)
         }
     }
@@ -27,7 +27,7 @@ package struct RestoreSurvey: Equatable, Sendable {
     /// Counts the keys by the replies to their ``requests(for:in:)``. Returns `false` if too few have succeeded, so
     /// that the requests have to be repeated.
     mutating func handle(_ replies: RestoreReplies, for entries: [TransferEntry], in ring: HashRing) -> Bool {
-        guard let contexts = RestoreRecipients(comparing: entries, in: ring).contexts(in: replies) else {
+        guard let contexts = RestoreRecipients(askingHoldersOf: entries, in: ring).contexts(in: replies) else {
             return false
         }
         for (entry, known) in zip(entries, contexts) where !known.isEmpty {
