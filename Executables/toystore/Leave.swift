@@ -55,7 +55,7 @@ struct Leave: Verb {
     /// Returns those of the named members that have left, unless a present one has the same name.
     private func alreadyLeft(among members: [MemberStatus]) -> [MemberStatus] {
         members.filter { candidate in
-            candidate.state == "left" && member.contains { $0 == candidate.name || $0 == candidate.id }
+            candidate.hasLeft && member.contains { $0 == candidate.name || $0 == candidate.id }
                 && !members.contains { $0.isPresent && $0.name == candidate.name }
         }
     }
@@ -63,20 +63,25 @@ struct Leave: Verb {
     func run(on console: Console) async throws(CommandFailure) {
         guard !whenRemoved else { return try await leaveIfRemoved(on: console) }
         // Members that have left already can still be stopped.
-        let former = stop ? alreadyLeft(among: try await changing.cluster.status(on: console).members) : []
-        let others = member.filter { text in !former.contains { text == $0.name || text == $0.id } }
-        var leaving = former
-        if !others.isEmpty {
-            let (changes, members) = try await changing.run(
-                others.map { cancel ? .stay($0) : .leave($0) }, commits: true, on: console)
-            leaving += members.filter { changes.contains(.leave($0.id)) }
-        }
+        let departed = stop ? alreadyLeft(among: try await changing.cluster.status(on: console).members) : []
+        let departing = try await commitDepartures(except: departed, on: console)
         guard stop else { return }
-        for leaver in leaving {
+        for leaver in departed + departing {
             var own = changing.cluster
             own.node = [leaver.address]
-            try await stop(leaver, through: own, on: console)
+            try await stopWhenLeft(leaver, through: own, on: console)
         }
+    }
+
+    /// Commits the departures of the named members, or cancels them. Returns the members that leave now.
+    private func commitDepartures(
+        except departed: [MemberStatus], on console: Console
+    ) async throws(CommandFailure) -> [MemberStatus] {
+        let names = member.filter { text in !departed.contains { text == $0.name || text == $0.id } }
+        guard !names.isEmpty else { return [] }
+        let (changes, members) = try await changing.run(
+            names.map { cancel ? .stay($0) : .leave($0) }, commits: true, on: console)
+        return members.filter { changes.contains(.leave($0.id)) }
     }
 
     /// Has the node that is asked leave, unless it is only restarted.
@@ -96,7 +101,7 @@ struct Leave: Verb {
             if changing.cluster.json { planning.writeBytes = { _ in nil } }
             try await changing.run([.leave(own.id)], commits: true, on: planning)
         }
-        if reason != .restart { try await stop(own, through: changing.cluster, on: console) }
+        if reason != .restart { try await stopWhenLeft(own, through: changing.cluster, on: console) }
         if changing.cluster.json {
             try console.write(Outcome(id: own.id, name: own.name, left: reason != .restart).json)
         } else if reason == .restart {
@@ -105,12 +110,12 @@ struct Leave: Verb {
     }
 
     /// Stops the process of a member as soon as it has left. `cluster` names its node, and no other.
-    private func stop(
+    private func stopWhenLeft(
         _ member: MemberStatus, through cluster: ConnectionOptions, on console: Console
     ) async throws(CommandFailure) {
         var display = ProgressDisplay(on: console)
         // Another node than the one that has applied the change may not know of it yet.
-        var isLeaving = false
+        var wasLeaving = false
         while true {
             let json = try await cluster.withClient(on: console, to: "stop \(member.name)") {
                 (client) async throws(ClientFailure) in
@@ -126,9 +131,9 @@ struct Leave: Verb {
             }
             let status = try await changing.cluster.status(on: console)
             let current = status.members.first { $0.id == member.id }
-            if current?.state == "leaving" || current?.state == "left" {
-                isLeaving = true
-            } else if isLeaving {
+            if let current, current.isLeaving || current.hasLeft {
+                wasLeaving = true
+            } else if wasLeaving {
                 throw CommandFailure(
                     .no, "\(member.name) does not leave any more: its departure was cancelled, or is held back")
             }

@@ -45,6 +45,9 @@ struct MemberProgress: Equatable {
 }
 
 extension MemberStatus {
+    var isLeaving: Bool { state == "leaving" }
+    var hasLeft: Bool { state == "left" }
+
     /// The number of missing partitions whose data has not arrived. It is not 0 before the member has them all.
     var toReceive: Int { max(missing - Self.clamped(partitionsCopied ?? 0), min(missing, 1)) }
 
@@ -55,7 +58,7 @@ extension MemberStatus {
 extension ClusterStatus {
     /// Returns the progress of a present member, or `nil` if it neither receives partitions nor hands them over.
     func progress(of member: MemberStatus) -> MemberProgress? {
-        let isLeaving = member.state == "leaving"
+        let isLeaving = member.isLeaving
         guard member.isPresent, isLeaving || member.state == "joining" || member.missing > 0 else { return nil }
         let left = isLeaving ? MemberStatus.clamped(member.partitionsHeld) : member.toReceive
         // A joining node may have started again since it received the first partitions.

@@ -13,7 +13,7 @@ enum StopReason: Equatable {
     /// Decides for a member. `pods` is the number of pods that should run, if it is known. Pods are numbered from 0, at
     /// the end of their names.
     init(of member: MemberStatus, pods: Int?) throws(CommandFailure) {
-        guard member.isPresent, member.state != "leaving" else {
+        guard member.isPresent, !member.isLeaving else {
             self = .departure
             return
         }

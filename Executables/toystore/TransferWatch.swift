@@ -49,7 +49,7 @@ struct TransferWatch {
             progress.widen(to: rows[member.id]?.progress.total ?? 0)
             let state = member.state == "up" ? "receiving" : member.state
             rows[member.id] = Row(
-                name: member.name, state: member.reachable ? state : "down", isReceiving: member.state != "leaving",
+                name: member.name, state: member.reachable ? state : "down", isReceiving: !member.isLeaving,
                 rate: progress.secondsLeft == nil ? 0 : Double(member.inboundRate ?? 0), progress: progress)
         }
         for transfer in status.transfers {

@@ -95,8 +95,7 @@ extension ControlPlane {
     ///
     /// Other nodes may send copies until they know that it has left. Those are handed over too.
     public var hasLeft: Bool {
-        ownRecord?.effectiveState == .left
-            && departure.obstacle(of: ownRecord, in: view.ring, hasHandedOver: background.handoff.hasHandedOver) == nil
+        departure.isComplete(for: ownRecord, in: view.ring, hasHandedOver: background.handoff.hasHandedOver)
     }
 
     /// What keeps this node from being stopped for good, in a sentence; `nil` if nothing does, because it has left or

@@ -23,9 +23,10 @@ enum DepartureObstacle: Equatable {
 /// Decides when a node that an operator has told to leave does so, and when it may be stopped (<doc:Leaving>).
 ///
 /// ```
-///   staying ◄──► handing over ──nothing is left──► announcing ──no obstacle is left──► done
+///   staying ◄──► handing over ──nothing is left──► announcing ──handed over, and known──► reported
 /// ```
-/// It follows the node's record, so a node that restarts continues where it was.
+/// It follows the node's record, so a node that restarts continues where it was. Even after `reported`, its process
+/// has to wait until no ``DepartureObstacle`` is left, and then for the last writes of its shards.
 struct Departure {
     /// What the node has to do next.
     enum Step: Equatable {
@@ -40,7 +41,7 @@ struct Departure {
         case handingOver(partitionCount: Int)
         /// Its record says that it has left. Other nodes may send copies until they know.
         case announcing
-        case done
+        case reported
     }
 
     private var phase = Phase.staying
@@ -48,7 +49,7 @@ struct Departure {
     private var witnesses: Set<NodeID> = []
 
     /// Whether this node is leaving, or has left and has not reported that yet.
-    var isUnderWay: Bool { phase != .staying && phase != .done }
+    var isUnderWay: Bool { phase != .staying && phase != .reported }
 
     /// While this node hands over, the number of partitions that it had when it began to leave, or when it started.
     var partitionCount: Int? {
@@ -67,18 +68,24 @@ struct Departure {
             if PlantedBug.leavesBeforeHandover.isPlanted, hasHandedOver() { return .leaveRing }
             return record.holdings.isEmpty && hasHandedOver() ? .leaveRing : nil
         case .left:
-            guard phase != .done else { return nil }
-            phase = obstacle(of: record, in: ring, hasHandedOver: hasHandedOver()) == nil ? .done : .announcing
-            return phase == .done ? .report : nil
+            guard phase != .reported else { return nil }
+            phase = isComplete(for: record, in: ring, hasHandedOver: hasHandedOver()) ? .reported : .announcing
+            return phase == .reported ? .report : nil
         }
+    }
+
+    /// Returns whether the node has left, has handed over, and has its witnesses. Its quarantine does not matter here.
+    func isComplete(for record: Member?, in ring: HashRing, hasHandedOver: Bool) -> Bool {
+        record?.effectiveState == .left
+            && obstacle(of: record, in: ring, hasHandedOver: hasHandedOver, awaitsRestart: false, quarantinedKeys: 0)
+                == nil
     }
 
     /// Returns what keeps the node with this record from being stopped for good, or `nil` if nothing does.
     ///
-    /// `awaitsRestart` names the reason why it has not handed over. Quarantined keys delay only the process's stop.
+    /// `awaitsRestart` names the reason why it has not handed over.
     func obstacle(
-        of record: Member?, in ring: HashRing, hasHandedOver: Bool, awaitsRestart: Bool = false,
-        quarantinedKeys: Int = 0
+        of record: Member?, in ring: HashRing, hasHandedOver: Bool, awaitsRestart: Bool, quarantinedKeys: Int
     ) -> DepartureObstacle? {
         if record?.isHeldBack == true { return .heldBack }
         return switch record?.effectiveState {
@@ -109,6 +116,6 @@ struct Departure {
     /// Returns whether the node has to ask members if they know. They answer before they have stored the news, and do
     /// not call a node that has left. There is no deadline for this: gossip's timer wakes the node once a second.
     func needsWitnesses(in ring: HashRing) -> Bool {
-        (phase == .announcing || phase == .done) && !isKnown(in: ring)
+        (phase == .announcing || phase == .reported) && !isKnown(in: ring)
     }
 }
