@@ -14,7 +14,7 @@ import StateMachines
 /// | streaming | anything; it is discarded | the client closes or falls behind, or the server stops |
 /// | lingering | anything; it is discarded | the client closes, or takes too long |
 ///
-/// A request for a key needs no task, lock or actor. Responses from one turn of the event loop are sent with one write.
+/// A request for a key needs no task or actor. Responses from one turn of the event loop are sent with one write.
 final class HTTPConnection: ChannelDuplexHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundIn = ByteBuffer

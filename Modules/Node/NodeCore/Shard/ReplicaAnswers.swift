@@ -28,8 +28,9 @@ enum AnswerToGet {
 }
 
 extension ReplicaResponse {
-    /// Returns the response that carries ``AnswerToGet/copy(_:isVouched:)``.
-    static func copy(_ object: Object?, isVouched: Bool) -> ReplicaResponse {
+    /// Returns the response that carries ``AnswerToGet/copy(_:isVouched:)``. An unvouched copy borrows the answer to a
+    /// forwarded write.
+    static func carrying(copy object: Object?, isVouched: Bool) -> ReplicaResponse {
         isVouched ? .copy(object) : .coordinated(object.map(Response.found) ?? .absent, at: nil)
     }
 }
@@ -58,6 +59,9 @@ extension ReplicaResponse {
 }
 
 /// The local store's answer to a write that this node coordinates, or to the object of one.
+///
+/// A merge that has to report reaches the store as a `write` in the stage `replicated`, and returns as `written`,
+/// although nothing has got a dot. This type tells the two apart again.
 enum StoreAnswerToPut {
     /// The write has its dot.
     case written(Object, Dot)

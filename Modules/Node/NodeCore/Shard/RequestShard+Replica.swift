@@ -58,6 +58,7 @@ extension RequestShard {
             }
             guard let slot = accept(caller, at: now, into: &effects) else { return }
             let asksForUnseen = if case .write(let placement) = purpose { placement.asksForUnseen } else { false }
+            // With `asksForUnseen`, this merge travels as a write: see `StoreAnswerToPut`.
             let merge = StoreOperation(
                 merging: object, token: token.value, key: key, generation: generation, reportsUnseen: asksForUnseen)
             effects.emit(.store(CallID(.served, slot), merge))
@@ -96,7 +97,7 @@ extension RequestShard {
         switch result {
         case .success(let object):
             let isVouched = work.vouches(for: object, forgettings: forgettings)
-            effects.emit(.answerPeer(.copy(object, isVouched: isVouched), to: work.caller))
+            effects.emit(.answerPeer(.carrying(copy: object, isVouched: isVouched), to: work.caller))
         case .failure(.damaged): effects.emit(.answerPeer(.damaged, to: work.caller))
         case .failure(.busy): effects.emit(.answerPeer(.busy, to: work.caller))
         case .failure: effects.emit(.answerPeer(.failed, to: work.caller))
