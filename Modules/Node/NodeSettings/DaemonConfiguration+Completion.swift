@@ -6,8 +6,10 @@ import StateMachines
 extension DaemonConfiguration {
     /// Sets the addresses, the name and the data directory that were not given, which depend on the host and the port.
     public mutating func complete(_ given: GivenSettings) throws(ConfigurationFailure) {
-        if server.httpPort == nil { server.httpPort = try port(above: 1, for: "http-port", given) }
-        if server.respPort == nil { server.respPort = try port(above: 2, for: "resp-port", given) }
+        if server.httpPort == nil {
+            server.httpPort = try checked(default: server.httpPort(withPort: server.port), of: "http-port", given)
+        }
+        if server.respPort == nil { server.respPort = try checked(default: server.port + 2, of: "resp-port", given) }
         server.advertisedHost = server.reachableHost
         server.name = server.nodeName(atPort: server.port)
         server.dataDirectory = server.directory
@@ -18,15 +20,16 @@ extension DaemonConfiguration {
         try check(server.write, of: "write", given)
     }
 
-    /// Returns the default of a setting: the port at this distance from the base port.
-    private func port(above distance: Int, for key: String, _ given: GivenSettings) throws(ConfigurationFailure) -> Int
+    /// Returns the default of a setting that is derived from the base port, unless it exceeds the highest port.
+    private func checked(default port: Int, of key: String, _ given: GivenSettings) throws(ConfigurationFailure) -> Int
     {
-        guard server.port <= Endpoint.portLimit - distance else {
+        guard port <= Endpoint.portLimit else {
+            let distance = port - server.port
             throw given.conflict(
                 "\(server.port) is too high for the default of \(key), which is port + \(distance): "
                     + "use at most \(Endpoint.portLimit - distance), or set \(key)", at: "port")
         }
-        return server.port + distance
+        return port
     }
 
     private func checkAddress(_ given: GivenSettings) throws(ConfigurationFailure) {
