@@ -44,8 +44,7 @@ extension Simulation {
                 return violation
             }
         }
-        let moving: [FaultKind] = [.join, .leave, .weight, .zone, .replace, .twoOperators, .turnover]
-        guard moving.allSatisfy({ injector.options[$0] == 0 }) else { return nil }
+        guard FaultKind.movingPartitions.allSatisfy({ injector.options[$0] == 0 }) else { return nil }
         for key in workload.history.keys {
             let checker = DeliveryChecker(of: key, in: world, ring)
             if let violation = checker.check() {
@@ -108,12 +107,9 @@ extension Simulation {
         return nil
     }
 
-    /// Whether new holders must have the writes that were acknowledged before. This cannot be checked if weights or
-    /// zones change, or departures are cancelled: a member may lose a partition and regain it, and declare itself a
-    /// holder in between (see the page of `ReplicaHandoff`).
-    var checksNewHolders: Bool {
-        [.weight, .zone, .leave, .replace, .twoOperators].allSatisfy { injector.options[$0] == 0 }
-    }
+    /// Whether new holders must have the writes that were acknowledged before. This cannot be checked if a member may
+    /// lose a partition and regain it, and declare itself a holder in between (see the page of `ReplicaHandoff`).
+    var checksNewHolders: Bool { FaultKind.returningPartitions.allSatisfy { injector.options[$0] == 0 } }
 
     /// Checks the copies of the last acknowledged writes of a key.
     private func check(_ key: KeyHistory, last count: Int = .max, in ring: HashRing?) -> Violation? {

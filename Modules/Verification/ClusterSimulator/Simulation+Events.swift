@@ -29,20 +29,26 @@ extension Simulation {
             }
             world.now = max(world.now, next.time)
             try handle(next.event)
-            try checkEvidence()
-            if world.evidence.hasRingChanged { reactToRing() }
-            losses.noteFaults(of: injector, at: world.now)
-            restartEndedProcesses()
-            try checkConsequences()
+            try finishEvent()
         }
     }
 
-    /// Judges what the nodes have done during an event.
-    private func checkEvidence() throws(Violation) {
+    /// Judges what the nodes have done during an event, and lets the operator and the clients react to it.
+    private func finishEvent() throws(Violation) {
         try endRun(if: world.evidence.violation)
-        if !world.evidence.removals.isEmpty { try checkRemovals() }
+        if !world.evidence.removals.isEmpty { try judgeAndExcuseRemovals() }
         if !world.evidence.handoverEvents.isEmpty { try endRun(if: checkHandovers()) }
         if quarantine.isWaiting { try endRun(if: quarantine.check(workload.history, in: world)) }
+
+        let hasRingChanged = world.evidence.hasRingChanged
+        if hasRingChanged { reactToRing() }
+        world.evidence.hasRingChanged = false
+        losses.noteFaults(of: injector, at: world.now)
+        restartEndedProcesses()
+
+        // These rules depend on the former members and the losses.
+        if hasRingChanged { try endRun(if: checkMovedPartitions()) }
+        try endRun(if: world.evidence.lateWrites.check(workload.history))
     }
 
     /// Notes the members that a new ring has lost, and lets the operator react to it.
@@ -60,15 +66,6 @@ extension Simulation {
             injector.scheduleRestart(of: world.hosts[host], in: world)
         }
         world.ended.removeAll(keepingCapacity: true)
-    }
-
-    /// Checks the rules that depend on the former members and the ``losses``.
-    private func checkConsequences() throws(Violation) {
-        if world.evidence.hasRingChanged {
-            world.evidence.hasRingChanged = false
-            try endRun(if: checkMovedPartitions())
-        }
-        try endRun(if: world.evidence.lateWrites.check(workload.history))
     }
 
     /// Handles the next event of the schedule: of the world, a client, a fault or the regular checks.
@@ -90,7 +87,7 @@ extension Simulation {
         case .remedy(let remedy):
             injector.remedy(remedy, in: world)
         case .check:
-            try superviseAndCheck()
+            try tick()
         }
     }
 
@@ -112,18 +109,27 @@ extension Simulation {
         }
     }
 
-    /// Does what is due once a second: an operator's rounds, the regular checks, and messages that arrive very late.
-    private func superviseAndCheck() throws(Violation) {
+    /// Does what is due once a second: an operator's rounds, the regular checks, compaction, and very late messages.
+    private func tick() throws(Violation) {
         if let atomic { disturb(atomic) }
-        injector.superviseBadDisk(in: world)
-        injector.restartUnreadStores(in: world)
-        injector.retireRemovedNodes(in: world)
-        if world.options.evictAfter != nil { world.evidence.evictions.sample(world.hosts, at: world.now) }
-        if !injector.isResting { try endRun(if: checkRegularly() ?? world.compactAll()) }
+        supervise()
+        if !injector.isResting {
+            try endRun(if: checkRegularly())
+            let lackOfRoom = world.compactAll()
+            try endRun(if: lackOfRoom)
+        }
         for (frame, host) in world.lateCopies?.draw() ?? [] where world.hosts[host].node != nil {
             world.connections.inject(frame, into: world.hosts[host])
         }
         world.after(FaultInjector.second, .check)
+    }
+
+    /// Lets the operator look after bad disks and removed nodes, and notes who could be evicted.
+    private func supervise() {
+        injector.superviseBadDisk(in: world)
+        injector.restartUnreadStores(in: world)
+        injector.retireRemovedNodes(in: world)
+        if world.options.evictAfter != nil { world.evidence.evictions.sample(world.hosts, at: world.now) }
     }
 
     /// Records the owners and holders that the coordinator of an acknowledged write knew, and how many copies there

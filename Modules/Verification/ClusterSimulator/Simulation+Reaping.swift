@@ -11,8 +11,9 @@ import WireFormat
 
 /// The checks and the phases of a run that test reaping.
 extension Simulation {
-    /// Checks the copies that stores have given up during the last event, and tells the other checkers of them.
-    func checkRemovals() throws(Violation) {
+    /// Judges each copy that a store has given up during the last event. The history then forgets its writes, so that
+    /// later rules do not demand them.
+    func judgeAndExcuseRemovals() throws(Violation) {
         defer { world.evidence.removals.removeAll(keepingCapacity: true) }
         for (host, name, object, reason) in world.evidence.removals {
             if reason == .reaped { try endRun(if: atomic?.checkReaping(of: object, name, at: host)) }
@@ -25,11 +26,7 @@ extension Simulation {
                 quarantine.note(object, index, key, at: host, in: world)
                 // Its copies do not count for any rule.
                 if isLossy(host) { continue }
-                // A new member may have been known only to a node whose disk has gone back in time.
-                let mayBeUnknown = host.index >= options.nodes && injector.disksLost > 0
-                guard mayBeUnknown || host.hasLackedRecords || formerMembers.contains(host.id) else {
-                    throw Violation(.quarantineHasACause, "host \(host.index) gives up its copy", key: key.name)
-                }
+                try endRun(if: checkCauseOfQuarantine(of: key, at: host))
                 if key.forgotten.descends(from: object.context) { continue }
                 // An operator may have to restore this from the quarantine.
                 world.marks.count(.soundCopyReplaced)
@@ -37,6 +34,13 @@ extension Simulation {
             }
             workload.history.keys[index].forget(object)
         }
+    }
+
+    private func checkCauseOfQuarantine(of key: KeyHistory, at host: SimulatedHost) -> Violation? {
+        // A new member may have been known only to a node whose disk has gone back in time.
+        let mayBeUnknown = host.index >= options.nodes && injector.disksLost > 0
+        if mayBeUnknown || host.hasLackedRecords || formerMembers.contains(host.id) { return nil }
+        return Violation(.quarantineHasACause, "host \(host.index) gives up its copy", key: key.name)
     }
 
     private func isLossy(_ host: SimulatedHost) -> Bool {

@@ -91,7 +91,7 @@ public final class Simulation {
         var violation: Violation?
         do throws(Violation) {
             try startCluster()
-            try injectFaults()
+            try runLoadWithFaults()
             try recover()
             try comeToRest()
             try readEverything()
@@ -148,7 +148,7 @@ public final class Simulation {
         }
     }
 
-    private func injectFaults() throws(Violation) {
+    private func runLoadWithFaults() throws(Violation) {
         workload.start(in: world)
         if let atomic { atomic.workload.start(in: atomic) }
         world.after(FaultInjector.second, .check)
@@ -163,7 +163,7 @@ public final class Simulation {
         }
     }
 
-    /// Ends all faults, lets the clients go on for some time, and stops them.
+    /// Ends all faults, lets the clients go on for some time, stops them, and checks their goodput.
     private func recover() throws(Violation) {
         injector.end(in: world)
         world.lateCopies = nil
@@ -171,6 +171,7 @@ public final class Simulation {
         try run(for: Self.recoveryTime)
         workload.isStopped = true
         try run(for: workload.options.timeout + FaultInjector.second)
+        try endRun(if: checkGoodput() ?? checkListingGoodput())
     }
 
     /// Runs until a partition of days is nearly over. Clients rest for most of it, because the time that the checkers
@@ -191,7 +192,6 @@ public final class Simulation {
     }
 
     private func comeToRest() throws(Violation) {
-        try endRun(if: checkGoodput() ?? checkListingGoodput())
         guard try run(for: Self.restLimit, until: isWhole) else {
             throw Violation(.membershipConverges, "the members do not all see each other after the faults")
         }

@@ -174,6 +174,13 @@ public enum FaultKind: String, CaseIterable, Sendable {
     /// run with such a class has none that ``losesData``.
     var removesRunningMembers: Bool { self == .evict || self == .twoRemovals }
 
+    /// The classes with which an operator moves partitions between running members.
+    static let movingPartitions: [FaultKind] = [.join, .leave, .weight, .zone, .replace, .twoOperators, .turnover]
+
+    /// The classes with which a member can lose a partition and regain it: weights or zones change, or a departure is
+    /// cancelled.
+    static let returningPartitions: [FaultKind] = [.weight, .zone, .leave, .replace, .twoOperators]
+
     /// One in this many runs can have the class. Those that take hours are rare, and so are those that keep some rules
     /// from being checked, or make many requests fail.
     var rarity: UInt64 {
