@@ -64,6 +64,13 @@ import Testing
         #expect(connection.send("FLUSHDB").hasPrefix("-"))
     }
 
+    @Test func `a flush that fails after it has deleted a key does not claim to have had no effect`() throws {
+        let connection = try connect(flushesAll: true)
+        node.firstListResponses = [.success(KeyPage(keys: [ByteBuffer(string: "a")], next: 1 << 60))]
+        node.listResponse = .failure(.busy(retryAfterMilliseconds: 1))
+        #expect(connection.send("FLUSHDB").hasPrefix("-ERR some keys may have been written"))
+    }
+
     @Test func `no command reads pages without end`() throws {
         let connection = try TestConnection(to: node)
         node.listResponse = .success(KeyPage(next: 1 << 60))

@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import NIOCore
+import RedisCommands
 import Synchronization
 import Testing
 
@@ -131,6 +132,38 @@ import Testing
         node.isHolding = true
         connection.send("GET a", "UNWATCH", "GET b")
         #expect(node.held.map(\.request.options.sloppy) == [false, true])
+    }
+
+    @Test(arguments: ["1 k", "0"])
+    func `the sources of a transaction's scripts are bounded, although a digest is short`(keys: String) throws {
+        let connection = try connect()
+        let reply = connection.send("SCRIPT LOAD return--" + String(repeating: "x", count: 60_000))
+        connection.send("MULTI")
+        for _ in 0..<100 { connection.send("EVALSHA \(reply.dropLast().suffix(40)) \(keys)") }
+        #expect(connection.send("EXEC").contains("bytes of scripts"))
+    }
+
+    @Test func `an MSET with a value that is too large writes no key`() throws {
+        let connection = try connect()
+        connection.send("MULTI")
+        let large = String(repeating: "x", count: node.valueByteLimit + 1)
+        connection.send(text: "*5\r\n$4\r\nMSET\r\n$1\r\na\r\n$1\r\n1\r\n$1\r\nb\r\n$\(large.count)\r\n\(large)\r\n")
+        #expect(connection.send("EXEC").contains("--max-value-size") && node.objects.isEmpty)
+    }
+
+    @Test func `an aborted transaction forgets no script`() throws {
+        let connection = try connect()
+        let digest = connection.send("SCRIPT LOAD return").dropLast().suffix(40)
+        #expect(execute("SCRIPT FLUSH", on: connection).hasPrefix("-EXECABORT"))
+        #expect(connection.send("SCRIPT EXISTS \(digest)") == "*1|:1|")
+    }
+
+    @Test func `the elements of the replies for several keys count, even if they have no bytes`() {
+        let reads = Array(repeating: KeyOperation(reading: .siblings, of: ByteBuffer(), options: .init()), count: 9)
+        let command = PendingCommand(.keys(reads, .assembled { _ in .ok }), version: .resp2, byteCount: 0)
+        let result = Reply.array(Array(repeating: .null, count: 1 << 20))
+        while command.hasOperationsToBegin { command.finishOperation(at: command.beginOperation(), with: result) }
+        #expect(command.reply?.isError == true)
     }
 
     @Test func `the queue and the watched keys are bounded`() throws {

@@ -25,10 +25,17 @@ import Testing
         #expect(key.run("HRANDFIELD k -1000000000").text().hasSuffix("at most 100000 random elements"))
     }
 
-    @Test func `a scan does not begin to match if that may take long`() {
+    @Test(arguments: [("*", "b"), ("*[", "]")])
+    func `a scan does not begin to match if that may take long`(first: String, last: String) {
         var key = TestKey("[\"\(String(repeating: "a", count: 300_000))\"]", as: ValueKind.set.contentType)
-        let pattern = "*" + String(repeating: "a", count: 250) + "b"
+        let pattern = first + String(repeating: "a", count: 250) + last
         #expect(key.run("SSCAN k 0 MATCH \(pattern)").text().hasPrefix("-ERR the pattern is too long"))
+    }
+
+    @Test func `a bit that stays the same costs the copy of its string`() {
+        var state = ProgramState(.init(ByteBuffer(repeating: 0, count: 1 << 20)), wall: 0, valueByteLimit: 1 << 20)
+        _ = ValueCommand.named("setbit")?.run(["setbit", "k", "0", "0"].map { ByteBuffer(string: $0) }, on: &state)
+        #expect(!state.isWritten && state.work > 8000)
     }
 
     @Test(arguments: ["DEL k other", "MSET k 1 other 2", "EXISTS k other", "MGET k k other"])

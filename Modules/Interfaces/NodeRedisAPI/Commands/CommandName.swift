@@ -54,6 +54,6 @@ enum CommandName: String, CaseIterable {
     /// Whether the command runs at once although it follows `MULTI`.
     var isNeverQueued: Bool { [.multi, .exec, .discard, .watch, .quit, .reset].contains(self) }
 
-    /// Whether the reply is known at once and the connection stays as it is, so that a transaction can have it.
-    var isImmediate: Bool { [.ping, .echo, .time, .unwatch, .script, .config, .command].contains(self) }
+    /// Whether the reply is known at once and nothing changes, so that a transaction can have it.
+    var isImmediate: Bool { [.ping, .echo, .time, .unwatch, .config].contains(self) }
 }

@@ -131,7 +131,10 @@ struct Session {
         do throws(Refusal) {
             var plan = TransactionPlan(watching: ended.watches, router: router)
             if let refusal = ended.refusal { throw refusal }
-            for (command, arguments) in ended.commands { add(command, arguments, to: &plan) }
+            for (command, arguments) in ended.commands {
+                add(command, arguments, to: &plan)
+                try plan.checkSize()
+            }
             return try plan.command(allowsAnyKeys: api.configuration.runsTransactionsPerKey)
         } catch {
             api.refusals.note(error)

@@ -42,6 +42,8 @@ final class PendingCommand {
     /// Begins the next round.
     func begin(_ command: Command) {
         switch command {
+        case .reply(.error(let text)) where hasWritten && Reply.error(text).invitesRetry:
+            reply = Self.partialFailure(text)
         case .reply(let reply):
             (self.reply, replyBytes) = (reply, reply.valueByteCount)
         case .query(let query):
@@ -75,8 +77,7 @@ final class PendingCommand {
         guard finishedCount == begunCount, !hasOperationsToBegin else { return }
         if let error {
             let isPartial = hasWritten || mayHaveWritten && Reply.error(error).invitesRetry
-            return reply = .error(
-                isPartial ? "ERR some keys may have been written, and another failed: \(error)" : error)
+            return reply = isPartial ? Self.partialFailure(error) : .error(error)
         }
         switch combination {
         case .any: reply = result
@@ -87,19 +88,25 @@ final class PendingCommand {
         }
     }
 
+    private static func partialFailure(_ error: String) -> Reply {
+        .error("ERR some keys may have been written, and another failed: \(error)")
+    }
+
     private func record(_ result: Reply, at index: Int) {
+        // The elements of an array take memory even if they are empty.
+        let size = if case .array = result { result.packedByteLimit } else { result.valueByteCount }
         switch (result, combination) {
         case (.error(let text), _):
             error = error ?? text
         case (.integer(let count), .sum):
             sum += count
         case (_, .any), (_, .sum):
-            replyBytes += result.valueByteCount
-        case _ where replyBytes + result.valueByteCount > Self.valueByteLimit:
+            replyBytes += size
+        case _ where replyBytes + size > Self.valueByteLimit:
             error = error ?? "ERR the values have more than \(Self.valueByteLimit) bytes together: ask for fewer keys"
         default:
             results[index] = result
-            replyBytes += result.valueByteCount
+            replyBytes += size
         }
     }
 }

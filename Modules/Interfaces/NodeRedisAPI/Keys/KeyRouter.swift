@@ -162,7 +162,8 @@ struct KeyRouter {
         return try update(arguments[1], .expire(expiry), returning: .changed)
     }
 
-    private func value(_ argument: ByteBuffer) throws(CommandError) -> ByteBuffer {
+    /// Returns an argument if it is not too large for a value.
+    func value(_ argument: ByteBuffer) throws(CommandError) -> ByteBuffer {
         guard argument.readableBytes <= valueByteLimit else {
             throw CommandError(
                 "the value has \(argument.readableBytes) bytes, and the limit is \(valueByteLimit) (--max-value-size)")

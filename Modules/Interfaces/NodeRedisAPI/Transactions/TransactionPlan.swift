@@ -32,6 +32,8 @@ struct TransactionPlan {
     /// The first command that is more than a read, an unconditional write of a string, a delete or an expiry.
     private var dependentCommand: String?
     private var hasScriptWithSeveralKeys = false
+    /// The size of the scripts and of the known replies, which the size of the queued commands does not bound.
+    private var addedBytes = 0
 
     init(watching watches: [Watch], router: KeyRouter) {
         self.router = router
@@ -42,6 +44,7 @@ struct TransactionPlan {
     /// Adds a command whose reply is known.
     mutating func add(_ reply: Reply) {
         sources.append(.known(reply))
+        addedBytes += reply.packedByteLimit
     }
 
     /// Adds a command. If it has several keys, each gets its part.
@@ -51,6 +54,8 @@ struct TransactionPlan {
         var parts: [(key: ByteBuffer, step: Program.Step)] = []
         for start in stride(from: 1, to: arguments.count, by: width) {
             let key = try router.database.key(named: arguments[start])
+            // As outside of a transaction, an MSET with a value that is too large writes no key.
+            if command.keyStep == 2 { _ = try router.value(arguments[start + 1]) }
             parts.append((key, .command([arguments[0]] + arguments[start..<start + width])))
         }
         sources.append(.steps(parts.map { append($0.step, to: $0.key, isRead: !command.isWrite) }))
@@ -60,8 +65,17 @@ struct TransactionPlan {
     mutating func add(_ script: Program.Script) throws(CommandError) {
         let key = try script.keys.first.map { (name) throws(CommandError) in try router.database.key(named: name) }
         sources.append(.steps([append(.script(script), to: key, isRead: false)]))
+        addedBytes += script.source.readableBytes + 256
         if script.hasSeveralKeys { hasScriptWithSeveralKeys = true }
         if key != nil, !script.isReadOnly { dependentCommand = dependentCommand ?? "eval" }
+    }
+
+    /// Throws if the transaction has grown too large.
+    func checkSize() throws(Refusal) {
+        guard addedBytes > router.programByteLimit else { return }
+        throw Refusal(
+            "a MULTI with more than \(router.programByteLimit) bytes of scripts and of replies without a key",
+            because: "send smaller transactions")
     }
 
     /// Returns what has to be done for `EXEC`.

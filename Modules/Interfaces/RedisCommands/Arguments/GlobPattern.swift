@@ -45,7 +45,11 @@ package struct GlobPattern: Sendable {
     }
 
     /// The maximum number of steps that matching takes for each byte of a key.
-    var stepsPerByte: Int { max(elements.count, 1) }
+    var stepsPerByte: Int {
+        elements.reduce(1) { steps, element in
+            if case .set(let ranges, _) = element { steps + max(ranges.count, 1) } else { steps + 1 }
+        }
+    }
 
     package func matches(_ key: ByteBuffer) -> Bool {
         key.withUnsafeReadableBytes { key in

@@ -34,6 +34,8 @@ enum BitCommands {
         let length = operations.filter(\.isWrite).map(\.field.endByte).max()
         var bytes = try length.map(call.string(paddedTo:)) ?? call.string() ?? ByteBuffer()
         let replies = operations.map { $0.perform(on: &bytes) }
+        // The string is copied and compared even if it stays the same.
+        if length != nil { call.spend(2 * bytes.readableBytes / Cost.copiedBytes) }
         if length != nil, try bytes != call.string() { try call.store(changed: bytes) }
         return replies
     }
