@@ -149,6 +149,7 @@ import Testing
             return holder.agrees(with: request)
         }
         #expect(agreements == [true, false, false])
+        #expect(holder.placement(of: request.partitions) == 0x66fd_b8af_6cec_fc9d)
     }
 
     @Test("A holder may pull only under the same view, whether or not it is an owner", arguments: [1, 2] as [UInt64])

@@ -181,6 +181,10 @@ import WireFormat
         try expect(
             HandoffRequest.pull(pull), "01", Self.epochBytes, "00000000000000b1 ac02", Self.holdingsBytes,
             "0b 0019 00000000000000b4 01 00000000000000b2 00000000000000b3")
+        pull.placement = 0xb5
+        try expect(
+            HandoffRequest.pull(pull), "01", Self.epochBytes, "00000000000000b1 ac02", Self.holdingsBytes,
+            "0b 0019 00000000000000b4 01 00000000000000b2 00000000000000b3", "18 0008 00000000000000b5")
         try expect(
             HandoffRequest.offer(
                 OfferRequest(

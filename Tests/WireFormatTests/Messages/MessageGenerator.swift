@@ -328,9 +328,10 @@ extension MessageGenerator {
 }
 
 extension PullRequest {
+    /// Gives the pull at most one extension field, since a message that is cut between two is valid.
     fileprivate func with(placement: UInt64?) -> PullRequest {
         var request = self
-        request.placement = placement
+        if known == KnownEntries() { request.placement = placement }
         return request
     }
 }
