@@ -21,7 +21,8 @@ extension RestoreMode {
         revives: Bool?
     ) throws(Refusal) {
         let contents: RestorePlan.Contents = isEmpty ? .nothing : .keys
-        self = try RestorePlan(for: backup, damaged: damaged, into: cluster, with: contents, revives: revives).mode
+        let plan = try RestorePlan(for: backup, damaged: damaged, into: cluster, with: contents, revives: revives)
+        self = plan.course.mode
     }
 }
 

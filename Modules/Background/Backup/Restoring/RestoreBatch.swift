@@ -91,13 +91,13 @@ public struct RestoreBatch: Sendable {
 
     /// Returns the requests of the next step, which can be sent at the same time.
     public func requests(in ring: HashRing) -> [BackupRequest] {
-        step(in: ring).shares.map { share in
-            let (voted, held) = (share.voted.map { entries[$0] }, share.held.map { entries[$0] })
+        recipients(in: ring).shares.map { share in
+            let (counted, held) = (share.counted.map { entries[$0] }, share.held.map { entries[$0] })
             return switch phase {
             case .merging(let generation):
-                BackupRequest(merging: voted, held: held, readUnder: generation, to: share.member)
-            case .askingHolders: BackupRequest(.contexts(voted.map(\.key)), to: share.member)
-            case .quarantining: BackupRequest(.quarantine(voted), to: share.member)
+                BackupRequest(merging: counted, held: held, readUnder: generation, to: share.member)
+            case .askingHolders: BackupRequest(.contexts(counted.map(\.key)), to: share.member)
+            case .quarantining: BackupRequest(.quarantine(counted), to: share.member)
             }
         }
     }
@@ -110,20 +110,20 @@ public struct RestoreBatch: Sendable {
     /// Handles the replies to the ``requests(in:)`` for the same ring.
     mutating func advance(with replies: RestoreReplies, in ring: HashRing) -> Outcome {
         if case .merging = phase, replies.values.contains(.tooOld) { return .tooOld }
-        let step = step(in: ring)
+        let recipients = recipients(in: ring)
         if case .askingHolders = phase {
-            guard let contexts = step.contexts(in: replies) else { return .lacksQuorum }
+            guard let contexts = recipients.contexts(in: replies) else { return .lacksQuorum }
             keepUnknown(to: contexts)
             return .advanced
         }
-        guard let stored = step.storingMembers(in: replies) else { return .lacksQuorum }
+        guard let stored = recipients.storingMembers(in: replies) else { return .lacksQuorum }
         for (index, entry) in entries.enumerated() {
             guard !stored[index].isEmpty else {
                 tally.tooLarge.append(entry.copiedKey)
                 continue
             }
             // Anti-entropy spreads what one member has stored, whatever the limits of the others are.
-            let quorum = step.quorums[index]
+            let quorum = recipients.quorums[index]
             tally.incomplete.formUnion(quorum.members.filter { !stored[index].contains($0) })
             if !quorum.isMet(by: stored[index]) {
                 tally.tooLarge.append(entry.copiedKey)
@@ -146,7 +146,7 @@ public struct RestoreBatch: Sendable {
         (entries, phase) = (unknown.map(\.0), .quarantining)
     }
 
-    private func step(in ring: HashRing) -> RestoreRecipients {
+    private func recipients(in ring: HashRing) -> RestoreRecipients {
         switch phase {
         case .merging: RestoreRecipients(merging: entries, in: ring)
         case .askingHolders: RestoreRecipients(askingHoldersOf: entries, in: ring)

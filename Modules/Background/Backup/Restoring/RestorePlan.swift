@@ -3,10 +3,10 @@ import PlantedBugs
 import Ring
 package import StateMachines
 
-/// Decides what a restore does in a cluster: its mode, whether a survey comes first, and when it refuses or stops.
+/// Decides what a restore does in a cluster: its course, whether a survey comes first, and when it refuses or stops.
 ///
 /// ```
-///   init ──┬───────────────────────────────────────────────► restore each batch, in the mode
+///   init ──┬───────────────────────────────────────────────► restore each batch, on its course
 ///          └─ needsSurvey ──► survey each batch ───► check ──┘
 /// ```
 package struct RestorePlan: Sendable {
@@ -34,8 +34,8 @@ package struct RestorePlan: Sendable {
         package let conflictCount: Int
     }
 
-    /// The mode with which the restore begins.
-    let mode: RestoreMode
+    /// The course with which the restore begins.
+    let course: RestoreCourse
     private let isSameCluster: Bool
     private let contents: Contents
     private let revives: Bool?
@@ -50,7 +50,7 @@ package struct RestorePlan: Sendable {
         self.contents = contents
         self.revives = revives
         switch (isSameCluster, revives) {
-        case (_, false?): mode = .quarantine
+        case (_, false?): course = .quarantine
         case (true, true?): throw .sameCluster
         case (true, nil):
             // A damaged log may have lost the record that hid a value which was reaped long ago.
@@ -58,33 +58,23 @@ package struct RestorePlan: Sendable {
                 backup.members.contains { !$0.isSound || damaged.contains($0.id) }
                 && !backup.coverage(damaged: damaged).missing.isEmpty
             let isCurrent = backup.generation.overlaps(cluster.generation) && !readsDamagedLog
-            mode =
-                isCurrent || PlantedBug.oldBackupIsMerged.isPlanted ? .merge(readUnder: backup.generation) : .quarantine
-        case (false, true?): mode = .mergeRegardlessOfReaping
+            let mayMerge = isCurrent || PlantedBug.oldBackupIsMerged.isPlanted
+            course = mayMerge ? .mergeIntoOwn(readUnder: backup.generation) : .quarantine
+        case (false, true?): course = .mergeRegardlessOfReaping
         case (false, nil):
             guard cluster.generation == .first else { throw .undecided }
             // The tombstones of a cluster in use may be for keys of an earlier restore, and be reaped during this one.
-            mode = contents == .nothing ? .mergeRegardlessOfReaping : .mergeUntilFirstReaping
+            course = contents == .nothing ? .mergeRegardlessOfReaping : .mergeUntilFirstReaping
         }
     }
 
     /// Whether the whole backup is compared with the cluster before anything is written: it is to be merged into
     /// another cluster that is in use.
-    package var needsSurvey: Bool { !isSameCluster && contents != .nothing && mode != .quarantine }
+    package var needsSurvey: Bool { !isSameCluster && contents != .nothing && course != .quarantine }
 
     /// Throws if the survey shows two unrelated histories, unless the operator has chosen to merge them.
     package func check(_ survey: RestoreSurvey) throws(MixedHistories) {
         guard revives == nil, survey.mixesHistories(hasKeys: contents == .keys) else { return }
         throw MixedHistories(conflictCount: survey.conflictCount)
     }
-
-    /// Whether the restore turns to the quarantine once the cluster has reaped. If not, the operator has to choose.
-    var quarantinesAfterReaping: Bool { isSameCluster }
-}
-
-// The merges into another cluster, where the backup's generation means nothing.
-extension RestoreMode {
-    fileprivate static let mergeRegardlessOfReaping = merge(readUnder: nil)
-    /// The copies claim the first generation, so the owners answer `tooOld` once their cluster has reaped.
-    fileprivate static let mergeUntilFirstReaping = merge(readUnder: .first)
 }

@@ -10,29 +10,30 @@ struct RestoreRecipients {
     /// The members that are asked about one entry.
     struct Quorum {
         /// A majority of these has to answer: the owners for a merge, the holders for their contexts.
-        let voters: [NodeID]
-        /// The holders, for a merge. Reads ask them, and they differ from the owners while partitions move.
+        let majorityOf: [NodeID]
+        /// For a merge, the holders too. Reads ask them, and they differ from the owners while partitions move.
         var holders: [NodeID] = []
 
-        var members: [NodeID] { voters + holders.filter { !voters.contains($0) } }
+        var members: [NodeID] { majorityOf + holders.filter { !majorityOf.contains($0) } }
 
         /// Returns whether these members are enough. A merge needs the joint quorum of a write (`QuorumRequirement` in
         /// `Coordinator`), so that every later read of a majority finds it.
         func isMet(by members: [NodeID]) -> Bool {
-            let majority = voters.count / 2 + 1
-            let needed = min(majority + max(holders.count - voters.count, 0), holders.count)
-            return voters.count(where: members.contains) >= majority && holders.count(where: members.contains) >= needed
+            let majority = majorityOf.count / 2 + 1
+            let needed = min(majority + max(holders.count - majorityOf.count, 0), holders.count)
+            return majorityOf.count(where: members.contains) >= majority
+                && holders.count(where: members.contains) >= needed
         }
     }
 
     /// The entries that one member is asked about.
     struct Share {
         let member: NodeID
-        /// The indices of those for which it is a voter, and of those that it only holds.
-        var voted: [Int] = []
+        /// The indices of those for whose majority it counts, and of those that it only holds.
+        var counted: [Int] = []
         var held: [Int] = []
 
-        var indices: [Int] { voted + held }
+        var indices: [Int] { counted + held }
     }
 
     /// The quorum of each entry.
@@ -44,25 +45,27 @@ struct RestoreRecipients {
         self.init(
             entries.map {
                 let partition = ring.partition(of: ring.tokenSpace.token(of: $0.key))
-                if PlantedBug.restoreSkipsHolders.isPlanted { return Quorum(voters: ring.ownerIDs(of: partition)) }
-                return Quorum(voters: ring.ownerIDs(of: partition), holders: ring.holderIDs(of: partition))
+                if PlantedBug.restoreSkipsHolders.isPlanted { return Quorum(majorityOf: ring.ownerIDs(of: partition)) }
+                return Quorum(majorityOf: ring.ownerIDs(of: partition), holders: ring.holderIDs(of: partition))
             })
     }
 
     init(askingHoldersOf entries: [TransferEntry], in ring: HashRing) {
         self.init(
-            entries.map { Quorum(voters: ring.holderIDs(of: ring.partition(of: ring.tokenSpace.token(of: $0.key)))) })
+            entries.map {
+                Quorum(majorityOf: ring.holderIDs(of: ring.partition(of: ring.tokenSpace.token(of: $0.key))))
+            })
     }
 
     init(storing entries: [TransferEntry], at member: NodeID) {
-        self.init(entries.map { _ in Quorum(voters: [member]) })
+        self.init(entries.map { _ in Quorum(majorityOf: [member]) })
     }
 
     private init(_ quorums: [Quorum]) {
         var shares: [NodeID: Share] = [:]
         for (index, quorum) in quorums.enumerated() {
-            for member in quorum.voters { shares[member, default: Share(member: member)].voted.append(index) }
-            for member in quorum.holders where !quorum.voters.contains(member) {
+            for member in quorum.majorityOf { shares[member, default: Share(member: member)].counted.append(index) }
+            for member in quorum.holders where !quorum.majorityOf.contains(member) {
                 shares[member, default: Share(member: member)].held.append(index)
             }
         }

@@ -41,11 +41,10 @@ package struct RestoreSession: Sendable {
     /// The first retry is immediate. Later ones give the members time to return or to learn the ring.
     private static let retryPause = Duration.milliseconds(500)
 
-    /// The member whose quarantine is used.
+    /// The member whose quarantine is used: the one that has described the cluster, as `--node` chooses.
     package let keeper: NodeID
-    private let plan: RestorePlan
     private let timeout: Duration
-    private var mode: RestoreMode
+    private var course: RestoreCourse
     private var ring: HashRing
     private var work = Work.idle
     private var attempt = Attempt.first
@@ -64,8 +63,7 @@ package struct RestoreSession: Sendable {
     /// Creates a restore that repeats the steps of a batch for at most `timeout`.
     package init(_ plan: RestorePlan, into cluster: ClusterDescription, timeout: Duration) {
         self.cluster = cluster
-        self.plan = plan
-        mode = plan.mode
+        course = plan.course
         self.timeout = timeout
         keeper = cluster.reporter
         ring = cluster.makeRing()
@@ -79,7 +77,8 @@ package struct RestoreSession: Sendable {
 
     /// Begins to restore keys.
     package mutating func restore(_ entries: [TransferEntry]) -> Step {
-        (work, attempt) = (.restoring(RestoreBatch(entries, mode: mode, keeper: keeper, time: cluster.time)), .first)
+        let batch = RestoreBatch(entries, mode: course.mode, keeper: keeper, time: cluster.time)
+        (work, attempt) = (.restoring(batch), .first)
         return nextStep()
     }
 
@@ -105,8 +104,9 @@ package struct RestoreSession: Sendable {
             case .advanced: break
             case .lacksQuorum: return retry(at: now)
             case .tooOld:
-                guard plan.quarantinesAfterReaping else { return .refuse(.undecided) }
-                mode = .quarantine
+                guard course.quarantinesIfTooOld else { return .refuse(.undecided) }
+                // Later batches begin with the quarantine, and this one turns to it.
+                course = .quarantine
                 batch.turnToQuarantine()
             }
             work = .restoring(batch)
