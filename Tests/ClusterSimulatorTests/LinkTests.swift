@@ -37,11 +37,11 @@ import WireFormat
             world.now = max(world.now, next.time)
             guard case .cluster(let event) = next.event else { continue }
             switch event {
-            case .frame(.node(.asked(let frame, _, _)), _, _, let link, let generation)
-            where world.connections.links[Int(link)].generation == generation:
+            case .frame(.node(.asked(let frame, _, _)), _, _, let link, let version)
+            where world.connections.links[Int(link)].version == version:
                 result.append(frame.requestID)
-            case .notice(let link, let generation):
-                world.connections.notice(link: Int(link), generation: generation)
+            case .notice(let link, let version):
+                world.connections.notice(link: Int(link), version: version)
             default:
                 break
             }

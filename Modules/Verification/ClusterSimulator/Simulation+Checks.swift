@@ -11,6 +11,8 @@ import WireFormat
 
 /// The checks during and after a run.
 extension Simulation {
+    var rules: RulesInForce { RulesInForce(in: self) }
+
     func copies(of key: KeyHistory) -> CopyChecker { CopyChecker(of: key, in: world, disksLost: injector.disksLost) }
 
     /// Checks what must hold at every moment but is too expensive to check after each event.
@@ -18,19 +20,19 @@ extension Simulation {
         let keyCount = workload.history.keys.count + (atomic?.workload.keys.count ?? 0)
         let checker = ClusterChecker(world: world, keyLimit: keyCount)
         return checker.checkBounds() ?? deaths.check(world)
-            ?? (injector.disksLost == 0 ? checker.checkIncarnations() : nil)
+            ?? (rules.disksKeepData ? checker.checkIncarnations() : nil)
             ?? checkAnyCopies() ?? checkHints()
     }
 
     private func checkHints() -> Violation? {
         defer { world.evidence.hintEvents.removeAll(keepingCapacity: true) }
-        return injector.disksLost == 0 ? hints.check(world, ring: world.mergedRing, keys: workload.history.keys) : nil
+        return rules.disksKeepData ? hints.check(world, ring: world.mergedRing, keys: workload.history.keys) : nil
     }
 
     /// Checks that the owners have the writes of the partitions that were just relinquished.
     func checkHandovers() -> Violation? {
         defer { world.evidence.handoverEvents.removeAll(keepingCapacity: true) }
-        for event in world.evidence.handoverEvents where injector.disksLost == 0 {
+        for event in world.evidence.handoverEvents where rules.disksKeepData {
             if let violation = handovers.check(event, keys: workload.history.keys, in: world) { return violation }
         }
         return nil
@@ -38,13 +40,13 @@ extension Simulation {
 
     /// Checks that every owner has each acknowledged write, before the final reads could repair it.
     func checkDelivery() -> Violation? {
-        guard injector.disksLost == 0, let ring = world.mergedRing else { return nil }
+        guard rules.disksKeepData, let ring = world.mergedRing else { return nil }
         for key in workload.history.keys {
             if let violation = check(key, in: ring) {
                 return violation
             }
         }
-        guard FaultKind.movingPartitions.allSatisfy({ injector.options[$0] == 0 }) else { return nil }
+        guard rules.ownersAreTold else { return nil }
         for key in workload.history.keys {
             let checker = DeliveryChecker(of: key, in: world, ring)
             if let violation = checker.check() {
@@ -107,10 +109,6 @@ extension Simulation {
         return nil
     }
 
-    /// Whether new holders must have the writes that were acknowledged before. This cannot be checked if a member may
-    /// lose a partition and regain it, and declare itself a holder in between (see the page of `ReplicaHandoff`).
-    var checksNewHolders: Bool { FaultKind.returningPartitions.allSatisfy { injector.options[$0] == 0 } }
-
     /// Checks the copies of the last acknowledged writes of a key.
     private func check(_ key: KeyHistory, last count: Int = .max, in ring: HashRing?) -> Violation? {
         let copies = copies(of: key)
@@ -119,7 +117,7 @@ extension Simulation {
         }
         for number in key.writes.indices.suffix(count) where key.writes[number].outcome == .done {
             if let violation = copies.check(number) ?? copies.checkHolders(of: number, in: ring)
-                ?? (checksNewHolders ? copies.checkNewHolders(of: number, in: ring) : nil)
+                ?? (rules.newHoldersHaveAll ? copies.checkNewHolders(of: number, in: ring) : nil)
             {
                 return violation
             }

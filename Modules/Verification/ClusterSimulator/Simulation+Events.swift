@@ -76,7 +76,7 @@ extension Simulation {
         }
         switch consume event {
         case .cluster(let event):
-            world.consume(event)
+            world.handleClusterEvent(event)
         case .client(let event):
             try handleClient(event)
         case .fault(let kind):
@@ -160,23 +160,37 @@ extension Simulation {
                 world.evidence.lastUncomparedClock < operation.began
         }
         losses.noteOlderCopies(in: world, after: injector)
-        answers.isRegular = losses.firstLoss == .max
-        answers.keepsSessions = losses.firstLapse == .max
+        try checkAnswer(response, to: number, operation, seen: reading)
+        if case .written(let dot, _) = response, case .write(let write) = operation.kind {
+            let ring = world.mergedRing
+            noteReplicas(of: write, at: operation, in: world.ring(ofMakerOf: dot), or: ring)
+            try checkCopies(of: write, at: operation, in: ring)
+        }
+        if operation.client == workload.auditor { noteFinalRead(response, to: operation) }
+    }
+
+    /// Judges a response by the history.
+    private func checkAnswer(
+        _ response: Response, to number: Int, _ operation: Operation, seen reading: ExpiryChecker.ClockReading?
+    ) throws(Violation) {
+        answers.isRegular = rules.readsAreRegular
+        answers.keepsSessions = rules.sessionsHold
         try endRun(if: answers.check(response, to: number, in: &workload.history))
         try endRun(if: checkReaped(response, to: operation))
         if let reading {
             try endRun(if: ExpiryChecker().check(response, to: operation, seen: reading, in: &workload.history))
         }
-        if case .written(let dot, _) = response, case .write(let write) = operation.kind {
-            let ring = world.mergedRing
-            noteReplicas(of: write, at: operation, in: world.ring(ofMakerOf: dot), or: ring)
-            let copies = copies(of: workload.history.keys[operation.key])
-            try endRun(if: copies.check(write) ?? copies.checkHolders(of: write, in: ring))
-            if checksNewHolders {
-                try endRun(if: copies.checkNewHolders(of: write, in: ring))
-            }
-        }
-        guard operation.client == workload.auditor else { return }
+    }
+
+    /// Checks that the nodes have the copies of a write that was just acknowledged.
+    private func checkCopies(of write: Int, at operation: Operation, in ring: HashRing?) throws(Violation) {
+        let copies = copies(of: workload.history.keys[operation.key])
+        try endRun(if: copies.check(write) ?? copies.checkHolders(of: write, in: ring))
+        if rules.newHoldersHaveAll { try endRun(if: copies.checkNewHolders(of: write, in: ring)) }
+    }
+
+    /// Keeps the result of a read at the end of the run, for `checkFinalState`.
+    private func noteFinalRead(_ response: Response, to operation: Operation) {
         switch response {
         case .found(let object):
             audited[operation.key] = object

@@ -51,8 +51,7 @@ extension Simulation {
         let (request, host, began) = listing.requests[number]
         (listing.cursor, listing.lastSuccess) = (page.next ?? 0, world.now)
         var checker = ListingChecker(request: request, page: page, began: began)
-        let hasAllCopies = losses.firstLoss == .max && losses.firstLapse == .max && injector.disksLost == 0
-        if hasAllCopies, !formerMembers.contains(world.hosts[host].id) {
+        if rules.listingsAreComplete, !formerMembers.contains(world.hosts[host].id) {
             let replicas = world.ring.replicas
             checker.strictCopies = replicas - (request.options.read ?? .quorum).resolved(owners: replicas) + 1
             checker.knowsSloppyWrites = request.options.sloppy && hasFixedOwners
@@ -62,7 +61,7 @@ extension Simulation {
 
     /// Checks that keys could be listed after the faults. Earlier releases and damaged stores may prevent that.
     func checkListingGoodput() -> Violation? {
-        guard options.isListing, world.options.earlierReleases == 0, injector.disksLost == 0,
+        guard options.isListing, world.options.earlierReleases == 0, rules.disksKeepData,
             listing.lastSuccess < faultsEnded
         else { return nil }
         return Violation(.goodput, "no page of keys was listed after the faults")

@@ -74,7 +74,7 @@ extension FaultInjector {
             for link in world.connections.links(of: World.pair(other.index, host.index))
             where world.connections.links[link].state == .open {
                 let notice = ClusterEvent.notice(
-                    link: Int32(link), generation: world.connections.links[link].generation)
+                    link: Int32(link), version: world.connections.links[link].version)
                 world.after(Connections.keepaliveTime, notice)
             }
             // The other hosts will have closed their connections when the process resumes.

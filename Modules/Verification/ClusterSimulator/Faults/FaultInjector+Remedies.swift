@@ -128,7 +128,7 @@ extension FaultInjector {
         for link in world.connections.links.indices where world.connections.links[link].state == .dead {
             world.after(
                 Connections.keepaliveTime,
-                .notice(link: Int32(link), generation: world.connections.links[link].generation))
+                .notice(link: Int32(link), version: world.connections.links[link].version))
         }
         for member in removals {
             world.after(Self.second, .remedy(.remove(member: member)))

@@ -94,7 +94,7 @@ struct ReapingScripts {
         for exchange in requests.messages.filter({ $0.frame.kind == .exchange }).prefix(3) {
             let before = last.node?.reader.generation
             cluster.run(for: 2000, step: 10) { members.allSatisfy { $0.node?.reader.generation != before } }
-            world.consume(exchange.event)
+            world.handleClusterEvent(exchange.event)
         }
         key.awaitRound()
         try expectReaping()

@@ -49,7 +49,7 @@ final class ScriptedCluster {
         }
         world.now = max(world.now, next.time)
         switch next.event {
-        case .cluster(let event): if !holds.keep(event) { world.consume(event) }
+        case .cluster(let event): if !holds.keep(event) { world.handleClusterEvent(event) }
         case .client(.reply(let operation, let response)): responses[operation] = response
         case .client, .fault, .remedy, .check: break
         }

@@ -59,7 +59,7 @@ final class Connections {
             if world.hosts[to].node == nil || !isFound {
                 breakLink(link, noticedAfter: 2 * network.packetDelay())
             } else if network.isBlocked(pair) {
-                world.after(Self.keepaliveTime / 2, .notice(link: Int32(link), generation: links[link].generation))
+                world.after(Self.keepaliveTime / 2, .notice(link: Int32(link), version: links[link].version))
             }
         }
         switch links[link].state {
@@ -100,7 +100,7 @@ final class Connections {
         guard !network.isBlocked(pair) else { return }
         let connection = UInt32(opened.count)
         opened.append(
-            Connection(link: Int32(link(pair, lane: 0)), generation: 0, lane: nil, life: host.life))
+            Connection(link: Int32(link(pair, lane: 0)), version: 0, lane: nil, life: host.life))
         let event = NodeEvent.asked(frame, by: host.id, connection: connection)
         world.insert(
             .host(.node(event), host: Int32(index), life: world.hosts[index].life),
@@ -109,7 +109,7 @@ final class Connections {
 
     /// Delivers a request from outside the cluster, whose response goes nowhere. It may name another sender.
     func inject(_ frame: Frame, into host: SimulatedHost, as sender: NodeID? = nil) {
-        opened.append(Connection(link: -1, generation: 0, lane: nil, life: host.life))
+        opened.append(Connection(link: -1, version: 0, lane: nil, life: host.life))
         world.deliver(
             .node(.asked(frame, by: sender ?? host.id, connection: UInt32(opened.count - 1))), to: host,
             life: host.life)
@@ -132,7 +132,7 @@ final class Connections {
                 at: max(world.now, network.cloggedUntil[back]) + network.packetDelay())
             return
         }
-        guard links[link].generation == connection.generation, links[link].state == .open else { return }
+        guard links[link].version == connection.version, links[link].state == .open else { return }
         transmit(.answered(frame, by: host.id, lane: lane), link: link, isAnswer: true)
     }
 
@@ -150,12 +150,12 @@ final class Connections {
     private func open(_ link: Int) {
         let (requester, responder, lane) = ends(of: link)
         links[link].state = .open
-        links[link].generation &+= 1
+        links[link].version &+= 1
         links[link].attempts = 0
         links[link].connection = UInt32(opened.count)
         opened.append(
             Connection(
-                link: Int32(link), generation: links[link].generation, lane: lane, life: world.hosts[requester].life))
+                link: Int32(link), version: links[link].version, lane: lane, life: world.hosts[requester].life))
         if world.hosts[responder].node != nil, !network.isBlocked(link / laneCount) {
             world.after(
                 network.packetDelay(),
@@ -177,12 +177,12 @@ final class Connections {
         guard links[link].state == .open else { return }
         world.marks.count(.brokenConnection)
         links[link].end(as: .dead)
-        world.after(delay, .notice(link: Int32(link), generation: links[link].generation))
+        world.after(delay, .notice(link: Int32(link), version: links[link].version))
     }
 
     /// Lets the requesting host check whether its connection still works.
-    func notice(link: Int, generation: UInt32) {
-        guard links[link].generation == generation else { return }
+    func notice(link: Int, version: UInt32) {
+        guard links[link].version == version else { return }
         let (requester, responder, lane) = ends(of: link)
         switch links[link].state {
         case .idle, .closed:
@@ -221,7 +221,7 @@ final class Connections {
     /// Lets the open connections of a directed pair notice that nothing arrives.
     func fallSilent(_ pair: Int) {
         for link in links(of: pair) where links[link].state == .open {
-            world.after(Self.keepaliveTime, .notice(link: Int32(link), generation: links[link].generation))
+            world.after(Self.keepaliveTime, .notice(link: Int32(link), version: links[link].version))
         }
     }
 
@@ -234,7 +234,7 @@ final class Connections {
             }
             // Anything that is still sent to the previous process is answered with a reset.
             for link in links(of: World.pair(other.index, host.index)) where links[link].state == .dead {
-                world.after(network.packetDelay(), .notice(link: Int32(link), generation: links[link].generation))
+                world.after(network.packetDelay(), .notice(link: Int32(link), version: links[link].version))
             }
         }
     }
@@ -258,12 +258,12 @@ final class Connections {
         links[link].attempts += 1
         world.after(
             wait / 2 + Int64(world.generator.below(UInt64(wait / 2))),
-            .connect(link: Int32(link), generation: links[link].generation))
+            .connect(link: Int32(link), version: links[link].version))
     }
 
-    func connect(link: Int, generation: UInt32) {
+    func connect(link: Int, version: UInt32) {
         let (requester, responder, lane) = ends(of: link)
-        guard links[link].generation == generation, links[link].state == .closed, world.hosts[requester].node != nil
+        guard links[link].version == version, links[link].state == .closed, world.hosts[requester].node != nil
         else {
             return
         }
@@ -291,8 +291,8 @@ final class Connections {
         guard let (to, _) = locate(node, for: host), to != host.index else { return }
         for link in links(of: World.pair(host.index, to)) where links[link].state == .closed {
             // This replaces the attempt that is scheduled.
-            links[link].generation &+= 1
-            world.after(0, .connect(link: Int32(link), generation: links[link].generation))
+            links[link].version &+= 1
+            world.after(0, .connect(link: Int32(link), version: links[link].version))
         }
     }
 
@@ -342,7 +342,7 @@ final class Connections {
         world.insert(
             .frame(
                 .node(event), host: Int32(to), life: world.hosts[to].life, link: Int32(link),
-                generation: links[link].generation),
+                version: links[link].version),
             at: time)
     }
 

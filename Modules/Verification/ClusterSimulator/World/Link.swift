@@ -28,7 +28,7 @@ struct Link {
 
     var state = State.idle
     /// Identifies the connection: changes each time one is opened or lost.
-    var generation: UInt32 = 0
+    var version: UInt32 = 0
     /// The responding node's number for the connection.
     var connection: UInt32 = 0
     var held: [Held] = []
@@ -53,7 +53,7 @@ struct Link {
     /// Ends the connection. Everything in flight is lost.
     mutating func end(as state: State) {
         self.state = state
-        generation &+= 1
+        version &+= 1
         held.removeAll()
     }
 }
@@ -61,7 +61,7 @@ struct Link {
 /// Where a node sends the response to a request.
 struct Connection {
     var link: Int32
-    var generation: UInt32
+    var version: UInt32
     /// The lane, or `nil` for a push-pull, which has a connection of its own.
     var lane: Int?
     /// The life of the requesting host in which the connection was opened.

@@ -35,9 +35,9 @@ final class SimulatedHost {
     /// When the last process ended, in nanoseconds.
     var ended: Int64 = 0
 
-    /// When the timer in the schedule is due, and the generation that identifies it.
+    /// When the timer in the schedule is due, and the version that identifies it.
     var timer = Int64.max
-    var timerGeneration: UInt32 = 0
+    var timerVersion: UInt32 = 0
 
     /// When the processor is free again, and the events that wait for it.
     var busyUntil: Int64 = 0
@@ -135,7 +135,7 @@ final class SimulatedHost {
         node = nil
         life += 1
         timer = .max
-        timerGeneration &+= 1
+        timerVersion &+= 1
         busyUntil = 0
         isWakeScheduled = false
         backlog.removeAll()

@@ -87,21 +87,21 @@ final class World {
     // MARK: - Events of hosts
 
     /// Handles an event of a host or of the network.
-    func consume(_ event: consuming ClusterEvent) {
+    func handleClusterEvent(_ event: consuming ClusterEvent) {
         switch consume event {
         case .host(let event, let host, let life):
             deliver(event, to: hosts[Int(host)], life: life)
-        case .frame(let event, let host, let life, let link, let generation):
-            guard connections.links[Int(link)].generation == generation else { return }
+        case .frame(let event, let host, let life, let link, let version):
+            guard connections.links[Int(link)].version == version else { return }
             deliver(event, to: hosts[Int(host)], life: life)
         case .replay(let event, let port):
             network.replay(event, at: port)
         case .wake(let host):
             wake(index: Int(host))
-        case .notice(let link, let generation):
-            connections.notice(link: Int(link), generation: generation)
-        case .connect(let link, let generation):
-            connections.connect(link: Int(link), generation: generation)
+        case .notice(let link, let version):
+            connections.notice(link: Int(link), version: version)
+        case .connect(let link, let version):
+            connections.connect(link: Int(link), version: version)
         }
     }
 
@@ -114,7 +114,7 @@ final class World {
             wake(host)
             return
         }
-        handle(event, at: host)
+        runOnNode(event, at: host)
     }
 
     /// Lets a host that was busy continue with the events that wait.
@@ -123,7 +123,7 @@ final class World {
         host.isWakeScheduled = false
         guard host.node != nil else { return }
         while host.busyUntil <= now, let event = host.popBacklog() {
-            handle(event, at: host)
+            runOnNode(event, at: host)
         }
         if host.hasBacklog {
             wake(host)
@@ -136,10 +136,11 @@ final class World {
         insert(.wake(host: Int32(host.index)), at: max(host.busyUntil, now))
     }
 
-    private func handle(_ event: consuming HostEvent, at host: SimulatedHost) {
+    /// Passes an event to the node of a host that is not busy, and carries out its effects.
+    private func runOnNode(_ event: consuming HostEvent, at host: SimulatedHost) {
         guard let node = host.node else { return }
-        if case .timer(let generation) = event {
-            guard generation == host.timerGeneration else { return }
+        if case .timer(let version) = event {
+            guard version == host.timerVersion else { return }
             host.timer = .max
             guard let deadline = node.nextDeadline, deadline.nanoseconds <= now else {
                 armTimer(of: host, node)
@@ -198,11 +199,15 @@ final class World {
             return
         }
         armTimer(of: host, node)
-        if !host.isCommitting, !host.isDiskStuck, node.hasUncommitted {
-            host.isCommitting = true
-            let time = (options.commitDelay.least + Int64(generator.below(options.commitDelay.spread)))
-            after(time * host.commitFactor, .host(.commit, host: Int32(host.index), life: host.life))
-        }
+        scheduleCommitIfNeeded(of: host, node)
+    }
+
+    /// Schedules the commit of what a node has written. Until then, a crash loses those writes.
+    private func scheduleCommitIfNeeded(of host: SimulatedHost, _ node: SingleThreadedNode) {
+        guard !host.isCommitting, !host.isDiskStuck, node.hasUncommitted else { return }
+        host.isCommitting = true
+        let time = options.commitDelay.least + Int64(generator.below(options.commitDelay.spread))
+        after(time * host.commitFactor, .host(.commit, host: Int32(host.index), life: host.life))
     }
 
     /// Keeps one timer for each node in the schedule. If it is due too early, it is set again; if a deadline is
@@ -212,8 +217,8 @@ final class World {
         let time = max(deadline.nanoseconds, now)
         guard time < host.timer else { return }
         host.timer = time
-        host.timerGeneration &+= 1
-        insert(.host(.timer(generation: host.timerGeneration), host: Int32(host.index), life: host.life), at: time)
+        host.timerVersion &+= 1
+        insert(.host(.timer(version: host.timerVersion), host: Int32(host.index), life: host.life), at: time)
     }
 
     private func carryOut(_ effect: consuming NodeEffect, of host: SimulatedHost) {

@@ -20,15 +20,15 @@ enum ClusterEvent {
     /// An event for a host.
     case host(HostEvent, host: Int32, life: UInt32)
     /// A frame arrives over a connection, unless the connection was lost in the meantime.
-    case frame(HostEvent, host: Int32, life: UInt32, link: Int32, generation: UInt32)
+    case frame(HostEvent, host: Int32, life: UInt32, link: Int32, version: UInt32)
     /// An old datagram arrives again.
     indirect case replay(NodeEvent, port: UInt16)
     /// A host that was busy continues with the events that wait.
     case wake(host: Int32)
     /// The requesting host of a link checks its connection.
-    case notice(link: Int32, generation: UInt32)
+    case notice(link: Int32, version: UInt32)
     /// The requesting host of a link tries to reconnect.
-    case connect(link: Int32, generation: UInt32)
+    case connect(link: Int32, version: UInt32)
 }
 
 /// An event of a client.
@@ -52,7 +52,7 @@ enum HostEvent {
     /// An event for its node.
     indirect case node(NodeEvent)
     /// The node's timer is due, unless it was replaced.
-    case timer(generation: UInt32)
+    case timer(version: UInt32)
     /// The node commits to its disk.
     case commit
 }

@@ -1,0 +1,32 @@
+/// The conditions under which rules are checked, as far as they depend on the faults of a run (<doc:RulesAndFaults>).
+struct RulesInForce {
+    private let run: Simulation
+
+    init(in run: Simulation) {
+        self.run = run
+    }
+
+    /// Whether every disk has kept its durable data. The rules for incarnations, hints, handovers and deliveries need
+    /// that.
+    var disksKeepData: Bool { run.injector.disksLost == 0 }
+
+    /// Whether strict reads must know earlier strict writes. That ends at the first loss (``LossTimes``).
+    var readsAreRegular: Bool { run.losses.firstLoss == .max }
+
+    /// Whether the guarantees of sessions must hold. That ends at the first lapse.
+    var sessionsHold: Bool { run.losses.firstLapse == .max }
+
+    /// Whether a page must have the keys of all acknowledged writes.
+    var listingsAreComplete: Bool { disksKeepData && readsAreRegular && sessionsHold }
+
+    /// Whether every owner must get each write without read repair. That needs a run in which no partition moves.
+    var ownersAreTold: Bool { disksKeepData && lacks(FaultKind.movingPartitions) }
+
+    /// Whether new holders must have the writes that were acknowledged before. This cannot be checked if a member may
+    /// lose a partition and regain it, and declare itself a holder in between (see the page of `ReplicaHandoff`).
+    var newHoldersHaveAll: Bool { disksKeepData && lacks(FaultKind.returningPartitions) }
+
+    private func lacks(_ kinds: [FaultKind]) -> Bool {
+        kinds.allSatisfy { run.injector.options[$0] == 0 }
+    }
+}
