@@ -13,8 +13,12 @@ public import StateMachines
 public struct GenerationKeeper: TransferMachine, Sendable {
     private enum Activity {
         case none
+        /// The store enters the next generation.
+        case entering(ReapGeneration, TransferTicket)
+        // The steps of a revalidation: a task of the store, and questions to members.
         case storing(TransferTicket)
         case asking(Inquiry<CopyQuery>)
+        /// The delay after a failure.
         case waiting(until: Instant)
     }
 
@@ -54,7 +58,7 @@ public struct GenerationKeeper: TransferMachine, Sendable {
     /// The time of a retry or a timeout.
     public var nextDeadline: Instant? {
         switch activity {
-        case .none, .storing: nil
+        case .none, .entering, .storing: nil
         case .asking(let inquiry): inquiry.deadline
         case .waiting(let end): end
         }
@@ -79,6 +83,7 @@ public struct GenerationKeeper: TransferMachine, Sendable {
     }
 
     private mutating func proceed(at now: Instant, into effects: inout Effects<TransferEffect>) {
+        // Only a store that is new, restored or damaged has steps of a revalidation.
         repeat { endWaitingIfOver(at: now) } while continueRevalidation(at: now, into: &effects)
         enterNextGeneration(into: &effects)
     }
@@ -86,7 +91,9 @@ public struct GenerationKeeper: TransferMachine, Sendable {
     /// Has the store enter the next generation if that was seen. Without faults, the keeper does nothing else.
     private mutating func enterNextGeneration(into effects: inout Effects<TransferEffect>) {
         guard case .none = activity, revalidation == nil, seen > stored else { return }
-        store(.enter(seen), into: &effects)
+        let (next, ticket) = (stored.advanced(by: 1), tickets.next())
+        activity = .entering(next, ticket)
+        effects.emit(.store(.reaping(.enter(next)), ticket))
     }
 
     /// Ends the wait for the members' answers, or for a retry, if it is over.
@@ -102,11 +109,11 @@ public struct GenerationKeeper: TransferMachine, Sendable {
         case (.asking(var inquiry), _):
             inquiry.record(result)
             activity = .asking(inquiry)
+        case (.entering(let next, let expected), .stored(let ticket, let answer)) where ticket == expected:
+            if answer == .done { stored = next }
+            endStep(hasSucceeded: answer == .done, at: now)
         case (.storing(let expected), .stored(let ticket, let answer)) where ticket == expected:
-            guard var revalidation else {
-                if answer == .done { stored = stored.advanced(by: 1) }
-                return endStep(hasSucceeded: answer == .done, at: now)
-            }
+            guard var revalidation else { return }
             let hadCopies = revalidation.hasCopies
             endStep(hasSucceeded: revalidation.handle(answer, under: view), at: now)
             self.revalidation = revalidation
@@ -131,7 +138,9 @@ public struct GenerationKeeper: TransferMachine, Sendable {
         guard let revalidation else { return false }
         switch revalidation.step {
         case .store(let task):
-            store(task, into: &effects)
+            let ticket = tickets.next()
+            activity = .storing(ticket)
+            effects.emit(.store(.reaping(task), ticket))
         case .survey:
             guard let view else { return false }
             let others = view.members.filter { $0 != view.own && view.isReachable($0) }
@@ -147,12 +156,6 @@ public struct GenerationKeeper: TransferMachine, Sendable {
             effects.emit(.observe(.reaping(result)))
         }
         return true
-    }
-
-    private mutating func store(_ task: ReapingTask, into effects: inout Effects<TransferEffect>) {
-        let ticket = tickets.next()
-        activity = .storing(ticket)
-        effects.emit(.store(.reaping(task), ticket))
     }
 
     private mutating func ask(

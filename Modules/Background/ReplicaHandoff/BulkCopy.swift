@@ -94,10 +94,11 @@ struct BulkCopy: Sendable {
     /// The approximate share of the entries that has been merged, from 0 to 1.
     var fractionMerged: Double { byteCount.map { min(Double(bytesMerged) / Double(max($0, 1)), 1) } ?? 0 }
 
-    /// Returns whether the copy waits for the result with this ticket.
-    func awaits(_ ticket: TransferTicket) -> Bool {
-        if case .counting(ticket) = phase { return true }
-        return requests.contains { $0.ticket == ticket } || merges.contains { $0.ticket == ticket }
+    /// Returns which result has this ticket, or `nil` if the copy does not wait for it.
+    func awaited(_ ticket: TransferTicket) -> AwaitedResult? {
+        if case .counting(ticket) = phase { return .scan }
+        if requests.contains(where: { $0.ticket == ticket }) { return .response }
+        return merges.contains(where: { $0.ticket == ticket }) ? .merge : nil
     }
 
     /// Notes that the next request is under way, and returns what it asks for; `nil` if all are under way.
@@ -116,42 +117,44 @@ struct BulkCopy: Sendable {
         }
     }
 
-    /// Handles a result that the copy ``awaits(_:)``.
+    /// Handles a result that the copy has ``awaited(_:)``.
     mutating func receive(
-        _ result: TransferEvent, at now: Instant, _ configuration: BackoffConfiguration, _ tickets: inout TicketSource,
-        using generator: inout SeededGenerator
+        _ result: BulkResult, for ticket: TransferTicket, at now: Instant, _ configuration: BackoffConfiguration,
+        _ tickets: inout TicketSource, using generator: inout SeededGenerator
     ) -> Step? {
-        switch (phase, result) {
-        case (.counting, .stored(_, .scanned(let entries, next: nil))):
-            phase = .beginning(storedCount: entries.count, nil)
-        case (.counting, _):
-            // The scan has a further page, so this node has too many entries. Or it has failed.
+        switch (result, phase) {
+        case (.counted(let count), _):
+            phase = .beginning(storedCount: count, nil)
+        case (.tooMany, _):
             phase = .draining
-        case (.beginning, .answered(_, .bulk(.ranges(let ranges, let byteCount)), _)):
+        case (.ranges(let ranges, let byteCount), .beginning):
             read(ranges.prefix(BulkRequest.rangeLimit).map { Lane(range: $0) })
             self.byteCount = byteCount
-        case (.reading(let lanes), .answered(let ticket, .bulk(.batch(let entries, let next)), let byteCount)):
+        case (.batch(let entries, let next, let byteCount), .reading(let lanes)):
             guard advance(lanes, of: ticket, to: next), entries.count > 0 else { break }
             let mergeTicket = tickets.next()
             merges.append((mergeTicket, byteCount))
             return .merge(entries, byteCount: byteCount, mergeTicket)
-        case (_, .answered(_, .bulk, _)):
+        case (.ranges, _), (.batch, _):
             // The response does not fit its request.
             phase = .draining
-        case (.reading, .stored(let ticket, let answer)), (.draining, .stored(let ticket, let answer)):
+        case (.merged, _):
             guard let index = merges.firstIndex(where: { $0.ticket == ticket }) else { break }
             let byteCount = merges.remove(at: index).byteCount
-            if answer == .done {
-                backoff.reset()
-                bytesMerged += UInt64(clamping: byteCount)
-                return .countMerged(byteCount: byteCount)
-            }
+            backoff.reset()
+            bytesMerged += UInt64(clamping: byteCount)
+            return .countMerged(byteCount: byteCount)
+        case (.mergeFailed, _):
             // The batch is not requested again, because the pulls will bring its entries.
+            merges.removeAll { $0.ticket == ticket }
             fail(at: now, configuration, using: &generator)
-        default:
-            forgetRequest(result.ticket)
+        case (.differentView, _):
+            forgetRequest(ticket)
             fail(at: now, configuration, using: &generator)
-            if case .answered(_, .differentView, _) = result { return .exchangeMemberships }
+            return .exchangeMemberships
+        case (.requestFailed, _):
+            forgetRequest(ticket)
+            fail(at: now, configuration, using: &generator)
         }
         return nil
     }
@@ -175,7 +178,7 @@ struct BulkCopy: Sendable {
     }
 
     /// Forgets a request that has failed, so that it is sent again.
-    private mutating func forgetRequest(_ ticket: TransferTicket?) {
+    private mutating func forgetRequest(_ ticket: TransferTicket) {
         switch phase {
         case .counting, .draining: break
         case .beginning(let storedCount, _): phase = .beginning(storedCount: storedCount, nil)

@@ -77,7 +77,7 @@ extension InboundTransfer {
     /// How far the damaged partitions have been restored; O(partitions × sources).
     package var repair: DamageState.Repair {
         guard !damaged.isEmpty else { return .idle }
-        guard let view, claimable.intersection(damaged).isEmpty else { return .running }
+        guard let view, claims.claimable.intersection(damaged).isEmpty else { return .running }
         let isExhausted = damaged.allSatisfy { partition in
             view.holders(of: partition).allSatisfy { holder in
                 holder == view.own || sources.contains { $0.node == holder && $0.done.contains(partition) }

@@ -11,20 +11,8 @@ import StateMachines
 /// | none | nothing is needed from this holder |
 /// | `wanted` | waits for the next pass |
 /// | `wanted`, `pass` | is read in this pass |
-/// | `done` | was read completely, and counts |
-///
-/// The other sets are empty unless the holder refuses a partition, or its copy is *unsound*: it is damaged, or may lack
-/// records.
-///
-/// | sets | state of the partition |
-/// |---|---|
-/// | `wanted`, `refused` | was refused by the holder, and waits for the next pass |
-/// | `wanted`, `pass`, `unsoundInPass` | is read in this pass, and the copy has turned out to be unsound |
-/// | `done`, `unsound` | was read completely, but does not count |
-///
-/// At the end of the pass, an unsound partition is `wanted` again, unless the copies of other holders are enough. It
-/// stays in `done` and `unsound` while it is read once more. The next pass begins with an empty `refused` and
-/// `unsoundInPass`.
+/// | `wanted`, `refused` | was refused by the holder in this pass, and waits for the next |
+/// | `done` | was read completely, and counts unless it is `unsound` |
 struct InboundSource: Sendable {
     /// The request for the next batch.
     enum Phase: Sendable {
@@ -45,11 +33,6 @@ struct InboundSource: Sendable {
         let byteCount: Int
     }
 
-    /// A result that a pass waits for.
-    enum Awaited {
-        case scan, batch, merge
-    }
-
     let node: NodeID
     var phase = Phase.idle
     var merge: Merge?
@@ -59,10 +42,7 @@ struct InboundSource: Sendable {
     var wanted: PartitionSet
     /// The partitions that have been read completely and merged.
     var done: PartitionSet
-    /// The partitions of `done` whose copy at the holder was unsound.
-    var unsound: PartitionSet
-    /// The partitions whose copy this pass has found to be unsound.
-    var unsoundInPass: PartitionSet
+    var unsound: UnsoundCopies
     /// The partitions that this pass covers, each from its first token on.
     var pass: PartitionSet
     /// The partitions that the holder has refused in this pass.
@@ -81,17 +61,16 @@ struct InboundSource: Sendable {
         self.node = node
         wanted = .none(of: partitionCount)
         done = .none(of: partitionCount)
-        unsound = .none(of: partitionCount)
-        unsoundInPass = .none(of: partitionCount)
+        unsound = UnsoundCopies(partitionCount: partitionCount)
         pass = .none(of: partitionCount)
         refused = .none(of: partitionCount)
     }
 
     /// Returns which result has this ticket, or `nil` if the pass does not wait for it.
-    func awaited(_ ticket: TransferTicket) -> Awaited? {
+    func awaited(_ ticket: TransferTicket) -> AwaitedResult? {
         switch phase {
         case .scanning(ticket): .scan
-        case .pulling(ticket, _): .batch
+        case .pulling(ticket, _): .response
         default: merge?.ticket == ticket ? .merge : nil
         }
     }
@@ -119,14 +98,14 @@ struct InboundSource: Sendable {
 
     /// Records unsound copies. If a copy was unsound before and still is, the rest of it is not read.
     mutating func record(unsound found: PartitionSet) {
-        unsoundInPass.formUnion(pass.intersection(found))
-        pass.subtract(unsound.intersection(unsoundInPass))
+        let stillUnsound = unsound.note(pass.intersection(found))
+        pass.subtract(stillUnsound)
     }
 
     /// Begins to read some of the wanted partitions.
     mutating func begin(_ partitions: PartitionSet, _ view: TransferView) {
         refused = .none(of: refused.capacity)
-        unsoundInPass = .none(of: refused.capacity)
+        unsound.beginPass()
         pass = partitions
         cursor = pass.first { _ in true }.map { view.tokenSpace.tokens(of: $0).lowerBound } ?? 0
         known = nil
@@ -150,8 +129,7 @@ struct InboundSource: Sendable {
         pass.subtract(completed)
         wanted.subtract(completed)
         done.formUnion(completed)
-        unsound.subtract(completed)
-        unsound.formUnion(completed.intersection(unsoundInPass))
+        unsound.finish(completed)
         return completed
     }
 
@@ -159,7 +137,7 @@ struct InboundSource: Sendable {
     mutating func keepOnly(_ needed: PartitionSet) {
         wanted = wanted.intersection(needed)
         done = done.intersection(needed)
-        unsound = unsound.intersection(needed)
+        unsound.keepOnly(needed)
         pass = pass.intersection(wanted)
         refused = refused.intersection(needed)
     }

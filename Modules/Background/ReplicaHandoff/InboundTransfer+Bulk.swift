@@ -11,12 +11,10 @@ extension InboundTransfer {
     mutating func planBulkCopies(_ view: TransferView, into effects: inout Effects<TransferEffect>) {
         guard configuration.bulkBatches > 0 else { return }
         pruneBulkCopies(view)
-        var new = PartitionSet.none(of: view.partitionCount)
-        for source in sources where view.isReachable(source.node) { new.formUnion(source.wanted) }
-        planned = planned.intersection(needed)
-        copiedForProgress = copiedForProgress.intersection(needed)
-        new = new.subtracting(planned).subtracting(view.held)
-        planned.formUnion(new)
+        var wanted = PartitionSet.none(of: view.partitionCount)
+        for source in sources where view.isReachable(source.node) { wanted.formUnion(source.wanted) }
+        bulkPlan.keepOnly(needed)
+        let new = bulkPlan.takeNew(of: wanted.subtracting(view.held))
         startBulkCopies(of: new, view, into: &effects)
     }
 
@@ -53,13 +51,16 @@ extension InboundTransfer {
 
     /// Passes a result to the bulk copy that waits for it, and carries out its step.
     mutating func continueBulkCopy(
-        from index: Int, with result: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
+        from index: Int, with result: BulkResult, for ticket: TransferTicket, at now: Instant,
+        into effects: inout Effects<TransferEffect>
     ) {
         guard let partitions = sources[index].bulk?.partitions else { return }
-        switch sources[index].bulk?.receive(result, at: now, configuration.backoff, &tickets, using: &generator) {
-        case .merge(let entries, let byteCount, let ticket):
+        let step = sources[index].bulk?.receive(
+            result, for: ticket, at: now, configuration.backoff, &tickets, using: &generator)
+        switch step {
+        case .merge(let entries, let byteCount, let mergeTicket):
             throttle.charge(byteCount, at: now)
-            effects.emit(.store(.mergeBulk(entries, of: partitions), ticket))
+            effects.emit(.store(.mergeBulk(entries, of: partitions), mergeTicket))
         case .countMerged(let byteCount):
             sources[index].bytesMerged += UInt64(clamping: byteCount)
             meter.count(byteCount, at: now)
@@ -70,9 +71,7 @@ extension InboundTransfer {
         }
         guard let bulk = sources[index].bulk, bulk.isOver else { return }
         sources[index].bulk = nil
-        // It may have ended early, or left out large records. The sizes are only estimates.
-        let leastFractionToCount = 0.75
-        if bulk.fractionMerged >= leastFractionToCount { copiedForProgress.formUnion(partitions) }
+        bulkPlan.noteEnd(of: bulk)
     }
 
     /// Sends the requests of bulk copies that are due, as far as the memory for batches allows.
@@ -96,7 +95,7 @@ extension InboundTransfer {
     mutating func expireBulkRequests(at now: Instant, into effects: inout Effects<TransferEffect>) {
         for index in sources.indices {
             while let request = sources[index].bulk?.requests.first(where: { $0.deadline <= now }) {
-                continueBulkCopy(from: index, with: .failed(request.ticket), at: now, into: &effects)
+                continueBulkCopy(from: index, with: .requestFailed, for: request.ticket, at: now, into: &effects)
             }
         }
     }

@@ -60,7 +60,7 @@ extension InboundTransfer {
         let rate = meter.bytesPerSecond
         let seconds = rate > 0 ? Double(bytesLeft) / rate : .infinity
         let isKnown = list.allSatisfy { $0.bytesLeft != nil } && seconds < 1e9
-        let damaged = needed.subtracting(claimed).subtracting(claimable).filtered { partition in
+        let damaged = claims.incomplete(of: needed).filtered { partition in
             sources.contains { $0.unsound.contains(partition) }
         }
         let beingCopied = sources.compactMap(\.bulk).map {
@@ -68,7 +68,7 @@ extension InboundTransfer {
         }
         return Progress(
             partitionsDone: transferredCount, partitionsTotal: transferredCount + needed.count,
-            partitionsCopied: copiedForProgress.count + Int(beingCopied.reduce(0, +)),
+            partitionsCopied: bulkPlan.copied.count + Int(beingCopied.reduce(0, +)),
             partitionsDamaged: damaged.count,
             bytesDone: list.reduce(0) { $0 &+ $1.bytesDone }, bytesLeft: bytesLeft, bytesPerSecond: rate,
             remaining: isKnown && !needed.isEmpty ? .milliseconds(Int64(seconds * 1000)) : nil, sources: list)
@@ -86,7 +86,7 @@ extension InboundTransfer {
 
     /// For each partition of which no holder has sent everything, the one that probably will.
     private var expectedSenders: [NodeID] {
-        var missing = needed.subtracting(claimed).subtracting(copiedForProgress)
+        var missing = needed.subtracting(claims.claimed).subtracting(bulkPlan.copied)
         for source in sources {
             if let bulk = source.bulk { missing.subtract(bulk.partitions) }
             missing.subtract(source.done)

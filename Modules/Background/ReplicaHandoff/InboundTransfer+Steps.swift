@@ -47,19 +47,15 @@ extension InboundTransfer {
             needed.isEmpty ? 0 : transferredCount + before.subtracting(needed).intersection(view.held).count
         // If a partition is lost and comes back later, it is read from the start: this node may have dropped entries
         // meanwhile.
-        claimable = claimable.intersection(needed)
-        claimed = claimed.intersection(needed)
-        if claimed.isEmpty {
-            claimDeadline = nil
-        }
+        claims.keepOnly(needed)
         updateMeter(view, at: now)
         self.view = view
         updateSources(view)
         // Whether a partition is complete depends on its holders, which may have changed.
-        let unclaimed = needed.subtracting(claimed)
-        claimable = unclaimed.filtered { isComplete($0, view) }
+        let unclaimed = needed.subtracting(claims.claimed)
+        claims.claimable = unclaimed.filtered { isComplete($0, view) }
         for index in sources.indices {
-            sources[index].skip(claimable)
+            sources[index].skip(claims.claimable)
         }
     }
 
@@ -67,7 +63,7 @@ extension InboundTransfer {
         for index in sources.indices {
             sources[index].wanted = .none(of: view.partitionCount)
         }
-        for partition in needed where !claimed.contains(partition) {
+        for partition in needed where !claims.claimed.contains(partition) {
             for holder in view.holders(of: partition) where holder != view.own {
                 let index = indexOfSource(holder, partitionCount: view.partitionCount)
                 if !sources[index].done.contains(partition) || sources[index].unsound.contains(partition) {
@@ -114,30 +110,28 @@ extension InboundTransfer {
 
     /// Handles a result that the pass over a holder waits for.
     mutating func continuePass(
-        from index: Int, with result: TransferEvent, for ticket: TransferTicket, at now: Instant,
-        into effects: inout Effects<TransferEffect>
+        from index: Int, with result: PassResult, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {
-        switch (sources[index].awaited(ticket), result) {
-        case (.scan, .stored(_, let answer)):
-            handleScan(answer, for: index, at: now, into: &effects)
-        case (.batch, .answered(_, .pulled(let batch), let byteCount)):
-            receive(batch, byteCount: byteCount, from: index, at: now, into: &effects)
-        case (.merge, .stored(_, let answer)) where answer == .done || PlantedBug.cursorIsAheadOfDisk.isPlanted:
+        switch result {
+        case .known(let entries, let next):
+            pullRest(besides: entries, before: next, from: index, at: now, into: &effects)
+        case .batch(let batch, let byteCount):
+            handleBatch(batch, byteCount: byteCount, from: index, at: now, into: &effects)
+        case .merged:
             finishMerge(at: index, at: now, into: &effects)
-        case (.merge, .stored):
-            // The store has failed to merge the batch.
+        case .mergeFailed:
             sources[index].merge = nil
             sources[index].known = nil
             fail(index, at: now)
-        case (.batch, .answered(_, .differentView, _)):
+        case .differentView:
             effects.emit(.exchangeNeeded(with: sources[index].node))
             fail(index, at: now)
-        default:
+        case .failed:
             fail(index, at: now)
         }
     }
 
-    private mutating func receive(
+    private mutating func handleBatch(
         _ batch: PulledBatch, byteCount: Int, from index: Int, at now: Instant,
         into effects: inout Effects<TransferEffect>
     ) {
@@ -185,8 +179,8 @@ extension InboundTransfer {
         sources[index].bytesMerged += UInt64(clamping: merge.byteCount)
         meter.count(merge.byteCount, at: now)
         let completed = sources[index].advance(to: merge.next, view)
-        for partition in completed where !claimed.contains(partition) && isComplete(partition, view) {
-            claimable.insert(partition)
+        for partition in completed where !claims.claimed.contains(partition) && isComplete(partition, view) {
+            claims.claimable.insert(partition)
         }
         if sources[index].pass.isEmpty {
             endPass(at: index, at: now)
@@ -201,7 +195,7 @@ extension InboundTransfer {
     /// requested again after a delay.
     private mutating func endPass(at index: Int, at now: Instant) {
         sources[index].phase = .idle
-        let unsound = sources[index].unsound.subtracting(claimable).subtracting(claimed)
+        let unsound = claims.incomplete(of: sources[index].unsound.partitions)
         sources[index].wanted.formUnion(unsound)
         if sources[index].refused.isEmpty, unsound.isEmpty {
             sources[index].backoff.reset()
@@ -220,7 +214,7 @@ extension InboundTransfer {
     /// Claims what is complete, and starts the requests for the rest.
     mutating func proceed(at now: Instant, into effects: inout Effects<TransferEffect>) {
         guard let view else { return }
-        if let complete = takeCompleteIfDue(at: now) {
+        if let complete = claims.takeIfDue(of: needed, every: configuration.claimInterval, at: now) {
             claim(complete.subtracting(view.held), at: now, into: &effects)
             reportRestored(complete, view, at: now, into: &effects)
         }
@@ -228,22 +222,12 @@ extension InboundTransfer {
         startPulls(view, at: now, into: &effects)
     }
 
-    /// Returns the complete partitions if it is time for a claim.
-    private mutating func takeCompleteIfDue(at now: Instant) -> PartitionSet? {
-        let isEverythingComplete = needed.subtracting(claimed).subtracting(claimable).isEmpty
-        guard !claimable.isEmpty, isEverythingComplete || nextClaimAt <= now else { return nil }
-        nextClaimAt = now.advanced(by: configuration.claimInterval)
-        defer { claimable = .none(of: claimable.capacity) }
-        return claimable
-    }
-
     private mutating func claim(
         _ partitions: PartitionSet, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {
         guard !partitions.isEmpty else { return }
         effects.emit(.claim(partitions))
-        claimed.formUnion(partitions)
-        claimDeadline = now.advanced(by: configuration.claimTimeout)
+        claims.noteClaim(of: partitions, until: now.advanced(by: configuration.claimTimeout))
     }
 
     /// Starts pulls while there are free streams. They leave out the partitions of a bulk copy until it is over.
@@ -271,15 +255,11 @@ extension InboundTransfer {
     private static let scanLimit = HandoffLimits.offerEntries / 2
 
     /// Handles the list of what this node has already, and requests the rest.
-    private mutating func handleScan(
-        _ answer: StorageAnswer, for index: Int, at now: Instant, into effects: inout Effects<TransferEffect>
+    private mutating func pullRest(
+        besides entries: [OfferRequest.Entry], before next: UInt64?, from index: Int, at now: Instant,
+        into effects: inout Effects<TransferEffect>
     ) {
-        guard let view, case .scanned(let entries, let next) = answer,
-            next.map({ $0 > sources[index].position }) ?? true
-        else {
-            fail(index, at: now)
-            return
-        }
+        guard let view, next.map({ $0 > sources[index].position }) ?? true else { return fail(index, at: now) }
         let isTooLong = entries.count > HandoffLimits.offerEntries
         let known = KnownEntries(isTooLong ? [] : entries, through: next.map { $0 - 1 } ?? .max)
         sources[index].known = known

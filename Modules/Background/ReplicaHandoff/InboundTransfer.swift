@@ -87,16 +87,8 @@ public struct InboundTransfer: TransferMachine, Sendable {
     /// holders.
     var needed: PartitionSet
     var damageRepair: DamageRepair
-    /// The needed partitions for which a bulk copy was considered. That happens only once.
-    var planned: PartitionSet
-    /// The needed partitions of which a bulk copy has brought most of the bytes.
-    var copiedForProgress: PartitionSet
-    /// The complete partitions, which the next claim will include.
-    var claimable: PartitionSet
-    /// The partitions that were claimed, but that the view does not show as held yet.
-    var claimed: PartitionSet
-    var nextClaimAt = Instant.zero
-    var claimDeadline: Instant?
+    var bulkPlan: BulkPlan
+    var claims: Claims
     /// The holders of needed partitions, and former ones that were read, sorted by ID.
     var sources: [InboundSource] = []
     var throttle: Throttle
@@ -112,10 +104,8 @@ public struct InboundTransfer: TransferMachine, Sendable {
         throttle = Throttle(bytesPerSecond: configuration.bytesPerSecond)
         needed = .none(of: partitionCount)
         damageRepair = DamageRepair(partitionCount: partitionCount)
-        planned = .none(of: partitionCount)
-        copiedForProgress = .none(of: partitionCount)
-        claimable = .none(of: partitionCount)
-        claimed = .none(of: partitionCount)
+        bulkPlan = BulkPlan(partitionCount: partitionCount)
+        claims = Claims(partitionCount: partitionCount)
     }
 
     /// Handles an event in O(sources), or O(partitions × replicas) for a new view.
@@ -131,13 +121,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
                 sources[index].resetBackoff(at: now)
             }
         case .answered(let ticket, _, _), .failed(let ticket), .stored(let ticket, _):
-            if let index = sources.firstIndex(where: { $0.bulk?.awaits(ticket) == true }) {
-                continueBulkCopy(from: index, with: event, at: now, into: &effects)
-            } else if let index = sources.firstIndex(where: { $0.awaited(ticket) != nil }) {
-                continuePass(from: index, with: event, for: ticket, at: now, into: &effects)
-            } else {
-                return
-            }
+            guard handleResult(event, for: ticket, at: now, into: &effects) else { return }
         case .damaged(let partitions):
             damageRepair.noteDamagedRecords(in: partitions)
             beginRepair(of: partitions, at: now)
@@ -150,6 +134,24 @@ public struct InboundTransfer: TransferMachine, Sendable {
         proceed(at: now, into: &effects)
     }
 
+    /// Passes a result to the bulk copy or the pass that waits for it. Returns `false` if it comes too late.
+    private mutating func handleResult(
+        _ event: TransferEvent, for ticket: TransferTicket, at now: Instant, into effects: inout Effects<TransferEffect>
+    ) -> Bool {
+        for index in sources.indices {
+            if let awaited = sources[index].bulk?.awaited(ticket) {
+                let result = BulkResult(event, for: awaited)
+                continueBulkCopy(from: index, with: result, for: ticket, at: now, into: &effects)
+                return true
+            }
+            if let awaited = sources[index].awaited(ticket) {
+                continuePass(from: index, with: PassResult(event, for: awaited), at: now, into: &effects)
+                return true
+            }
+        }
+        return false
+    }
+
     /// Handles timeouts of requests, tries holders again after their backoff, and makes claims that are due.
     public mutating func expire(at now: Instant, into effects: inout Effects<TransferEffect>) {
         for index in sources.indices {
@@ -158,18 +160,13 @@ public struct InboundTransfer: TransferMachine, Sendable {
             }
         }
         expireBulkRequests(at: now, into: &effects)
-        if let deadline = claimDeadline, deadline <= now {
-            // The claim seems to have been lost on its way into the membership. It is still true, so repeat it.
-            claimable.formUnion(claimed)
-            claimed = .none(of: claimed.capacity)
-            claimDeadline = nil
-        }
+        claims.expire(at: now)
         proceed(at: now, into: &effects)
     }
 
     /// The next timeout, attempt or claim; O(sources).
     public var nextDeadline: Instant? {
-        var earliest = claimDeadline.orEarlier(nextBulkDeadline)
+        var earliest = claims.nextDeadline.orEarlier(nextBulkDeadline)
         func consider(_ instant: Instant) {
             earliest = earliest.map { min($0, instant) } ?? instant
         }
@@ -180,9 +177,6 @@ public struct InboundTransfer: TransferMachine, Sendable {
             } else if hasFreeStream || source.isActive, canPull(source) {
                 consider(max(source.readyAt, throttle.readyAt))
             }
-        }
-        if !claimable.isEmpty {
-            consider(nextClaimAt)
         }
         return earliest
     }

@@ -24,9 +24,9 @@ extension OutboundTransfer {
             !formerStrays.contains(active.push.partition) && !releasable.contains(active.push.partition)
                 && (view.owned.contains(active.push.partition) || view.held.contains(active.push.partition))
         }
-        // A partition stays relinquished only if it has the same owners. It is then published again, in the new
-        // membership.
-        relinquished = relinquished.intersection(releasable).filtered { partition in
+        // A partition stays handed over only if it has the same owners. It is then relinquished again, in the
+        // new membership.
+        handedOver = handedOver.intersection(releasable).filtered { partition in
             before.map { Set(otherOwners(of: partition, $0)) == Set(otherOwners(of: partition, view)) } ?? false
         }
         for index in 0..<UInt32(pending.capacity) {
@@ -47,7 +47,7 @@ extension OutboundTransfer {
                 if pending.contains(partition) { reconsider(partition, view, before: before, at: now) }
             }
         }
-        if !relinquished.isEmpty { scheduleRelinquish(view, at: now) }
+        if !handedOver.isEmpty { scheduleRelinquish(view, at: now) }
         emitRelinquish(at: now, into: &effects)
     }
 
@@ -69,7 +69,7 @@ extension OutboundTransfer {
     private func role(for partition: PartitionID, in view: TransferView, before: TransferView?) -> Role {
         if formerStrays.contains(partition) { return .sharingFormerStrays }
         if view.releasable.contains(partition) {
-            return relinquished.contains(partition) ? .awaitingRelinquishment : .releasing
+            return handedOver.contains(partition) ? .awaitingRelinquishment : .releasing
         }
         if view.owned.contains(partition) || view.held.contains(partition) { return .keeping }
         guard let before else { return .stray }
@@ -106,7 +106,7 @@ extension OutboundTransfer {
 
     /// Queues a partition of which every owner has this node's entries. `expire` relinquishes it after the delay.
     private mutating func queueForRelinquishing(_ partition: PartitionID, _ view: TransferView, at now: Instant) {
-        relinquished.insert(partition)
+        handedOver.insert(partition)
         scheduleRelinquish(view, at: now)
     }
 
@@ -118,12 +118,12 @@ extension OutboundTransfer {
 
     /// Relinquishes partitions if it is time, and repeats this until the view shows it.
     mutating func emitRelinquish(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        guard !relinquished.isEmpty else {
+        guard !handedOver.isEmpty else {
             relinquishDeadline = nil
             return
         }
         guard let deadline = relinquishDeadline, deadline <= now else { return }
-        effects.emit(.relinquish(relinquished))
+        effects.emit(.relinquish(handedOver))
         relinquishDeadline = now.advanced(by: configuration.requestTimeout)
     }
 

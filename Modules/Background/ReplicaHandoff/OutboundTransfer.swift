@@ -79,8 +79,9 @@ public struct OutboundTransfer: TransferMachine, Sendable {
     var due = DeadlineQueue()
     var backoffs: [PartitionID: Backoff] = [:]
     var pushes: [ActivePush] = []
-    /// The partitions that were relinquished, but that the view still shows as held.
-    var relinquished: PartitionSet
+    /// The held partitions of which every owner has confirmed all entries. They are relinquished together at
+    /// ``relinquishDeadline``, and stay here until the view shows that.
+    var handedOver: PartitionSet
     var relinquishDeadline: Instant?
     var throttle: Throttle
 
@@ -95,7 +96,7 @@ public struct OutboundTransfer: TransferMachine, Sendable {
         failedReads = .none(of: partitionCount)
         formerStrays = .none(of: partitionCount)
         parked = .none(of: partitionCount)
-        relinquished = .none(of: partitionCount)
+        handedOver = .none(of: partitionCount)
     }
 
     /// Handles an event in O(pushes), or O(partitions × replicas) for a new view.

@@ -7,13 +7,10 @@ package import Ring
 package protocol PeerQuestion: Sendable {
     associatedtype Answer: Sendable
 
-    /// The task with which a store answers the question.
-    var task: StorageTask { get }
-
     /// Returns the message that carries the question of a node whose ring has this epoch.
     func request(under epoch: RingEpoch) -> HandoffRequest
 
-    /// Returns the answer in the result of the ``task``, if any.
+    /// Returns the answer in the result of a store, if any.
     static func answer(in result: StorageAnswer) -> Answer?
 }
 
@@ -43,7 +40,7 @@ extension PeerQuestion {
         }
     }
 
-    /// Returns the reply of a store to the ``task``.
+    /// Returns the reply in the result of a store.
     package static func reply(ofStore result: StorageAnswer) -> PeerReply<Answer> {
         answer(in: result).map { .answered($0) } ?? .failed
     }
@@ -115,14 +112,6 @@ extension StorageAnswer {
 // MARK: - Reaping
 
 extension ReapRequest: PeerQuestion {
-    package var task: StorageTask {
-        switch self {
-        case .poll(_, let sequence): .inspect(.survey(since: sequence))
-        case .confirm(let entries): .reaping(.confirm(entries))
-        case .drop(let entries): .reaping(.drop(entries))
-        }
-    }
-
     package func request(under epoch: RingEpoch) -> HandoffRequest { .reap(self, epoch: epoch) }
 
     package static func answer(in result: StorageAnswer) -> ReapAnswer? {
@@ -136,8 +125,15 @@ extension ReapRequest: PeerQuestion {
 }
 
 extension StorageAnswer {
-    /// Returns the result that carries ``ReapAnswer/unconfirmed(_:)``.
-    package static func unconfirmed(_ indices: [Int]) -> StorageAnswer { .missing(indices) }
+    /// Creates the result that carries an answer: the inverse of ``ReapRequest/answer(in:)``.
+    package init(carrying answer: ReapAnswer) {
+        self =
+            switch answer {
+            case .surveyed(let survey): .inspected(.surveyed(survey))
+            case .unconfirmed(let indices): .missing(indices)
+            case .dropped: .done
+            }
+    }
 }
 
 // MARK: - Repair and revalidation

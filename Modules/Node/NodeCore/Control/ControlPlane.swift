@@ -22,7 +22,7 @@ import WireFormat
 ///         │                                       │
 ///         ├───────────────────────────────────────┤
 ///         ▼                                       ▼
-///   BackgroundWork ──► ReapingService ──► HandoffService ──► BackgroundPacing       ListingService
+///   BackgroundWork ──► ReapResponder ──► ReapingService ──► HandoffService ──► BackgroundPacing       ListingService
 ///
 ///   Commits, Eviction, RollbackRecovery, MemberNotices
 /// ```
@@ -75,8 +75,9 @@ public final class ControlPlane: StateMachine {
         listing = ListingService(cluster)
         pacing = BackgroundPacing(floor: configuration.transferFloor)
         let handoff = HandoffService(cluster, machines: machines, pacing: pacing)
-        let reaping = ReapingService(cluster, handoff: handoff, rollback: rollback, seed: seed &+ 1)
-        background = BackgroundWork(cluster: cluster, handoff: handoff, reaping: reaping)
+        let reaping = ReapingService(cluster, handoff: handoff, rollback: rollback)
+        let responder = ReapResponder(cluster, reaping: reaping, seed: seed &+ 1)
+        background = BackgroundWork(cluster: cluster, handoff: handoff, reaping: reaping, responder: responder)
         router = HandoffRouter(cluster: cluster, background: background, listing: listing, pacing: pacing)
         publication = Publication(
             cluster: cluster, background: background, listing: listing, eviction: eviction, notices: notices)
@@ -154,11 +155,11 @@ public final class ControlPlane: StateMachine {
         case .handoffRequested(let request, let node, let caller):
             router.serve(request, from: node, caller, at: now, into: &effects)
         case .handoffAnswered(let ticket, let response):
-            router.deliver(response, for: ticket, at: now, into: &effects)
+            router.peerAnswered(response, for: ticket, at: now, into: &effects)
         case .handoffFailed(let ticket):
-            router.deliver(nil, for: ticket, at: now, into: &effects)
+            router.peerAnswered(nil, for: ticket, at: now, into: &effects)
         case .stored(let ticket, let answer):
-            router.deliver(stored: answer, for: ticket, at: now, into: &effects)
+            router.storeAnswered(answer, for: ticket, at: now, into: &effects)
         }
         settle(at: now, into: &effects)
     }

@@ -76,9 +76,8 @@ struct Departure {
 
     /// Returns whether the node has left, has handed over, and has its witnesses. Its quarantine does not matter here.
     func isComplete(for record: Member?, in ring: HashRing, hasHandedOver: Bool) -> Bool {
-        record?.effectiveState == .left
-            && obstacle(of: record, in: ring, hasHandedOver: hasHandedOver, awaitsRestart: false, quarantinedKeys: 0)
-                == nil
+        guard let record, record.effectiveState == .left, !record.isHeldBack else { return false }
+        return hasHandedOver && isKnown(in: ring)
     }
 
     /// Returns what keeps the node with this record from being stopped for good, or `nil` if nothing does.

@@ -42,7 +42,14 @@ extension RequestShard {
         if step.isFinished {
             puts.remove(slot)
         }
-        guard let outcome = step.reply else { return }
+        if let outcome = step.reply { replyOrWriteAgain(after: outcome, of: work, at: now, into: &effects) }
+    }
+
+    /// Responds to a write whose outcome is known, unless replicas have reported dots that a second write has to
+    /// replace (``UnseenReports``).
+    private mutating func replyOrWriteAgain(
+        after outcome: PutOutcome, of work: PutWork, at now: Instant, into effects: inout Effects<ShardEffect>
+    ) {
         if outcome == .written, let object = work.local.made?.object,
             let second = work.reports.second(after: work.put, made: object)
         {

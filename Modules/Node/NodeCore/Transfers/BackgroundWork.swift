@@ -8,6 +8,7 @@ struct BackgroundWork {
     let cluster: ClusterState
     let handoff: HandoffService
     let reaping: ReapingService
+    let responder: ReapResponder
 
     var machines: TransferHost { handoff.machines }
 
@@ -23,17 +24,17 @@ struct BackgroundWork {
     func notify(
         _ event: TransferEvent, _ kind: TransferKind, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
-        carryOut(machines.receive(event, by: kind, at: now), of: kind, at: now, into: &effects)
+        dispatch(machines.receive(event, by: kind, at: now), of: kind, at: now, into: &effects)
     }
 
     func storeHasForgotten(_ count: UInt64, at now: Instant, into effects: inout Effects<ControlEffect>) {
-        carryOut(machines.storeHasForgotten(count, at: now), of: .repair, at: now, into: &effects)
+        dispatch(machines.storeHasForgotten(count, at: now), of: .repair, at: now, into: &effects)
     }
 
     func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
         reaping.handover.expire(at: now)
         for kind in TransferKind.allCases {
-            carryOut(machines.expire(kind, at: now), of: kind, at: now, into: &effects)
+            dispatch(machines.expire(kind, at: now), of: kind, at: now, into: &effects)
         }
         reaping.watchProgress(at: now)
     }
@@ -49,18 +50,40 @@ struct BackgroundWork {
         notify(.directed(command), at: now, into: &effects)
     }
 
-    private func carryOut(
+    private func dispatch(
         _ requested: [TransferEffect], of kind: TransferKind, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
         for effect in requested {
-            switch kind {
-            case .inbound, .hints, .outbound, .repair, .scrub:
-                handoff.carryOut(effect, of: kind, at: now, into: &effects)
-            case .reaper, .generations: reaping.carryOut(effect, of: kind, at: now, into: &effects)
-            }
+            route(effect, of: kind, at: now, into: &effects)
         }
         forgetLossIfRestored(into: &effects)
+    }
+
+    private func route(
+        _ effect: TransferEffect, of kind: TransferKind, at now: Instant, into effects: inout Effects<ControlEffect>
+    ) {
+        switch (kind, effect) {
+        case (.reaper, .send(.reap(let request, let epoch), cluster.own, let ticket)):
+            serveOwn(request, under: epoch, ticket, at: now, into: &effects)
+        case (.generations, _):
+            reaping.carryOut(ofKeeper: effect, at: now, into: &effects)
+        default:
+            handoff.carryOut(effect, of: kind, at: now, into: &effects)
+        }
+    }
+
+    /// Serves a request that the leader of a round has for its own node, without a message.
+    private func serveOwn(
+        _ request: ReapRequest, under epoch: RingEpoch, _ ticket: TransferTicket, at now: Instant,
+        into effects: inout Effects<ControlEffect>
+    ) {
+        if let task = responder.serve(request, under: epoch, at: now, into: &effects) {
+            return handoff.submit(task, .transfer(.reaper, ticket), at: now, into: &effects)
+        }
+        for effect in machines.receive(.failed(ticket), by: .reaper, at: now) {
+            route(effect, of: .reaper, at: now, into: &effects)
+        }
     }
 
     /// Tells the store when its last damaged partition was restored, or has left this node. A revalidation has to end

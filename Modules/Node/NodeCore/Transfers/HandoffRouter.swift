@@ -64,7 +64,7 @@ struct HandoffRouter {
             }
             if view.canAnswer(query) || view.canAnswer(query, asHolderUnder: epoch) { task = query.task }
         case .reap(let request, let epoch):
-            task = reaping.admitAndAdvance(request, under: epoch, at: now, into: &effects)
+            task = background.responder.serve(request, under: epoch, at: now, into: &effects)
         case .direct(let command, _):
             background.notify(.directed(command), at: now, into: &effects)
             return effects.emit(.answerHandoff(.delivered, caller))
@@ -76,7 +76,7 @@ struct HandoffRouter {
     // MARK: - Results
 
     /// Passes a node's response to what waits for it; `nil` if the request or the response was lost.
-    func deliver(
+    func peerAnswered(
         _ response: HandoffResponse?, for ticket: ControlTicket, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
@@ -95,8 +95,8 @@ struct HandoffRouter {
     }
 
     /// Passes the store's answer to what waits for it.
-    func deliver(
-        stored answer: StorageAnswer, for ticket: ControlTicket, at now: Instant,
+    func storeAnswered(
+        _ answer: StorageAnswer, for ticket: ControlTicket, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
         if isStep(answer, for: ticket) { endStep(at: now, into: &effects) }
@@ -108,7 +108,7 @@ struct HandoffRouter {
             if case .pulled(let batch) = answer, isInDoubt(batch, at: now, into: &effects) {
                 return effects.emit(.answerHandoff(.busy, caller))
             }
-            let response = HandoffResponse(background.reaping.addingStartAndEpoch(to: answer))
+            let response = HandoffResponse(background.responder.completingSurvey(in: answer))
             effects.emit(.answerHandoff(response, caller))
         case .listing(let requester):
             listing.endScan(with: KeyScan.reply(ofStore: answer).answer, for: requester, at: now, into: &effects)

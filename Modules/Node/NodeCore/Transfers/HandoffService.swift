@@ -78,7 +78,7 @@ final class HandoffService {
             effects.emit(.storage(task, ticket))
             reportStrays(among: entries, at: now, into: &effects)
         case .mergeBulk(let entries, let partitions):
-            // Such partitions are left out, so that the batch cannot leave strays.
+            // Partitions that this node no longer owns are left out, so that the batch cannot leave strays.
             let owned = partitions.intersection(cluster.publisher.latestForTransfers.owned)
             effects.emit(.storage(.mergeBulk(entries, of: owned), ticket))
         default:

@@ -6,27 +6,24 @@ import Ring
 import StateMachines
 import WireFormat
 
-/// This node's part in reaping, around the `Reaper` and the `GenerationKeeper`: which rounds it takes part in, whose
-/// generation it follows, and whose copies it accepts.
+/// Decides whose generation this node follows, and whose copies it accepts, and watches whether reaping progresses.
+///
+/// The `Reaper` leads rounds, the ``ReapResponder`` answers them, and the `GenerationKeeper` changes the generation.
 final class ReapingService {
     private let cluster: ClusterState
     private let machines: TransferHost
     private let handoff: HandoffService
     private let rollback: RollbackRecovery
-    /// The number from which this start counts `StoreSurvey.incidents`.
-    private let firstIncident: UInt64
     /// The highest generation that a member has answered with.
     private var reportedGeneration = ReapGeneration.first
     var handover = HandoverWatch()
     private(set) var watch: ReapingWatch
 
-    init(_ cluster: ClusterState, handoff: HandoffService, rollback: RollbackRecovery, seed: UInt64) {
+    init(_ cluster: ClusterState, handoff: HandoffService, rollback: RollbackRecovery) {
         self.cluster = cluster
         machines = handoff.machines
         self.handoff = handoff
         self.rollback = rollback
-        var generator = SeededGenerator(seed: seed)
-        firstIncident = generator.next()
         watch = ReapingWatch(period: cluster.configuration.reaping.period)
     }
 
@@ -35,53 +32,23 @@ final class ReapingService {
     /// The generation of the store.
     var storedGeneration: ReapGeneration { machines.generations.stored }
 
-    /// Carries out an effect of the reaper or of the keeper.
-    func carryOut(
-        _ effect: TransferEffect, of kind: TransferKind, at now: Instant, into effects: inout Effects<ControlEffect>
-    ) {
-        if case .send(.reap(let request, let epoch), cluster.own, let ticket) = effect {
-            guard let task = admitAndAdvance(request, under: epoch, at: now, into: &effects) else {
-                return notify(.failed(ticket), kind, at: now, into: &effects)
-            }
-            return handoff.submit(task, .transfer(kind, ticket), at: now, into: &effects)
+    /// Passes a generation to the keeper. If it is the next one, the store enters it before any later task. If it is
+    /// further ahead, a revalidation begins.
+    func advance(to generation: ReapGeneration, at now: Instant, into effects: inout Effects<ControlEffect>) {
+        for effect in machines.receive(.generationSeen(generation), by: .generations, at: now) {
+            carryOut(ofKeeper: effect, at: now, into: &effects)
         }
-        handoff.carryOut(effect, of: kind, at: now, into: &effects)
+    }
+
+    /// Carries out an effect of the `GenerationKeeper`.
+    func carryOut(ofKeeper effect: TransferEffect, at now: Instant, into effects: inout Effects<ControlEffect>) {
+        handoff.carryOut(effect, of: .generations, at: now, into: &effects)
         // If only the store was restored, the node's record does not show that.
         if effect == .observe(.reaping(.revalidating(hasMissedGenerations: true))),
             handoff.inventory?.mayLackRecords != true, cluster.isInRing
         {
             rollback.recover(at: now, into: &effects)
         }
-    }
-
-    /// Returns the task that answers a round's leader, which may be this node. Returns `nil` if their memberships
-    /// differ, or a former member is still handing over.
-    ///
-    /// A poll also advances the generation. The start of a node changes its record, so only one of several nodes with
-    /// copies of a disk can take part.
-    func admitAndAdvance(
-        _ request: ReapRequest, under epoch: RingEpoch, at now: Instant, into effects: inout Effects<ControlEffect>
-    ) -> StorageTask? {
-        if case .poll(let generation, _) = request {
-            guard mayAnswerPoll(under: epoch) else { return nil }
-            // This queues the step to the generation (`enterNextGeneration`), so the survey below already shows it.
-            notify(.generationSeen(generation), .generations, at: now, into: &effects)
-        }
-        return request.task
-    }
-
-    private func mayAnswerPoll(under epoch: RingEpoch) -> Bool {
-        let agrees = cluster.membership.epoch == epoch && cluster.durable.pending.epoch == epoch
-        return (agrees || PlantedBug.roundIgnoresMembership.isPlanted) && handover.member == nil
-    }
-
-    /// Adds to a survey what the store does not know: which start this is, and the epoch that all shards use.
-    /// The store counts its incidents from 0 at each start, so a leader would not notice a restart between two surveys.
-    func addingStartAndEpoch(to answer: StorageAnswer) -> StorageAnswer {
-        guard case .inspected(.surveyed(var survey)) = answer else { return answer }
-        survey.incidents &+= firstIncident
-        if cluster.view.hasAtomicOperations { survey.adoptedEpoch = cluster.publisher.adopted.epoch }
-        return .inspected(.surveyed(survey))
     }
 
     /// Returns whether the store can merge entries from another node. If not, one of the two may have gone back in
@@ -112,7 +79,7 @@ final class ReapingService {
     /// Under an earlier one, a revalidation would not know whom to ask.
     func followReportedGeneration(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard cluster.durable.isOnDisk, reportedGeneration > storedGeneration else { return }
-        notify(.generationSeen(reportedGeneration), .generations, at: now, into: &effects)
+        advance(to: reportedGeneration, at: now, into: &effects)
     }
 
     /// Notes whether the rounds make progress. Only this node's problems depend on that.
@@ -129,13 +96,5 @@ final class ReapingService {
     private func isPolled(under other: Membership) -> Bool {
         guard let record = other[cluster.own], record.effectiveState.isInRing else { return false }
         return record == cluster.ownRecord || PlantedBug.cloneFollowsGenerations.isPlanted
-    }
-
-    private func notify(
-        _ event: TransferEvent, _ kind: TransferKind, at now: Instant, into effects: inout Effects<ControlEffect>
-    ) {
-        for effect in machines.receive(event, by: kind, at: now) {
-            carryOut(effect, of: kind, at: now, into: &effects)
-        }
     }
 }

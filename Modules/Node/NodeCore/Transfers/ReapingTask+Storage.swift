@@ -28,7 +28,7 @@ extension ReapingTask {
         switch self {
         case .scanTombstones(let partitions, let from, let limit):
             try reader.scanTombstones(partitions, from: from, limit: limit, in: space)
-        case .confirm(let entries): .unconfirmed(try reader.unconfirmed(entries))
+        case .confirm(let entries): StorageAnswer(carrying: try reader.confirm(entries))
         case .scanDoubtful(let generation, let from, let limit):
             try reader.scanDoubtful(under: generation, from: from, limit: limit, in: space)
         case .loadQuarantined(let tokens, let limit): try reader.loadQuarantined(tokens: tokens, limit: limit)
@@ -38,21 +38,6 @@ extension ReapingTask {
 }
 
 extension ObjectReader {
-    /// Returns the state of the store. O(partitions).
-    func survey(since sequence: UInt64, in space: TokenSpace) -> StoreSurvey {
-        // In this order: the rest must include everything that was accepted under earlier generations.
-        let generation = generation
-        let summaries = summaries(in: space)
-        let used = PartitionSet.all(of: summaries.count).filtered {
-            summaries[Int($0.index)].records > 0 || summaries[Int($0.index)].newestSequence > sequence
-        }
-        var survey = StoreSurvey(
-            generation: generation, condition: isSuspended ? .suspended : isComplete ? .sound : .incomplete,
-            incidents: incidents, sequence: summaries.lazy.map(\.newestSequence).max() ?? 0, used: used)
-        survey.hasRegisters = hasRegisters
-        return survey
-    }
-
     fileprivate func scanTombstones(
         _ partitions: PartitionSet, from: UInt64, limit: Int, in space: TokenSpace
     ) throws(StorageFailure) -> StorageAnswer {
@@ -65,18 +50,6 @@ extension ObjectReader {
             if try hasNoValue(entry) { found.append(OfferRequest.Entry(entry)) }
         }
         return .scanned(found, next: next)
-    }
-
-    fileprivate func unconfirmed(_ wanted: [OfferRequest.Entry]) throws(StorageFailure) -> [Int] {
-        var indices: [Int] = []
-        for (index, entry) in wanted.enumerated() {
-            let stored = entries(of: entry.token)
-            var isConfirmed = stored.contains { $0.hash == entry.hash }
-            // Recovery may have kept an older record of the key, which would be left after the drop.
-            for record in stored where isConfirmed { isConfirmed = try hasNoValue(record) }
-            if !isConfirmed { indices.append(index) }
-        }
-        return indices
     }
 
     fileprivate func scanDoubtful(

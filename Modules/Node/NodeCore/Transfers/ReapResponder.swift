@@ -1,0 +1,94 @@
+import Causality
+import PlantedBugs
+import ReplicaHandoff
+import Ring
+import StateMachines
+import Storage
+
+/// A member's side of a round of reaping: it answers the requests of the leader, which may be this node.
+///
+/// ```
+///   poll ─────► same membership? ──► advance the generation ──► survey ──► surveyed
+///   confirm ──► compare the tombstones with the store ───────────────────► unconfirmed
+///   drop ─────► remove them from the store ──────────────────────────────► dropped
+/// ```
+struct ReapResponder {
+    private let cluster: ClusterState
+    private let reaping: ReapingService
+    /// The random number from which this start counts `StoreSurvey.incidents`. The store counts from 0 at each start,
+    /// so without it, a leader would not notice a restart between two surveys.
+    private let firstIncident: UInt64
+
+    init(_ cluster: ClusterState, reaping: ReapingService, seed: UInt64) {
+        self.cluster = cluster
+        self.reaping = reaping
+        var generator = SeededGenerator(seed: seed)
+        firstIncident = generator.next()
+    }
+
+    /// Serves a request as far as the control plane can. Returns the task with which the store answers it, or `nil` if
+    /// this node refuses.
+    func serve(
+        _ request: ReapRequest, under epoch: RingEpoch, at now: Instant, into effects: inout Effects<ControlEffect>
+    ) -> StorageTask? {
+        switch request {
+        case .poll(let generation, let sequence):
+            guard mayAnswerPoll(under: epoch) else { return nil }
+            // The store works in order, so the survey already shows the new generation.
+            reaping.advance(to: generation, at: now, into: &effects)
+            return .inspect(.survey(since: sequence))
+        case .confirm(let entries):
+            return .reaping(.confirm(entries))
+        case .drop(let entries):
+            return .reaping(.drop(entries))
+        }
+    }
+
+    /// Returns whether this node has exactly the leader's membership, and no former member is still handing over.
+    ///
+    /// The start of a node changes its record, so only one of several nodes with copies of a disk can take part.
+    private func mayAnswerPoll(under epoch: RingEpoch) -> Bool {
+        let agrees = cluster.membership.epoch == epoch && cluster.durable.pending.epoch == epoch
+        return (agrees || PlantedBug.roundIgnoresMembership.isPlanted) && reaping.handover.member == nil
+    }
+
+    /// Adds to a survey for another node what the store does not know: which start this is, and the epoch that all
+    /// shards use. Any other result stays as it is.
+    func completingSurvey(in result: StorageAnswer) -> StorageAnswer {
+        guard case .surveyed(var survey)? = ReapRequest.answer(in: result) else { return result }
+        survey.incidents &+= firstIncident
+        if cluster.view.hasAtomicOperations { survey.adoptedEpoch = cluster.publisher.adopted.epoch }
+        return StorageAnswer(carrying: .surveyed(survey))
+    }
+}
+
+/// What the store reads for these answers.
+extension ObjectReader {
+    /// Returns the state of the store, for a poll, a revalidation or a node that catches up. O(partitions).
+    func survey(since sequence: UInt64, in space: TokenSpace) -> StoreSurvey {
+        // In this order: the rest must include everything that was accepted under earlier generations.
+        let generation = generation
+        let summaries = summaries(in: space)
+        let used = PartitionSet.all(of: summaries.count).filtered {
+            summaries[Int($0.index)].records > 0 || summaries[Int($0.index)].newestSequence > sequence
+        }
+        var survey = StoreSurvey(
+            generation: generation, condition: isSuspended ? .suspended : isComplete ? .sound : .incomplete,
+            incidents: incidents, sequence: summaries.lazy.map(\.newestSequence).max() ?? 0, used: used)
+        survey.hasRegisters = hasRegisters
+        return survey
+    }
+
+    /// Answers which of these entries are not stored in exactly that state, or still have a value.
+    func confirm(_ wanted: [OfferRequest.Entry]) throws(StorageFailure) -> ReapAnswer {
+        var indices: [Int] = []
+        for (index, entry) in wanted.enumerated() {
+            let stored = entries(of: entry.token)
+            var isConfirmed = stored.contains { $0.hash == entry.hash }
+            // Recovery may have kept an older record of the key, which would be left after the drop.
+            for record in stored where isConfirmed { isConfirmed = try hasNoValue(record) }
+            if !isConfirmed { indices.append(index) }
+        }
+        return .unconfirmed(indices)
+    }
+}
