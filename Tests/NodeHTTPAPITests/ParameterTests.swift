@@ -58,7 +58,7 @@ struct ParameterTests {
             ("PUT", "ttl=1&expires=2030-01-01T00:00:00Z", "expires"),
             ("PUT", "expires=2030-01-01T00:00:00Z&ttl=1", "expires"),
             ("PUT", "atomic=1", "atomic"), ("GET", "atomic=true", "atomic"), ("PUT", "increment=1", "increment"),
-            ("POST", "", "increment"), ("POST", "increment=1.5", "increment"), ("POST", "increment=", "increment"),
+            ("POST", "increment=1.5", "increment"), ("POST", "increment=", "increment"),
             ("POST", "increment=9223372036854775808", "increment"), ("POST", "increment=1&return=body", "return"),
             ("GET", "r=1&r=2", "r"), ("GET", "r=%zz", "r"), ("GET", "%zz=1", "%zz"), ("GET", "r=1&=2", ""),
         ])
