@@ -126,9 +126,9 @@ final class BackupDrill {
         }
     }
 
-    private func hasValue(_ key: ByteBuffer) throws(Violation) -> Bool {
+    private func hasValue(_ key: ByteBuffer, isSloppy: Bool = false) throws(Violation) -> Bool {
         for _ in 0..<20 {
-            switch cluster.ask(.get(GetRequest(key: key, options: RequestOptions(sloppy: false))), of: 0) {
+            switch cluster.ask(.get(GetRequest(key: key, options: RequestOptions(sloppy: isSloppy))), of: 0) {
             case .found(let object): return !object.isDeleted(at: 0)
             case .absent: return false
             default: cluster.run(for: 500)
@@ -217,7 +217,8 @@ final class BackupDrill {
             throw Violation(.backupsKeepWrites, "a restore fails in a cluster without faults")
         }
         for entry in entries where !entry.object.isDeleted(at: 0) {
-            guard try hasValue(entry.key) else {
+            // A sloppy read asks only the holders, whereas a strict one asks new owners too.
+            guard try hasValue(entry.key), try hasValue(entry.key, isSloppy: true) else {
                 throw Violation(.backupsKeepWrites, "\(String(buffer: entry.key)) is absent after its restore")
             }
         }
