@@ -217,8 +217,8 @@ final class BackupDrill {
             throw Violation(.backupsKeepWrites, "a restore fails in a cluster without faults")
         }
         for entry in entries where !entry.object.isDeleted(at: 0) {
-            // A sloppy read asks only the holders, whereas a strict one asks new owners too.
-            guard try hasValue(entry.key), try hasValue(entry.key, isSloppy: true) else {
+            // The sloppy read asks only the holders. It is first, because the strict one would repair them.
+            guard try hasValue(entry.key, isSloppy: true), try hasValue(entry.key) else {
                 throw Violation(.backupsKeepWrites, "\(String(buffer: entry.key)) is absent after its restore")
             }
         }
