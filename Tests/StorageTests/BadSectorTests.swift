@@ -35,6 +35,23 @@ struct BadSectorTests {
         #expect(keys.allSatisfy { again.read($0) == .success(5) } && again.engine.lossSequence == 0)
     }
 
+    @Test("a record that was damaged before its sector became unreadable can be replaced")
+    func damagedEarlier() throws {
+        let log = try SmallLog()
+        try log.set(keys, to: 5)
+        let bad = try #require(try log.files("segment").first)
+        try #require(log.disk.flipBits(1, in: bad, at: 400))
+        let damaged = try #require(keys.first { log.read($0) == .failure(.damaged) })
+        try log.compact()
+        log.disk.setUnreadable(0..<1024, in: bad)
+        _ = log.read(damaged)
+        try log.compact()
+        #expect(log.read(damaged) == .failure(.damaged))
+        try log.set([damaged], to: 6)
+        try log.compact()
+        #expect(try !log.files("segment").contains(bad) && log.read(damaged) == .success(6))
+    }
+
     @Test("a start after a crash knows that a record was restored")
     func crashWhileRestoring() throws {
         var log = try SmallLog()
