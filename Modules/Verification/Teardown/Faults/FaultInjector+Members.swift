@@ -36,11 +36,12 @@ extension FaultInjector {
         // Until the new node has its share of the data, so that nothing else happens to it that loses data.
         isReplacingData = true
         defer { isReplacingData = false }
+        guard let member = await identify(host) else { return }
         await bed.hold(host, by: .kill)
         noteLostDisk()
         intactCopies[host] = nil
         do {
-            try await bed.replaceDisk(of: host)
+            try await bed.replaceDisk(of: host, replacing: member)
         } catch {
             await release([host])
             throw error
@@ -97,6 +98,15 @@ extension FaultInjector {
             }
             try? await Task.sleep(for: .milliseconds(500))
         }
+    }
+
+    /// Returns by what the cluster knows the node of a host. Tries for some time, because other faults may disturb it.
+    private func identify(_ host: Int) async -> String? {
+        let end = ContinuousClock.now + .seconds(20)
+        repeat {
+            if let member = await bed.system.member(at: bed.hosts[host], among: bed.members) { return member }
+        } while (try? await Task.sleep(for: .milliseconds(500))) != nil && ContinuousClock.now < end
+        return nil
     }
 
     private func requireSupport(of kind: FaultKind) throws(HostFailure) {

@@ -49,6 +49,10 @@ public protocol SystemUnderTest: Sendable {
     /// ended, because any node may be killed meanwhile. Only for systems that support ``FaultKind/leave``.
     func requestDeparture(of host: TestHost, among hosts: [TestHost]) async -> String?
 
+    /// Returns by what the other members know the node of a host, for ``TestHost/replacedMember``; `nil` if that cannot
+    /// be found out now. The name of the host by default.
+    func member(at host: TestHost, among hosts: [TestHost]) async -> String?
+
     /// Returns what the cluster still has to do after the faults have ended, such as "3 hints", or `nil` if its copies
     /// agree as far as it knows. The final reads wait for this.
     func unfinishedWork(of hosts: [TestHost]) async -> String?
@@ -65,6 +69,8 @@ extension SystemUnderTest {
     public func form(_ hosts: [TestHost]) async throws {}
     /// Does nothing.
     public func requestDeparture(of host: TestHost, among hosts: [TestHost]) async -> String? { nil }
+    /// The name of the host.
+    public func member(at host: TestHost, among hosts: [TestHost]) async -> String? { host.name }
 }
 
 /// A connection to one node. Methods may be called concurrently.

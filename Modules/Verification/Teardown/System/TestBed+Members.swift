@@ -3,10 +3,10 @@ extension TestBed {
     /// Whether a node has been ready since its directory was empty.
     func hasJoined(_ host: Int) -> Bool { states[host].hasJoined }
 
-    /// Replaces the disk of a node that is down by an empty one. The next node of the host takes the place of this one.
-    func replaceDisk(of host: Int) throws {
+    /// Replaces the disk of a node that is down by an empty one. The next node of the host replaces `member`.
+    func replaceDisk(of host: Int, replacing member: String) throws {
         try HostDirectory(path: hosts[host].directory).clear()
-        hosts[host].replacedMember = hosts[host].name
+        hosts[host].replacedMember = member
         states[host].hasJoined = false
     }
 

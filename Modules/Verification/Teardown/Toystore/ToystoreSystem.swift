@@ -64,6 +64,16 @@ package struct ToystoreSystem: SystemUnderTest {
         return answer?.detail ?? "\(host.name) does not answer"
     }
 
+    /// Returns the ID. The name is not reliable, because a clone of the node has published another one.
+    package func member(at host: TestHost, among hosts: [TestHost]) async -> String? {
+        guard let id = try? await ToystoreOperator(of: host).status().`self` else { return nil }
+        for other in hosts where other.index != host.index {
+            let status = try? await ToystoreOperator(of: other).status()
+            if status?.members.contains(where: { $0.id == id && $0.isPresent }) == true { return id }
+        }
+        return nil
+    }
+
     package func unfinishedWork(of hosts: [TestHost]) async -> String? {
         for host in hosts {
             guard let status = try? await ToystoreOperator(of: host).status() else {
