@@ -57,6 +57,12 @@ import Testing
         #expect(result(.remove("2222ff")) == .success(.remove(Self.new)))
     }
 
+    @Test func `a node cannot take its own place`() {
+        #expect(
+            reason(.replace("n1", with: "1111"))
+                == "n1 names only the node that is to take its place; the other members are n2")
+    }
+
     @Test func `a repeated removal does not remove the successor`() throws {
         var membership = Self.membership
         membership.apply(.remove(Self.dead))

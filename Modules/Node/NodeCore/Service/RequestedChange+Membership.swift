@@ -44,6 +44,12 @@ extension RequestedChange {
         case .replace(let text, let replacement):
             let new = try membership.member(named: replacement, preferring: isReachable)
             let old = try membership.member(named: text) { $0.id != new.id && !isReachable($0) }
+            guard old.id != new.id else {
+                let others = membership.records.filter { $0.id != new.id && $0.effectiveState.isInRing }
+                throw MembershipRequestFailure(
+                    "\(text) names only the node that is to take its place; the other members are "
+                        + Set(others.map(\.name)).sorted().joined(separator: ", "))
+            }
             return .replace(old.id, with: new.id, isAlive: isReachable(old))
         case .weight(let weight, let text):
             guard let weight = UInt32(exactly: weight), Member.weightLimits.contains(weight) else {
