@@ -213,7 +213,10 @@ final class BackupDrill {
         }
         cluster.run(for: 1000)
         let terminal = BackupTerminal(at: cluster) { [cluster] in cluster.run(for: 2, step: 2) }
-        guard try (0..<3).contains(where: { _ in try terminal.restore(entries, of: manifest, into: .nothing) }) else {
+        // The cluster may have reaped what an attempt has restored. The operator then has to pass `--revive`.
+        let attempts: [Bool?] = [nil, true, true]
+        guard try attempts.contains(where: { try terminal.restore(entries, of: manifest, into: .nothing, revives: $0) })
+        else {
             throw Violation(.backupsKeepWrites, "a restore fails in a cluster without faults")
         }
         for entry in entries where !entry.object.isDeleted(at: 0) {
