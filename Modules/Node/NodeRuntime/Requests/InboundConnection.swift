@@ -137,10 +137,13 @@ final class InboundConnection: RPCConnectionDelegate {
             shard.handle(atomic: try AtomicEvent(question: frame, over: id))
         case .shard:
             var trace: TraceCarrier?
+            // This precedes the time by which a read judges expiry, so the response removes no value that the read has
+            // found alive.
+            let arrival = Clock.now()
             let event = try ShardEvent(question: frame, over: id, time: shard.commonTime, trace: &trace)
             if case .request(let request, _) = event, !admit(ClientOperation(request), of: frame) { return }
             shard.tracing?.begin(event, with: trace)
-            shard.handle(event, via: frame.kind == .request ? .rpc : nil)
+            shard.handle(event, via: frame.kind == .request ? .rpc : nil, at: arrival)
         case .control where frame.kind == .exchange && !readsRegisters:
             control.handle(exchangeOfEarlierRelease: frame, of: node, over: id)
         case .control:

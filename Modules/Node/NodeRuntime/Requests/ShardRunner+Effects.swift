@@ -77,7 +77,8 @@ extension ShardRunner {
     /// Sends a response to a client: in this process, or over an RPC connection.
     private func reply(_ response: Response, to caller: Caller) {
         // Not `now`, which has not advanced if the request was served from memory.
-        let request = pendingRequests.finish(caller, with: response, at: Clock.now())
+        let end = Clock.now()
+        let request = pendingRequests.finish(caller, with: response, at: end)
         if let request {
             observers.observe(.request(request))
             if let read = SiblingRead(response, at: commonTime) { observers.observe(.siblings(read)) }
@@ -88,7 +89,8 @@ extension ShardRunner {
         case .connection(let id, let requestID):
             guard let connection = inbound[id] else { return }
             let isUnflushed = connection.reply(kind: .request, requestID: requestID) {
-                withoutExpiredValues(response, age: request?.nanoseconds ?? 0).encode(into: &$0, isExtended: $1)
+                withoutExpiredValues(response, began: end.advanced(byNanoseconds: -(request?.nanoseconds ?? 0)))
+                    .encode(into: &$0, isExtended: $1)
             }
             if isUnflushed {
                 unflushed.append(connection)
@@ -97,11 +99,11 @@ extension ShardRunner {
     }
 
     /// Removes expired values by the common time, so that the result does not depend on the client's clock. The time is
-    /// that of the request's arrival, `age` nanoseconds ago: a lock that has expired since may still be renewed.
-    private func withoutExpiredValues(_ response: Response, age: Int64) -> Response {
+    /// that of the request's arrival: a lock that has expired since may still be renewed.
+    private func withoutExpiredValues(_ response: Response, began: Instant) -> Response {
         func arrival() -> UInt64 {
             let now = storage.time.milliseconds()
-            return now - min(now, UInt64(max(age, 0) + 999_999) / 1_000_000)
+            return now - min(now, UInt64(max(began.nanoseconds(to: Clock.now()), 0) + 999_999) / 1_000_000)
         }
         return switch response {
         case .found(let object): .found(object.ended(at: arrival()))

@@ -101,8 +101,8 @@ final class ShardRunner: @unchecked Sendable {
     var activeTracing: ShardTracing? { tracing?.isActive == true ? tracing : nil }
 
     /// Passes an event to the state machine, and carries out the effects. A client's request comes with its interface.
-    func handle(_ event: consuming ShardEvent, via interface: ClientInterface? = nil) {
-        now = Clock.now()
+    func handle(_ event: consuming ShardEvent, via interface: ClientInterface? = nil, at time: Instant = Clock.now()) {
+        now = time
         if let interface { pendingRequests.note(event, via: interface, at: now) }
         handleNow(event)
     }
