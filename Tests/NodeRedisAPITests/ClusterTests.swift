@@ -64,6 +64,13 @@ import Testing
         #expect(connection.send("CLUSTER SLOTS").hasPrefix("-CLUSTERDOWN "))
     }
 
+    @Test func `a node that serves alone keeps its clients when it is cut off`() throws {
+        var configuration = RedisAPIConfiguration()
+        configuration.servesAlone = true
+        loseQuorum(reaching: 1)
+        #expect(try TestConnection(to: node, configuration: configuration).send("CLUSTER SLOTS").hasPrefix("*1|*3|:0|"))
+    }
+
     @Test func `a node without a quorum keeps its clients while fallbacks can serve them`() throws {
         node.members = Self.members(5)
         loseQuorum(reaching: 2)

@@ -32,6 +32,8 @@ public struct RedisAPIConfiguration: Sendable {
     package var flushesAll = false
     /// Whether the node's writes are on a disk, for `CONFIG GET`.
     package var isOnDisk = true
+    /// Whether R and W are 1, so that the node keeps the clients of Redis Cluster even if it reaches no other member.
+    package var servesAlone = false
     /// Logs why a connection was ended or a command refused, because its client may not show that.
     package var warn: @Sendable (String) -> Void = { _ in }
     /// Counts a command that was refused or is unknown.

@@ -38,6 +38,7 @@ struct ClientServers {
         settings.runsTransactionsPerKey = configuration.redisMulti == .perKey
         settings.flushesAll = configuration.redisFlush == .all
         settings.isOnDisk = configuration.server.engine == .log
+        settings.servesAlone = configuration.server.servesAlone
         settings.countRefusal = { [node] in node.observers.countRedisRefusal() }
         settings.warn = { [logger] in logger.warning("\($0)") }
         settings.prepareChannel = configuration.server.prepareChannel

@@ -81,7 +81,7 @@ struct Session {
         case .config: .reply(try ServerFacts.parameters(arguments, of: api))
         case .slowlog, .latency: .reply(try ServerFacts.emptyLog(name, arguments))
         case .command: .reply(try CommandCatalogue.reply(to: arguments))
-        case .cluster: try ClusterTopology.command(arguments, of: client, advertising: api.configuration.advertised)
+        case .cluster: try ClusterTopology.command(arguments, of: client, api.configuration)
         case .readonly, .readwrite: .reply(.ok)
 
         case .ping: .reply(try ping(arguments))

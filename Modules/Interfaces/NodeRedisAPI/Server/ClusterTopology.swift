@@ -36,7 +36,7 @@ struct ClusterTopology {
 
     /// `CLUSTER`. With an address to advertise, clients get only that one.
     static func command(
-        _ arguments: [ByteBuffer], of client: Client, advertising advertised: Endpoint?
+        _ arguments: [ByteBuffer], of client: Client, _ configuration: RedisAPIConfiguration
     ) throws(CommandError) -> Command {
         if arguments.count == 3, arguments[1].keyword == "keyslot" {
             return .reply(.integer(slot(of: arguments[2].readableBytesView)))
@@ -46,8 +46,10 @@ struct ClusterTopology {
         }
         // StackExchange.Redis asks every server. After an answer, it rejects commands with keys of several slots.
         guard !client.isStackExchange else { throw CommandError("This instance has cluster support disabled") }
+        let (advertised, servesAlone) = (configuration.advertised, configuration.servesAlone)
         let query = Command.Query.status(asksMembers: false) { status in
-            let topology = ClusterTopology(status, at: advertised ?? client.endpoint, listsOthers: advertised == nil)
+            let topology = ClusterTopology(
+                status, at: advertised ?? client.endpoint, listsOthers: advertised == nil, servesAlone: servesAlone)
             return .reply(topology.reply(to: question))
         }
         return .query(query)
@@ -75,7 +77,7 @@ struct ClusterTopology {
     /// Creates the topology for a client that reaches this node at `endpoint`.
     ///
     /// - Parameter listsOthers: Whether the client can reach the other members at their own addresses.
-    init(_ status: ClusterStatus, at endpoint: Endpoint, listsOthers: Bool) {
+    init(_ status: ClusterStatus, at endpoint: Endpoint, listsOthers: Bool, servesAlone: Bool) {
         master = Node(id: status.`self`, endpoint: endpoint)
         let admitted = status.members.filter { $0.isPresent && $0.state != "waiting" }
         replicas = admitted.filter { listsOthers && $0.id != status.`self` }.compactMap { member in
@@ -86,7 +88,8 @@ struct ClusterTopology {
         }
         let problems = status.members.first { $0.id == status.`self` }?.problems ?? []
         hasQuorum = !problems.contains { $0.kind == HealthProblem.Kind.quorum.rawValue }
-        isCutOff = !hasQuorum && 2 * admitted.count(where: \.reachable) <= min(status.replicas, admitted.count)
+        isCutOff =
+            !servesAlone && !hasQuorum && 2 * admitted.count(where: \.reachable) <= min(status.replicas, admitted.count)
     }
 
     func reply(to question: Question) -> Reply {

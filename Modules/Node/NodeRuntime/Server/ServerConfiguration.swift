@@ -90,6 +90,8 @@ public struct ServerConfiguration: Sendable {
     public var read = ShardConfiguration().read
     /// W for requests that do not specify it.
     public var write = ShardConfiguration().write
+    /// Whether one replica is enough for both.
+    package var servesAlone: Bool { [read, write].allSatisfy { $0 == .one || $0 == .count(1) } }
     /// Whether a read first asks only as many replicas as it needs, and the others only if these are slow. If not, it
     /// asks all at once.
     public var isHedging = ShardConfiguration().isHedging
