@@ -135,42 +135,6 @@ import Testing
         }
     }
 
-    @Test func `a sum of reals keeps the expiry and the media type, and changes nothing if it fails`() {
-        var evaluation = evaluation(of: ["10.5"], expiry: 2000)
-        let responses = ["x", "1e30"].map { evaluation.apply(AtomicOperation(.add(ByteBuffer(string: $0)))) }
-        #expect(responses == [.failed(.invalid("value is not a valid float")), .failed(.tooLarge(limit: 24))])
-        #expect(!evaluation.hasWritten)
-        #expect(describe(evaluation.apply(AtomicOperation(.add(ByteBuffer(string: "0.25"))))) == "wrote 10.75")
-        #expect(evaluation.object.siblings.map(\.content) == [plain("10.75")])
-        #expect(evaluation.object.siblings.map(\.expiry) == [2000])
-    }
-
-    @Test(arguments: [(0, "xycd"), (1, "axyd"), (3, "abcxy"), (4, "abcdxy"), (6, "abcd\0\0xy")] as [(UInt32, String)])
-    func `a range is overwritten in place, after zeros if the value is shorter`(offset: UInt32, result: String) {
-        var evaluation = evaluation(of: ["abcd"], expiry: 2000)
-        let response = evaluation.apply(AtomicOperation(.overwrite(ByteBuffer(string: "xy"), at: offset)))
-        #expect(describe(response) == "wrote \(result.utf8.count)")
-        #expect(evaluation.object.siblings.map(\.content) == [plain(result)])
-        #expect(evaluation.object.siblings.map(\.expiry) == [2000])
-    }
-
-    @Test func `an offset counts from the first byte of the value, wherever that is in its buffer`() {
-        var (evaluation, value) = (evaluation(of: []), ByteBuffer(string: "--abcd"))
-        value.moveReaderIndex(forwardBy: 2)
-        _ = evaluation.apply(AtomicOperation(.set(value, contentType: "", .never)))
-        _ = evaluation.apply(AtomicOperation(.overwrite(ByteBuffer(string: "x"), at: 1)))
-        #expect(texts(of: evaluation.object) == ["axcd"])
-    }
-
-    @Test func `a range may end at the limit of a value, but not beyond it`() {
-        var evaluation = evaluation(of: [])
-        let responses = [23, .max, 22].map {
-            evaluation.apply(AtomicOperation(.overwrite(ByteBuffer(string: "xy"), at: $0)))
-        }
-        #expect(responses.prefix(2).allSatisfy { $0 == .failed(.tooLarge(limit: 24)) })
-        #expect(describe(responses[2]) == "wrote 24")
-    }
-
     @Test func `a condition on the expiry includes both ends, takes never for the last time, and needs a value`() {
         let cases: [([String], UInt64, ClosedRange<UInt64>, holds: Bool)] = [
             (["a"], 2000, 2000...2000, true), (["a"], 2000, 0...1999, false), (["a"], 2000, 2001...UInt64.max, false),
@@ -208,7 +172,6 @@ import Testing
     @Test func `concurrent values refuse exactly the operations that depend on one of them`() {
         let bytes = ByteBuffer(string: "1")
         let refused = [
-            AtomicOperation(.add(bytes), siblings: .all), AtomicOperation(.overwrite(bytes, at: 0), siblings: .all),
             AtomicOperation(set("a", nil), siblings: .all), AtomicOperation(.expire(.never), siblings: .all),
             AtomicOperation(.delete, if: .equals(bytes), siblings: .all),
             AtomicOperation(.delete, if: .expires(within: 0...UInt64.max), siblings: .all),
@@ -228,8 +191,8 @@ import Testing
     @Test func `a structured value refuses exactly the operations that take it for bytes`() {
         let (bytes, expiry) = (ByteBuffer(string: "1"), Expiry.at(milliseconds: 2000))
         let refused = [
-            AtomicOperation(.increment(1)), AtomicOperation(.add(bytes)), AtomicOperation(.append(bytes)),
-            AtomicOperation(.overwrite(bytes, at: 0)), AtomicOperation(.delete, if: .equals(bytes)),
+            AtomicOperation(.increment(1)), AtomicOperation(.append(bytes)),
+            AtomicOperation(.delete, if: .equals(bytes)),
             AtomicOperation(set("a"), returning: .oldValue), AtomicOperation(.expire(expiry), returning: .oldValue),
         ]
         let applied = [AtomicOperation(set("a", nil)), AtomicOperation(.delete), AtomicOperation(.expire(expiry))]

@@ -119,19 +119,9 @@ struct Evaluation {
         case .increment(let amount, let first):
             let sum = String(try NumberText.sum(of: old?.value?.bytes, amount))
             return (Self.decimal(sum, contentType: contentType), old?.expiry ?? first.time(from: wall), sum)
-        case .add(let amount):
-            let sum = try NumberText.sum(of: old?.value?.bytes, real: amount)
-            return (Self.decimal(sum, contentType: contentType), expiry, sum)
         case .append(let more):
             var bytes = old?.value?.bytes ?? ByteBuffer()
             bytes.writeImmutableBuffer(more)
-            return (.value(bytes, contentType: contentType), expiry, String(bytes.readableBytes))
-        case .overwrite(let part, let offset):
-            let end = Int(offset) + part.readableBytes
-            guard end <= limits.valueBytes else { throw .tooLarge(limit: limits.valueBytes) }
-            var bytes = old?.value?.bytes ?? ByteBuffer()
-            bytes.writeRepeatingByte(0, count: max(end - bytes.readableBytes, 0))
-            bytes.setBuffer(part, at: bytes.readerIndex + Int(offset))
             return (.value(bytes, contentType: contentType), expiry, String(bytes.readableBytes))
         }
     }
@@ -178,7 +168,7 @@ extension AtomicOperation {
         if case .equals = condition { return true }
         return switch change {
         case .none, .delete, .set, .expire, .program: returned == .oldValue
-        case .increment, .add, .append, .overwrite: true
+        case .increment, .append: true
         }
     }
 }

@@ -40,13 +40,8 @@ package final class AtomicOperation: Equatable, Sendable {
         case expire(Expiry)
         /// The sum with a decimal integer of 64 bits, or with 0 if there is no value. The result is the sum.
         case increment(Int64, ifNew: Expiry = .never)
-        /// The sum with a number that may have a fraction and an exponent, both as text. The result is the sum.
-        case add(ByteBuffer)
         /// The value with these bytes at its end. The result is the new length.
         case append(ByteBuffer)
-        /// The value with these bytes from an offset on, and zeros before them if it is shorter. The result is the
-        /// new length.
-        case overwrite(ByteBuffer, at: UInt32)
         /// What the proposer's ``ProgramInterpreter`` makes of the value. The result is the program's output, which
         /// the response has even if nothing is written: it is `found` then.
         case program(ByteBuffer)

@@ -55,7 +55,7 @@ struct Update {
         case .expire(let expiry):
             guard let latest, expiry != .never || latest.expiry != 0 else { break }
             write = expiry != .never && expiry.time(from: now) <= now ? (.tombstone, .never) : (latest.content, expiry)
-        case .none, .increment, .add, .append, .overwrite, .program:
+        case .none, .increment, .append, .program:
             preconditionFailure("\(operation.change) has a fallback, but no plain write")
         }
         return (write, reply(isWritten: write != nil, with: latest?.value))

@@ -9,8 +9,7 @@ import StateMachines
 //     condition    1 byte: 0 always, 1 absent, 2 present, 3 equals and the bytes, 4 unchanged and a context,
 //                  5 expires within, and both bounds in 8 bytes
 //     change       1 byte: 0 none, 1 set with expiry, media type and bytes, 2 delete, 3 expire with expiry,
-//                  4 increment with expiry and 8 bytes, 5 append with bytes, 6 add with bytes,
-//                  7 overwrite with the offset in 4 bytes, and bytes, 8 program with bytes
+//                  4 increment with expiry and 8 bytes, 5 append with bytes, 8 program with bytes
 //
 // An expiry is 1 byte: 0 never, 1 at, 2 after, 3 that of the old value. 1 and 2 have milliseconds in 8 bytes, not 0.
 
@@ -26,7 +25,7 @@ extension AtomicOperation {
         case .none, .delete, .expire, .increment: break
         case .set(let bytes, let type, _):
             count += ByteBuffer.prefixedByteLimit(bytes.readableBytes) + ByteBuffer.prefixedByteLimit(type.utf8.count)
-        case .append(let bytes), .add(let bytes), .overwrite(let bytes, _), .program(let bytes):
+        case .append(let bytes), .program(let bytes):
             count += ByteBuffer.prefixedByteLimit(bytes.readableBytes)
         }
         return count
@@ -68,13 +67,6 @@ extension AtomicOperation {
             writer.writeInteger(amount)
         case .append(let bytes):
             writer.writeByte(5)
-            writer.writePrefixed(bytes)
-        case .add(let bytes):
-            writer.writeByte(6)
-            writer.writePrefixed(bytes)
-        case .overwrite(let bytes, let offset):
-            writer.writeByte(7)
-            writer.writeInteger(offset)
             writer.writePrefixed(bytes)
         case .program(let bytes):
             writer.writeByte(8)
@@ -145,10 +137,6 @@ extension FieldReader {
             guard let expiry = try decodeExpiry() else { throw .invalid("expiry") }
             return .increment(try decodeInteger("increment"), ifNew: expiry)
         case 5: return .append(try decodePrefixed(limit: .max, "value"))
-        case 6: return .add(try decodePrefixed(limit: .max, "increment"))
-        case 7:
-            let offset = try decodeInteger(as: UInt32.self, "offset")
-            return .overwrite(try decodePrefixed(limit: .max, "value"), at: offset)
         case 8: return .program(try decodePrefixed(limit: .max, "program"))
         default: throw .invalid("change")
         }

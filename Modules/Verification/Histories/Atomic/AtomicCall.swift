@@ -122,8 +122,6 @@ extension AtomicCall: CustomStringConvertible {
             case .expire(let expiry): "lets it expire \(expiry)"
             case .increment(let amount, _): "adds \(amount)"
             case .append(let bytes): "appends \(Self.text(bytes))"
-            case .add(let amount): "adds \(Self.text(amount))"
-            case .overwrite(let bytes, let offset): "writes \(Self.text(bytes)) at \(offset)"
             case .program(let bytes): "runs \(Self.text(bytes))"
             }
         return switch operation.condition {

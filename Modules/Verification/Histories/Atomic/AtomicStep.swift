@@ -140,7 +140,7 @@ struct AtomicStep {
             var bytes = old?.bytes ?? ByteBuffer()
             bytes.writeImmutableBuffer(suffix)
             return (Value(bytes: bytes, expiry: old?.expiry), ByteBuffer(string: String(bytes.readableBytes)))
-        case .add, .overwrite, .program:
+        case .program:
             preconditionFailure("no workload sends \(operation.change)")
         }
     }
