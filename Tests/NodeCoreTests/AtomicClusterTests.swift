@@ -201,6 +201,40 @@ import WireFormat
         #expect(try stored(at: 0) == ["b"])
     }
 
+    @Test(arguments: Loss.allCases, [false, true])
+    func `a strict read counts a node that waits for a holder only if disks are trusted`(loss: Loss, trusts: Bool)
+        throws
+    {
+        let cluster = try VirtualCluster.resting(3, seed: 1) { $0.trustsDisks = trusts }
+        _ = try cluster.put("k", "plain", of: 0, RequestOptions(write: .all))
+        let strict = RequestOptions(sloppy: false)
+        cluster.partition([2], from: [0, 1])
+        if loss == .known { cluster.run(.seconds(30)) }
+        #expect(try cluster.get("k", of: 0, strict).values == ["plain"])
+        try cluster.stop(1)
+        try cluster.start(1)
+        cluster.run(.seconds(3))
+        #expect(try (cluster.get("k", of: 0, strict).failure == nil) == trusts)
+        #expect(try cluster.get("k", of: 0).values == ["plain"])
+    }
+
+    @Test func `a read that goes on as an atomic operation repairs the copies that it has seen`() throws {
+        #expect(try set("a").dot != nil)
+        cluster.run(.seconds(2))
+        let (token, slow) = (cluster.ring.tokenSpace.token(of: key).value, cluster.hosts[owners[2]])
+        // Only the last owner has a sibling, and a promise that makes the read ask the proposer.
+        var copy = Object(promising: Ballot(generation: .first, round: 1000, bootID: 1, attempt: 1))
+        let value = Sibling.Content.value(ByteBuffer(string: "b"), contentType: "")
+        copy.write(value, timestamp: .zero, seeing: .everythingHere, as: ActorID(node: .zero, epoch: 1))
+        let store = try #require(slow.node).store
+        _ = store.prepare(.merge(token: token, key: key, object: copy), wall: 1)
+        try store.commit()
+        slow.commitFactor = 2000
+        let response = try cluster.get("k", of: owners[0], RequestOptions(read: .all, sloppy: false))
+        #expect(response.values?.sorted() == ["a", "b"])
+        #expect(try stored(at: 1).sorted() == ["a", "b"])
+    }
+
     @Test func `answers that a paused proposer reads after the deadline do not count`() throws {
         let operation = AtomicOperation(.increment(1))
         let client = cluster.submit(

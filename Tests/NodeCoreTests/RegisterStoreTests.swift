@@ -88,6 +88,19 @@ import VirtualDisk
         #expect(store.reader.forgettings == (hasVoted ? 1 : 0))
     }
 
+    @Test(arguments: [false, true])
+    func `a rollback either knows of the first vote, or makes it void`(isStepFirst: Bool) throws {
+        var isVoid = !isStepFirst && store.reader.voidsFirstVote()
+        let change = try store.changeRegister(
+            token: token, key: key, merging: Object(promising: ballot(1)), generation: .first, isOfClient: false,
+            wall: 1
+        ) { _, _ in }.get()
+        if isStepFirst { isVoid = store.reader.voidsFirstVote() }
+        var effects: [AtomicEffect] = []
+        let counts = Standing().vouches(for: change, in: PartitionID(index: 0), into: &effects)
+        #expect(isVoid == !isStepFirst && counts == isStepFirst)
+    }
+
     @Test func `a copy that a revalidation replaces is a forgetting, before the commit`() throws {
         try voteForDelete(in: 1)
         let entry = try #require(store.reader.entries(of: token).first)

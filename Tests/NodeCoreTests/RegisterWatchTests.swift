@@ -12,7 +12,7 @@ import Testing
         func makeWatch(isSloppy: Bool) -> RegisterWatch? {
             RegisterWatch(
                 of: GetRequest(key: ByteBuffer(string: "k"), options: RequestOptions(sloppy: isSloppy)),
-                needing: .read(.quorum, primaries: nil, map: map), in: map)
+                needing: .read(.quorum, primaries: nil, map: map), in: map, Standing())
         }
         #expect(makeWatch(isSloppy: true) == nil)
         var watch = try #require(makeWatch(isSloppy: false))
@@ -23,7 +23,8 @@ import Testing
         vote.position = Vote.Position(ballot)
         copy.cast(vote)
         let areDeferred = [watch.note(unvouched: nil, from: 1), watch.note(unvouched: copy, from: 2)]
-        let positions = watch.release().map(\.position)
+        let read = GetCoordination(map: map, requirement: .read(.quorum, primaries: nil, map: map), isSloppy: false)
+        let positions = watch.release(to: read, in: map).map(\.position)
         #expect(areDeferred == [true, true] && positions == [2, 1])
     }
 }

@@ -44,9 +44,10 @@ package struct CatchUp: Sendable {
     /// The partitions for which this node's votes do not count yet.
     package private(set) var doubted: PartitionSet
     package private(set) var nextDeadline: Instant?
+    /// How long a holder may fail before it is left out; `nil` for no limit.
+    package let patience: Duration?
 
     private let configuration: RepairConfiguration
-    private let patience: Duration?
     private var generator: SeededGenerator
     /// It shares the way of its results with ``ReplicaRepair``.
     private var tickets = TicketSource(after: 1 << 62)

@@ -83,7 +83,7 @@ extension GetCoordination {
     }
 
     /// Returns the owners and holders that answered with less than the merged object.
-    private func staleReplicas() -> PositionSet {
+    package func staleReplicas() -> PositionSet {
         guard let merged else { return [] }
         var stale = PositionSet()
         for (position, object) in copies where map.replicas.contains(position) {

@@ -8,6 +8,8 @@ struct Standing: Equatable, Sendable {
     var doubted: PartitionSet?
     /// How often the store had forgotten a copy when the node began to catch up.
     var forgettings: UInt64 = 0
+    /// Whether the node never trusts a disk in place of a holder that is down (`--trust-disk-after never`).
+    var waitsForEveryHolder = false
 
     func doubts(_ partition: PartitionID) -> Bool {
         doubted?.contains(partition) ?? false

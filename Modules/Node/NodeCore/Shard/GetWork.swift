@@ -78,6 +78,15 @@ struct GetWork {
             copy, from: position, isVouched: origin.isVouched(under: plan), for: &coordination, in: plan.map)
         return watched ?? CopyStep(step: coordination.receive(copy, from: position))
     }
+
+    /// Returns the copies that the ``registers`` have deferred. Each is then to be passed to ``receive(deferred:)``.
+    mutating func releaseDeferredCopies() -> [(position: Int, copy: Object?)] {
+        registers?.release(to: coordination, in: plan.map) ?? []
+    }
+
+    mutating func receive(deferred: (position: Int, copy: Object?)) -> GetStep {
+        registers?.pass(deferred.copy, from: deferred.position, to: &coordination) ?? GetStep()
+    }
 }
 
 extension WorkTable<GetWork> {

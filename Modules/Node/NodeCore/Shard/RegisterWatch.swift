@@ -13,13 +13,21 @@ struct RegisterWatch {
     /// make a quorum with one that has missed it.
     private var deferred: [(position: Int, copy: Object?)] = []
     private var mayDefer: Bool
+    /// Whether those copies count only together with the copies of all other holders.
+    private let needsEveryHolder: Bool
+    /// Whether they count as failures, because the read needs every holder for them and one is missing.
+    private var isDiscarding: Bool
 
     /// Returns `nil` unless the read has to be in that order: it is strict and of a majority, or strict for registers.
-    init?(of request: GetRequest, needing requirement: QuorumRequirement, in map: ReplicaMap) {
+    init?(of request: GetRequest, needing requirement: QuorumRequirement, in map: ReplicaMap, _ standing: Standing) {
         guard request.followsRegisters, !PlantedBug.unsettledReadIsAnswered.isPlanted else { return nil }
         let isOfMajority = requirement.holders >= QuorumRequirement.read(.quorum, primaries: nil, map: map).holders
         guard isOfMajority || request.isStrictForRegisters else { return nil }
         mayDefer = isOfMajority && (map.holders - map.reachable).isEmpty
+        needsEveryHolder =
+            standing.waitsForEveryHolder && isOfMajority && !request.options.sloppy
+            && requirement.holders < map.holders.count
+        isDiscarding = needsEveryHolder && !mayDefer
     }
 
     /// Passes a copy to the read, unless it is unvouched and other holders can be asked in its place.
@@ -28,13 +36,19 @@ struct RegisterWatch {
         in map: ReplicaMap
     ) -> CopyStep {
         guard !isVouched, note(unvouched: copy, from: position) else {
-            let step = coordination.receive(copy, from: position)
+            let step =
+                isVouched ? coordination.receive(copy, from: position) : pass(copy, from: position, to: &coordination)
             return CopyStep(step: step, releasesDeferred: isWaitingInVain(for: coordination, in: map))
         }
         if coordination.hasReplied || coordination.isWritingBack || isWaitingInVain(for: coordination, in: map) {
             return CopyStep(step: nil, releasesDeferred: true)
         }
         return CopyStep(step: coordination.hedge())
+    }
+
+    /// Passes an unvouched copy to the read, which is not deferred or no longer.
+    func pass(_ copy: Object?, from position: Int, to coordination: inout GetCoordination) -> GetStep {
+        isDiscarding ? coordination.fail(position) : coordination.receive(copy, from: position)
     }
 
     /// Notes a copy that is not evidence. Returns whether it is deferred.
@@ -51,7 +65,9 @@ struct RegisterWatch {
 
     /// Returns the deferred copies, and defers no further ones. Those with an atomic write come first, or the others
     /// could complete a quorum without it.
-    mutating func release() -> [(position: Int, copy: Object?)] {
+    mutating func release(to coordination: GetCoordination, in map: ReplicaMap) -> [(position: Int, copy: Object?)] {
+        let hasResult = coordination.hasReplied || coordination.isWritingBack
+        if needsEveryHolder, !hasResult, !isWaitingInVain(for: coordination, in: map) { isDiscarding = true }
         defer { (deferred, mayDefer) = ([], false) }
         return deferred.filter { $0.copy?.hasAtomicWrite == true } + deferred.filter { $0.copy?.hasAtomicWrite != true }
     }

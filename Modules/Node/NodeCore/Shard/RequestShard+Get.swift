@@ -30,7 +30,8 @@ extension RequestShard {
         let work = GetWork(
             request: request, recipient: recipient, token: token, began: began, deadline: deadline,
             generation: view.generation, plan: plan,
-            coordination: coordination, registers: RegisterWatch(of: request, needing: requirement, in: plan.map),
+            coordination: coordination,
+            registers: RegisterWatch(of: request, needing: requirement, in: plan.map, view.standing),
             fallbackTime: fallbackTime, alarm: canHedge ? .hedge : .fallback)
         guard let slot = gets.insert(work, alarm: alarmTime) else {
             fail(

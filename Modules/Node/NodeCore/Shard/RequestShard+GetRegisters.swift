@@ -7,12 +7,12 @@ import StateMachines
 /// What a read does for the sake of atomic operations, as its ``RegisterWatch`` decides: it releases deferred copies,
 /// and it may become such an operation itself. A sloppy read of an application does neither.
 extension RequestShard {
-    /// Lets the deferred copies of a read count, because another holder fails or is slow, or all have answered.
+    /// Ends the deferral of the copies of a read, because another holder fails or is slow, or all have answered.
     mutating func releaseDeferredCopies(
         of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        for deferred in gets.change(slot, { $0.registers?.release() ?? [] }) ?? [] {
-            let step = gets.change(slot) { $0.coordination.receive(deferred.copy, from: deferred.position) }
+        for deferred in gets.change(slot, { $0.releaseDeferredCopies() }) ?? [] {
+            let step = gets.change(slot) { $0.receive(deferred: deferred) }
             apply(step, of: slot, at: now, into: &effects)
         }
     }
@@ -23,6 +23,8 @@ extension RequestShard {
     ) -> Bool {
         guard let put = atomicOperation(inPlaceOf: work, before: step, at: now) else { return false }
         gets.remove(slot)
+        // The proposer needs only a quorum, and so may miss a plain write that the read has seen.
+        repair(work.coordination.staleReplicas(), after: work, into: &effects)
         beginPut(put.request, from: put.caller, began: work.began, deadline: put.deadline, at: now, into: &effects)
         return true
     }

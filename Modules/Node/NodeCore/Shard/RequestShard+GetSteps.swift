@@ -35,13 +35,7 @@ extension RequestShard {
             measure(work, late: 0)
             reply(response(for: outcome, of: work), to: work, at: now, into: &effects)
         }
-        if let merged = work.coordination.merged, !step.repair.isEmpty {
-            effects.emit(.observe(.repaired(replicas: step.repair.count)))
-            if configuration.isTraced { effects.emit(.followUp(for: caller(of: work.recipient))) }
-            for position in step.repair {
-                repair(work, with: merged, at: work.plan.node(at: position), into: &effects)
-            }
-        }
+        if !step.repair.isEmpty { repair(step.repair, after: work, into: &effects) }
         if step.isFinished {
             gets.remove(slot)
         } else if step.reply != nil {
@@ -124,8 +118,15 @@ extension RequestShard {
         }
     }
 
-    /// Sends the merged object to a replica that was stale. Nobody waits for the outcome: if this fails, the next read
-    /// that asks the replica repairs it.
+    /// Sends the merged object to the replicas that were stale. Nobody waits for the outcome: if this fails, the next
+    /// read that asks the replica repairs it.
+    func repair(_ stale: PositionSet, after work: GetWork, into effects: inout Effects<ShardEffect>) {
+        guard let merged = work.coordination.merged, !stale.isEmpty else { return }
+        effects.emit(.observe(.repaired(replicas: stale.count)))
+        if configuration.isTraced { effects.emit(.followUp(for: caller(of: work.recipient))) }
+        for position in stale { repair(work, with: merged, at: work.plan.node(at: position), into: &effects) }
+    }
+
     private func repair(
         _ work: GetWork, with object: Object, at node: NodeID, into effects: inout Effects<ShardEffect>
     ) {

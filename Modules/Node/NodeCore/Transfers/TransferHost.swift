@@ -75,7 +75,9 @@ final class TransferHost {
 
     /// How far this node's copies count as votes.
     var standing: Standing {
-        Standing(doubted: catchUp.doubted.isEmpty ? nil : catchUp.doubted, forgettings: forgettings)
+        Standing(
+            doubted: catchUp.doubted.isEmpty ? nil : catchUp.doubted, forgettings: forgettings,
+            waitsForEveryHolder: catchUp.patience == nil)
     }
 
     /// Begins to catch up again, unless that has begun since the store's count was reached. Returns the effects.
@@ -91,7 +93,10 @@ final class TransferHost {
     /// It keeps those with which it has caught up. It may have voted for them since, and to give them up without a
     /// handover would take these votes out of the quorums.
     func forsake(afterRollback partitions: PartitionSet, at now: Instant) -> PartitionSet {
-        let forsaken = store?.hasRegisters == true ? partitions.subtracting(catchUp.complete) : partitions
+        let mayHaveVoted = store?.voidsFirstVote() == false
+        let forsaken = mayHaveVoted ? partitions.subtracting(catchUp.complete) : partitions
+        // Requests that begin from now on see the doubts, so a later first vote need not be void.
+        if !mayHaveVoted { forgettings = max(forgettings, store?.forgettings ?? 0) }
         catchUp.restart(forsaking: forsaken, at: now)
         return forsaken
     }

@@ -8,8 +8,16 @@ extension ObjectReader {
     /// in a revalidation, or given up lost records. The count grows before such a copy can be read. It is `nil` while
     /// any vote may be missing.
     package var forgettings: UInt64? {
-        guard hasRegisters else { return 0 }
-        return isComplete ? shared.forgettings.load(ordering: .acquiring) : nil
+        isComplete || !hasRegisters ? shared.forgettings.load(ordering: .sequentiallyConsistent) : nil
+    }
+
+    /// Returns whether the store has never voted, and if so, counts one of the ``forgettings``. Then the steps that
+    /// are on their way to the store do not count as votes either.
+    package func voidsFirstVote() -> Bool {
+        guard !hasRegisters else { return false }
+        // A step sets the flag and then reads the count, so one of the two threads sees what the other has done.
+        shared.forgettings.add(1, ordering: .sequentiallyConsistent)
+        return !shared.hasBegunVote.load(ordering: .sequentiallyConsistent)
     }
 
     /// Counts one of the ``forgettings``. A store without registers has no vote to forget.

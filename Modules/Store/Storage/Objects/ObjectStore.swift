@@ -185,6 +185,7 @@ public final class ObjectStore {
             do throws(StorageFailure) { try gate.admit() } catch { return .failure(.storage(error)) }
             guard gate.mayIssueDots else { return .failure(.busy) }
         }
+        reader.shared.hasBegunVote.store(true, ordering: .sequentiallyConsistent)
         do throws(StoreRefusal) {
             let (outcome, copy, hash) = try writer.changeRegister(
                 token: token, key: key, merging: incoming, isOfClient: isOfClient, wall: wall, into: &batch, change)

@@ -1,6 +1,7 @@
 import Synchronization
 
-/// What an ``ObjectStore`` tells its readers, apart from its records. Only the thread that writes changes it.
+/// What an ``ObjectStore`` tells its readers, apart from its records. Only the thread that writes changes it,
+/// except in ``ObjectReader/voidsFirstVote()``.
 final class SharedStoreState: Sendable {
     /// The number of the generation on disk. It changes after the batch with it has become visible.
     let generation = Atomic<UInt64>(0)
@@ -14,6 +15,8 @@ final class SharedStoreState: Sendable {
     let incidents = Atomic<UInt64>(0)
     /// See ``ObjectReader/hasRegisters``.
     let hasRegisters = Atomic(false)
+    /// Whether a step of an atomic operation has begun since the store was opened. It may not be committed yet.
+    let hasBegunVote = Atomic(false)
     /// See ``ObjectReader/forgettings``.
     let forgettings = Atomic<UInt64>(0)
     /// See ``ObjectReader/unprovenReaps``.
