@@ -7,7 +7,7 @@ import StateMachines
 /// known. So a bulk copy may leave out entries, and is given up whenever it does not go well.
 ///
 /// ```
-///   counting ──► beginning ── ranges ──► reading, a lane for each range ── all have ended ──► draining
+///   counting ──► beginning ── ranges ──► reading, each range on its own ── all have ended ──► draining
 ///      │             └─────── no ranges: the holder declines ────────────────────────────────────▲
 ///      └───────────────────── this node has more than a page already ────────────────────────────┘
 /// ```
@@ -16,8 +16,8 @@ struct BulkCopy: Sendable {
     typealias Request = (ticket: TransferTicket, deadline: Instant)
 
     /// The rest of a range of the holder's log. One request for it is under way at a time.
-    struct Lane: Sendable {
-        let range: Range<UInt64>
+    struct LogRange: Sendable {
+        let positions: Range<UInt64>
         var request: Request?
     }
 
@@ -26,8 +26,8 @@ struct BulkCopy: Sendable {
         case counting(TransferTicket)
         /// The holder is asked for the ranges of its log.
         case beginning(storedCount: Int, Request?)
-        /// The ranges are read, and each batch is merged. There is at least one lane.
-        case reading([Lane])
+        /// The ranges are read, and each batch is merged. There is at least one range.
+        case reading([LogRange])
         /// Nothing more is requested: all is read, or the copy was given up. It is over once its ``merges`` are.
         case draining
     }
@@ -72,7 +72,7 @@ struct BulkCopy: Sendable {
         switch phase {
         case .counting, .draining: []
         case .beginning(_, let request): request.map { [$0] } ?? []
-        case .reading(let lanes): lanes.compactMap(\.request)
+        case .reading(let ranges): ranges.compactMap(\.request)
         }
     }
 
@@ -81,7 +81,7 @@ struct BulkCopy: Sendable {
         switch phase {
         case .counting, .draining: false
         case .beginning(_, let request): request == nil
-        case .reading(let lanes): lanes.contains { $0.request == nil }
+        case .reading(let ranges): ranges.contains { $0.request == nil }
         }
     }
 
@@ -107,11 +107,11 @@ struct BulkCopy: Sendable {
         case .beginning(let storedCount, nil):
             phase = .beginning(storedCount: storedCount, request)
             return .begin(storedCount: storedCount)
-        case .reading(var lanes):
-            guard let index = lanes.firstIndex(where: { $0.request == nil }) else { return nil }
-            lanes[index].request = request
-            phase = .reading(lanes)
-            return .read(lanes[index].range, byteLimit: byteLimit)
+        case .reading(var ranges):
+            guard let index = ranges.firstIndex(where: { $0.request == nil }) else { return nil }
+            ranges[index].request = request
+            phase = .reading(ranges)
+            return .read(ranges[index].positions, byteLimit: byteLimit)
         case .counting, .beginning, .draining:
             return nil
         }
@@ -128,10 +128,10 @@ struct BulkCopy: Sendable {
         case (.tooMany, _):
             phase = .draining
         case (.ranges(let ranges, let byteCount), .beginning):
-            read(ranges.prefix(BulkRequest.rangeLimit).map { Lane(range: $0) })
+            read(ranges.prefix(BulkRequest.rangeLimit).map { LogRange(positions: $0) })
             self.byteCount = byteCount
-        case (.batch(let entries, let next, let byteCount), .reading(let lanes)):
-            guard advance(lanes, of: ticket, to: next), entries.count > 0 else { break }
+        case (.batch(let entries, let next, let byteCount), .reading(let ranges)):
+            guard advance(ranges, of: ticket, to: next), entries.count > 0 else { break }
             let mergeTicket = tickets.next()
             merges.append((mergeTicket, byteCount))
             return .merge(entries, byteCount: byteCount, mergeTicket)
@@ -159,21 +159,21 @@ struct BulkCopy: Sendable {
         return nil
     }
 
-    private mutating func read(_ lanes: [Lane]) {
-        phase = lanes.isEmpty ? .draining : .reading(lanes)
+    private mutating func read(_ ranges: [LogRange]) {
+        phase = ranges.isEmpty ? .draining : .reading(ranges)
     }
 
-    /// Moves the lane of a request on. If that makes no progress, gives up and returns `false`.
-    private mutating func advance(_ lanes: [Lane], of ticket: TransferTicket, to next: UInt64) -> Bool {
-        guard let range = lanes.first(where: { $0.request?.ticket == ticket })?.range,
+    /// Moves the range of a request on. If that makes no progress, gives up and returns `false`.
+    private mutating func advance(_ ranges: [LogRange], of ticket: TransferTicket, to next: UInt64) -> Bool {
+        guard let range = ranges.first(where: { $0.request?.ticket == ticket })?.positions,
             next >= range.upperBound || next > range.lowerBound
         else {
             phase = .draining
             return false
         }
-        // The rest goes to the end, so that the lanes take turns while few requests are allowed.
-        let rest = next < range.upperBound ? [Lane(range: next..<range.upperBound)] : []
-        read(lanes.filter { $0.request?.ticket != ticket } + rest)
+        // The rest goes to the end, so that the ranges take turns while few requests are allowed.
+        let rest = next < range.upperBound ? [LogRange(positions: next..<range.upperBound)] : []
+        read(ranges.filter { $0.request?.ticket != ticket } + rest)
         return true
     }
 
@@ -182,8 +182,8 @@ struct BulkCopy: Sendable {
         switch phase {
         case .counting, .draining: break
         case .beginning(let storedCount, _): phase = .beginning(storedCount: storedCount, nil)
-        case .reading(let lanes):
-            phase = .reading(lanes.map { $0.request?.ticket == ticket ? Lane(range: $0.range) : $0 })
+        case .reading(let ranges):
+            phase = .reading(ranges.map { $0.request?.ticket == ticket ? LogRange(positions: $0.positions) : $0 })
         }
     }
 
@@ -191,7 +191,7 @@ struct BulkCopy: Sendable {
     private mutating func fail(
         at now: Instant, _ configuration: BackoffConfiguration, using generator: inout SeededGenerator
     ) {
-        // One lost connection fails all lanes, and counts once.
+        // One lost connection fails all ranges, and counts once.
         guard readyAt <= now else { return }
         readyAt = backoff.fail(at: now, configuration, using: &generator)
         if backoff.failures >= Self.failureLimit { phase = .draining }

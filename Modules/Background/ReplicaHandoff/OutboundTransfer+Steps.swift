@@ -26,29 +26,30 @@ extension OutboundTransfer {
         }
         // A partition stays handed over only if it has the same owners. It is then relinquished again, in the
         // new membership.
-        handedOver = handedOver.intersection(releasable).filtered { partition in
+        let sameOwners = handedOver.partitions.filtered { partition in
             before.map { Set(otherOwners(of: partition, $0)) == Set(otherOwners(of: partition, view)) } ?? false
         }
+        handedOver.keepOnly(sameOwners.intersection(releasable))
         for index in 0..<UInt32(pending.capacity) {
             let partition = PartitionID(index: index)
-            switch role(for: partition, in: view, before: before) {
+            switch role(for: partition, in: view) {
             case .releasing where !pending.contains(partition):
-                schedule(partition, at: now)
+                queue.schedule(partition, at: now)
             case .sharingFormerStrays, .releasing:
                 reconsider(partition, view, before: before, at: now)
             case .awaitingRelinquishment, .keeping:
                 forget(partition)
-            case .newlyStray:
+            case .stray where before.map({ !mayDrop(partition, $0) }) ?? false:
                 // A push that began while this node owned or held the partition does not drop entries. There must be
                 // only one push for each partition, since only one is informed of new entries.
                 pushes.removeAll { $0.push.partition == partition }
-                schedule(partition, at: now)
+                queue.schedule(partition, at: now)
             case .stray:
                 if pending.contains(partition) { reconsider(partition, view, before: before, at: now) }
             }
         }
-        if !handedOver.isEmpty { scheduleRelinquish(view, at: now) }
-        emitRelinquish(at: now, into: &effects)
+        handedOver.schedule(expectingMore: isReleasing(in: view), at: now)
+        handedOver.emitIfDue(timeout: configuration.requestTimeout, at: now, into: &effects)
     }
 
     /// What this node has to do with its entries of a partition.
@@ -61,19 +62,16 @@ extension OutboundTransfer {
         case awaitingRelinquishment
         /// It owns the partition, or holds it for owners that do not yet.
         case keeping
-        /// It has just stopped owning or holding the partition.
-        case newlyStray
+        /// It neither owns nor holds the partition, and drops what the owners have confirmed.
         case stray
     }
 
-    private func role(for partition: PartitionID, in view: TransferView, before: TransferView?) -> Role {
+    private func role(for partition: PartitionID, in view: TransferView) -> Role {
         if formerStrays.contains(partition) { return .sharingFormerStrays }
         if view.releasable.contains(partition) {
-            return handedOver.contains(partition) ? .awaitingRelinquishment : .releasing
+            return handedOver.partitions.contains(partition) ? .awaitingRelinquishment : .releasing
         }
-        if view.owned.contains(partition) || view.held.contains(partition) { return .keeping }
-        guard let before else { return .stray }
-        return before.owned.contains(partition) || before.held.contains(partition) ? .newlyStray : .stray
+        return mayDrop(partition, view) ? .stray : .keeping
     }
 
     /// Handles a change of the owners of a pending partition, or of their reachability.
@@ -86,68 +84,43 @@ extension OutboundTransfer {
             // does not drop entries.
             if Set(pushes[index].owners) != Set(owners) || pushes[index].drops != mayDrop(partition, view) {
                 pushes.remove(at: index)
-                schedule(partition, at: now)
+                queue.schedule(partition, at: now)
             }
-        } else if parked.contains(partition),
+        } else if queue.parked.contains(partition),
             owners.contains(where: { owner in
                 view.isReachable(owner) && !(before.map { $0.isReachableOwner(owner, of: partition) } ?? false)
             }) || before.map({ Set(otherOwners(of: partition, $0)) != Set(owners) }) ?? false
         {
             // There is an owner that has not been asked, or a former owner need not be waited for.
-            backoffs[partition] = nil
-            schedule(partition, at: now)
+            queue.resetBackoff(of: partition)
+            queue.schedule(partition, at: now)
         }
     }
 
-    /// The time to wait for further partitions before they are relinquished together, since each change of a member's
-    /// record creates a new membership, which every member writes to its disk. The longer time applies while further
-    /// partitions are still being compared with their owners.
-    private static let relinquishDelay = (short: Duration.milliseconds(500), long: Duration.seconds(4))
-
-    /// Queues a partition of which every owner has this node's entries. `expire` relinquishes it after the delay.
+    /// Queues a partition of which every owner has this node's entries. `expire` relinquishes it after a delay.
     private mutating func queueForRelinquishing(_ partition: PartitionID, _ view: TransferView, at now: Instant) {
-        handedOver.insert(partition)
-        scheduleRelinquish(view, at: now)
+        forget(partition)
+        handedOver.add(partition)
+        handedOver.schedule(expectingMore: isReleasing(in: view), at: now)
     }
 
-    private mutating func scheduleRelinquish(_ view: TransferView, at now: Instant) {
-        let isLast = pending.intersection(view.releasable).subtracting(parked).isEmpty
-        let deadline = now.advanced(by: isLast ? Self.relinquishDelay.short : Self.relinquishDelay.long)
-        relinquishDeadline = min(relinquishDeadline ?? deadline, deadline)
-    }
-
-    /// Relinquishes partitions if it is time, and repeats this until the view shows it.
-    mutating func emitRelinquish(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        guard !handedOver.isEmpty else {
-            relinquishDeadline = nil
-            return
-        }
-        guard let deadline = relinquishDeadline, deadline <= now else { return }
-        effects.emit(.relinquish(handedOver))
-        relinquishDeadline = now.advanced(by: configuration.requestTimeout)
+    /// Returns whether a releasable partition is due or being pushed.
+    private func isReleasing(in view: TransferView) -> Bool {
+        !pending.intersection(view.releasable).subtracting(queue.parked).isEmpty
     }
 
     /// Schedules releasable partitions that were parked until all shards use the current view.
     mutating func resumeReleasable(at now: Instant) {
         guard let view, view.epoch == adopted else { return }
-        for partition in parked where view.releasable.contains(partition) {
-            schedule(partition, at: now)
+        for partition in queue.parked where view.releasable.contains(partition) {
+            queue.schedule(partition, at: now)
         }
     }
 
     private mutating func forget(_ partition: PartitionID) {
-        guard pending.remove(partition) else { return }
+        guard queue.remove(partition) else { return }
         failedReads.remove(partition)
         formerStrays.remove(partition)
-        parked.remove(partition)
-        due.remove(partition.index)
-        backoffs[partition] = nil
-    }
-
-    private mutating func schedule(_ partition: PartitionID, at instant: Instant) {
-        pending.insert(partition)
-        parked.remove(partition)
-        due.set(instant, for: partition.index)
     }
 
     /// Adds a partition of which entries were found in the store, unless this node holds it.
@@ -159,7 +132,7 @@ extension OutboundTransfer {
         if let view, view.owned.contains(partition) {
             formerStrays.insert(partition)
         }
-        schedule(partition, at: now)
+        queue.schedule(partition, at: now)
     }
 
     /// Handles a new entry in a partition that this node does not own. If the node still holds the partition, nothing
@@ -169,7 +142,7 @@ extension OutboundTransfer {
         if let view, view.held.contains(partition) { return }
         if let index = pushes.firstIndex(where: { $0.push.partition == partition }) {
             pushes[index].hasNewEntries = true
-        } else if parked.contains(partition) {
+        } else if queue.parked.contains(partition) {
             // Wait a moment, so that one push sends many new entries.
             delay(partition, at: now)
         } else {
@@ -178,20 +151,7 @@ extension OutboundTransfer {
     }
 
     private mutating func delay(_ partition: PartitionID, at now: Instant) {
-        var backoff = backoffs[partition] ?? Backoff()
-        schedule(partition, at: backoff.fail(at: now, configuration.backoff, using: &generator))
-        backoffs[partition] = backoff
-    }
-
-    /// Ends the backoff of all partitions that a node owns.
-    mutating func resetBackoffs(for node: NodeID, at now: Instant) {
-        guard let view, !backoffs.isEmpty else { return }
-        for partition in pending where backoffs[partition] != nil && view.isOwner(node, of: partition) {
-            backoffs[partition] = nil
-            if due.deadline(of: partition.index) != nil {
-                schedule(partition, at: now)
-            }
-        }
+        queue.delay(partition, at: now, configuration.backoff, using: &generator)
     }
 
     /// Handles the result of an effect, unless it is no longer expected.
@@ -212,7 +172,7 @@ extension OutboundTransfer {
 
     /// Continues pushes, and starts those that are due if there are free slots.
     mutating func proceed(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        guard !pushes.isEmpty || due.count > 0, let view else { return }
+        guard !pushes.isEmpty || queue.nextDeadline != nil, let view else { return }
         var index = 0
         while index < pushes.count {
             advance(index, view, at: now, into: &effects)
@@ -223,8 +183,8 @@ extension OutboundTransfer {
                 index += 1
             }
         }
-        while !isPaused, pushes.count < configuration.concurrency, let partitionIndex = due.popExpired(at: now) {
-            begin(PartitionID(index: partitionIndex), view, at: now, into: &effects)
+        while !isPaused, pushes.count < configuration.concurrency, let partition = queue.takeDue(at: now) {
+            begin(partition, view, at: now, into: &effects)
         }
     }
 
@@ -234,7 +194,6 @@ extension OutboundTransfer {
         if PlantedBug.holderLetsGoTooEarly.isPlanted || PlantedBug.ownersAreNotCounted.isPlanted,
             view.releasable.contains(partition)
         {
-            forget(partition)
             queueForRelinquishing(partition, view, at: now)
             return
         }
@@ -246,7 +205,7 @@ extension OutboundTransfer {
         let reachable = owners.filter { view.isReachable($0) }
         // A shard with an earlier view could still acknowledge writes as a holder, without the owners in this view.
         guard !reachable.isEmpty, !view.releasable.contains(partition) || adopted == view.epoch else {
-            parked.insert(partition)
+            queue.park(partition)
             return
         }
         let first = view.tokenSpace.tokens(of: partition).lowerBound
@@ -282,10 +241,9 @@ extension OutboundTransfer {
         if push.hasFailedRead { failedReads.insert(partition) }
         guard push.outcome != .failed else { return delay(partition, at: now) }
         guard active.targetsEveryOwner else { return awaitOtherOwners(after: active, view, at: now) }
-        switch (push.outcome, role(for: partition, in: view, before: nil)) {
+        switch (push.outcome, role(for: partition, in: view)) {
         case (.confirmed, .releasing):
             // Damaged entries do not prevent the handover, since a read would not find them here either.
-            forget(partition)
             queueForRelinquishing(partition, view, at: now)
         case (.confirmed, .sharingFormerStrays):
             forget(partition)
@@ -294,7 +252,7 @@ extension OutboundTransfer {
             forget(partition)
         default:
             // Entries are left. Damaged ones stay damaged for some time, so only then the delay increases.
-            if !push.hasDamagedEntries { backoffs[partition] = nil }
+            if !push.hasDamagedEntries { queue.resetBackoff(of: partition) }
             delay(partition, at: now)
         }
     }
@@ -308,9 +266,9 @@ extension OutboundTransfer {
         if active.hasNewEntries {
             delay(partition, at: now)
         } else if canReachAnotherOwner {
-            schedule(partition, at: now)
+            queue.schedule(partition, at: now)
         } else {
-            parked.insert(partition)
+            queue.park(partition)
         }
     }
 

@@ -67,22 +67,15 @@ public struct OutboundTransfer: TransferMachine, Sendable {
     var isPaused = false
     /// The partitions of which this node may have entries to hand off: those with strays, ``formerStrays``, and held
     /// ones that every owner holds.
-    public internal(set) var pending: PartitionSet
+    public var pending: PartitionSet { queue.pending }
     /// The pending partitions whose last push was incomplete because the disk failed to read.
     public internal(set) var failedReads: PartitionSet
     /// The pending partitions of which this node has become an owner, without holding them before. The other owners may
     /// lack its entries.
     var formerStrays: PartitionSet
-    /// The pending partitions that wait until an owner can be reached, or until all shards use the current view.
-    var parked: PartitionSet
-    /// The pending partitions that wait for a time or a free slot, by partition index.
-    var due = DeadlineQueue()
-    var backoffs: [PartitionID: Backoff] = [:]
+    var queue: PushQueue
     var pushes: [ActivePush] = []
-    /// The held partitions of which every owner has confirmed all entries. They are relinquished together at
-    /// ``relinquishDeadline``, and stay here until the view shows that.
-    var handedOver: PartitionSet
-    var relinquishDeadline: Instant?
+    var handedOver: Relinquishments
     var throttle: Throttle
 
     /// Creates a state machine for a ring of `partitionCount` partitions. It does nothing before the first view.
@@ -92,11 +85,10 @@ public struct OutboundTransfer: TransferMachine, Sendable {
         self.configuration = configuration
         generator = SeededGenerator(seed: seed)
         throttle = Throttle(bytesPerSecond: configuration.bytesPerSecond)
-        pending = .none(of: partitionCount)
+        queue = PushQueue(partitionCount: partitionCount)
         failedReads = .none(of: partitionCount)
         formerStrays = .none(of: partitionCount)
-        parked = .none(of: partitionCount)
-        handedOver = .none(of: partitionCount)
+        handedOver = Relinquishments(partitionCount: partitionCount)
     }
 
     /// Handles an event in O(pushes), or O(partitions × replicas) for a new view.
@@ -107,7 +99,7 @@ public struct OutboundTransfer: TransferMachine, Sendable {
         case .viewChanged(let view):
             change(to: view, at: now, into: &effects)
         case .returned(let node):
-            resetBackoffs(for: node, at: now)
+            if let view { queue.endBackoffs(at: now) { view.isOwner(node, of: $0) } }
         case .viewAdopted(let epoch):
             adopted = epoch
             resumeReleasable(at: now)
@@ -132,15 +124,15 @@ public struct OutboundTransfer: TransferMachine, Sendable {
         for index in pushes.indices {
             pushes[index].push.expire(at: now)
         }
-        if let deadline = relinquishDeadline, deadline <= now {
-            emitRelinquish(at: now, into: &effects)
+        if let deadline = handedOver.deadline, deadline <= now {
+            handedOver.emitIfDue(timeout: configuration.requestTimeout, at: now, into: &effects)
         }
         proceed(at: now, into: &effects)
     }
 
     /// The next timeout, or the time at which more work can start; O(pushes).
     public var nextDeadline: Instant? {
-        var earliest = relinquishDeadline
+        var earliest = handedOver.deadline
         func consider(_ instant: Instant?) {
             guard let instant else { return }
             earliest = earliest.map { min($0, instant) } ?? instant
@@ -153,7 +145,7 @@ public struct OutboundTransfer: TransferMachine, Sendable {
             }
         }
         if view != nil, !isPaused, pushes.count < configuration.concurrency {
-            consider(due.earliest)
+            consider(queue.nextDeadline)
         }
         return earliest
     }
