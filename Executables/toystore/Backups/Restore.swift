@@ -95,7 +95,7 @@ struct Restore: Verb {
             """)
     }
 
-    /// Makes the plan, and carries out its survey if it has one.
+    /// Makes the plan, and carries out its comparison if it has one.
     private func prepareRun(
         of backup: CheckedBackup, _ reader: BackupReader, through links: MemberLinks, on console: Console
     ) async throws -> RestoreRun {
@@ -104,10 +104,10 @@ struct Restore: Verb {
         let plan = try RestorePlan(
             for: backup.manifest, damaged: backup.damagedMembers, into: links.cluster, with: contents, revives: revive)
         var run = RestoreRun(plan, links: links)
-        if plan.needsSurvey {
+        if plan.needsComparison {
             var reader = reader
-            try await forEachBatch(of: &reader, "comparing", at: nil, on: console) { try await run.addToSurvey($0) }
-            try plan.check(run.session.survey)
+            try await forEachBatch(of: &reader, "comparing", at: nil, on: console) { try await run.compare($0) }
+            try plan.check(run.session.comparison)
         }
         return run
     }
@@ -154,7 +154,7 @@ extension CommandFailure {
         self.init(.usage, message)
     }
 
-    /// Creates the failure of a restore that its survey has stopped.
+    /// Creates the failure of a restore that its comparison has stopped.
     init(_ refusal: RestorePlan.MixedHistories) {
         let count = refusal.conflictCount
         let effect = count == 0 ? "" : " \(Quantity.keys(count)) of the backup would get siblings there, or come back."

@@ -43,7 +43,7 @@ struct RestoreReport: Encodable {
         let leftOut = run.tally.tooLarge.filter { !stored.contains($0) }
         if !leftOut.isEmpty { tooLarge = leftOut.map { Key(bytes: $0).quoted } }
         if !run.tally.belowQuorum.isEmpty { belowQuorum = run.tally.belowQuorum.map { Key(bytes: $0).quoted } }
-        conflicts = run.survey.conflictCount
+        conflicts = run.comparison.conflictCount
         guard run.tally.quarantined > 0 else { return }
         quarantinedAt = run.cluster.name(of: run.keeper)
         quarantineAddress = run.cluster.membership[run.keeper]?.endpoint.description

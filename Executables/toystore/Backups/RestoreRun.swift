@@ -13,9 +13,9 @@ struct RestoreRun {
         session = RestoreSession(plan, into: links.cluster, timeout: links.timeout)
     }
 
-    /// Adds keys to the session's survey. Writes nothing.
-    mutating func addToSurvey(_ entries: [TransferEntry]) async throws {
-        try await carryOut(session.addToSurvey(entries))
+    /// Adds keys to the session's comparison. Writes nothing.
+    mutating func compare(_ entries: [TransferEntry]) async throws {
+        try await carryOut(session.compare(entries))
     }
 
     mutating func restore(_ entries: [TransferEntry]) async throws {

@@ -3,11 +3,11 @@ import PlantedBugs
 import Ring
 package import StateMachines
 
-/// Decides what a restore does in a cluster: its course, whether a survey comes first, and when it refuses or stops.
+/// Decides what a restore does in a cluster: its course, whether a comparison comes first, and when it refuses or stops.
 ///
 /// ```
 ///   init ──┬───────────────────────────────────────────────► restore each batch, on its course
-///          └─ needsSurvey ──► survey each batch ───► check ──┘
+///          └─ needsComparison ──► compare each batch ───► check ──┘
 /// ```
 package struct RestorePlan: Sendable {
     /// What the cluster has before the restore.
@@ -30,7 +30,7 @@ package struct RestorePlan: Sendable {
 
     /// The refusal to merge a backup into a cluster that has a history of its own.
     package struct MixedHistories: Error, Equatable {
-        /// See ``RestoreSurvey/conflictCount``.
+        /// See ``RestoreComparison/conflictCount``.
         package let conflictCount: Int
     }
 
@@ -70,11 +70,11 @@ package struct RestorePlan: Sendable {
 
     /// Whether the whole backup is compared with the cluster before anything is written: it is to be merged into
     /// another cluster that is in use.
-    package var needsSurvey: Bool { !isSameCluster && contents != .nothing && course != .quarantine }
+    package var needsComparison: Bool { !isSameCluster && contents != .nothing && course != .quarantine }
 
-    /// Throws if the survey shows two unrelated histories, unless the operator has chosen to merge them.
-    package func check(_ survey: RestoreSurvey) throws(MixedHistories) {
-        guard revives == nil, survey.mixesHistories(hasKeys: contents == .keys) else { return }
-        throw MixedHistories(conflictCount: survey.conflictCount)
+    /// Throws if the comparison shows two unrelated histories, unless the operator has chosen to merge them.
+    package func check(_ comparison: RestoreComparison) throws(MixedHistories) {
+        guard revives == nil, comparison.mixesHistories(hasKeys: contents == .keys) else { return }
+        throw MixedHistories(conflictCount: comparison.conflictCount)
     }
 }

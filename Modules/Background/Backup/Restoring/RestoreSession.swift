@@ -2,7 +2,7 @@ import ReplicaHandoff
 import Ring
 import StateMachines
 
-/// Carries out a ``RestorePlan``: it leads each batch of the backup through a ``RestoreSurvey`` or a
+/// Carries out a ``RestorePlan``: it leads each batch of the backup through a ``RestoreComparison`` or a
 /// ``RestoreBatch``, and repeats a step while too few members answer.
 ///
 /// ```
@@ -28,7 +28,7 @@ package struct RestoreSession: Sendable {
 
     private enum Work {
         case idle
-        case surveying([TransferEntry])
+        case comparing([TransferEntry])
         case restoring(RestoreBatch)
     }
 
@@ -57,8 +57,8 @@ package struct RestoreSession: Sendable {
     package private(set) var cluster: ClusterDescription
     /// What has happened to the keys so far.
     package private(set) var tally = RestoreBatch.Tally()
-    /// What the survey has found so far.
-    package private(set) var survey = RestoreSurvey()
+    /// What the comparison has found so far.
+    package private(set) var comparison = RestoreComparison()
 
     /// Creates a restore that repeats the steps of a batch for at most `timeout`.
     package init(_ plan: RestorePlan, into cluster: ClusterDescription, timeout: Duration) {
@@ -69,9 +69,9 @@ package struct RestoreSession: Sendable {
         ring = cluster.makeRing()
     }
 
-    /// Begins to add keys to the ``survey``, which writes nothing.
-    package mutating func addToSurvey(_ entries: [TransferEntry]) -> Step {
-        (work, attempt) = (.surveying(entries), .first)
+    /// Begins to add keys to the ``comparison``, which writes nothing.
+    package mutating func compare(_ entries: [TransferEntry]) -> Step {
+        (work, attempt) = (.comparing(entries), .first)
         return nextStep()
     }
 
@@ -95,8 +95,8 @@ package struct RestoreSession: Sendable {
         switch work {
         case .idle:
             return .done
-        case .surveying(let entries):
-            return survey.handle(replies, for: entries, in: ring) ? .done : retry(at: now)
+        case .comparing(let entries):
+            return comparison.handle(replies, for: entries, in: ring) ? .done : retry(at: now)
         case .restoring(var batch):
             // If the ring has changed, a quorum of the former one would leave out the new owners.
             if attempt == .first, replies.values.contains(.notOwner) { return retry(at: now) }
@@ -119,8 +119,8 @@ package struct RestoreSession: Sendable {
         switch work {
         case .idle:
             return .done
-        case .surveying(let entries):
-            requests = survey.requests(for: entries, in: ring)
+        case .comparing(let entries):
+            requests = comparison.requests(for: entries, in: ring)
         case .restoring(let batch) where batch.isDone:
             tally.add(batch.tally)
             return .done

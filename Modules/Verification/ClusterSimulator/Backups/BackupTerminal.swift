@@ -57,9 +57,9 @@ final class BackupTerminal {
         let plan = try RestorePlan(for: manifest, into: description, with: contents, revives: revives)
         var session = RestoreSession(plan, into: description, timeout: .seconds(5))
         let batches = stride(from: 0, to: entries.count, by: 8).map { Array(entries[$0...].prefix(8)) }
-        if plan.needsSurvey {
-            guard try batches.allSatisfy({ try carryOut(session.addToSurvey($0), of: &session) }) else { return false }
-            try plan.check(session.survey)
+        if plan.needsComparison {
+            guard try batches.allSatisfy({ try carryOut(session.compare($0), of: &session) }) else { return false }
+            try plan.check(session.comparison)
         }
         return try batches.allSatisfy { try carryOut(session.restore($0), of: &session) }
     }

@@ -8,13 +8,13 @@ import StateMachines
 /// The dots tell whether that cluster got its keys from an earlier restore, which may have been interrupted, or has a
 /// history of its own. The backup's values cannot be ordered against such a history: they become siblings of its
 /// values, and outlive its deletes.
-package struct RestoreSurvey: Equatable, Sendable {
+package struct RestoreComparison: Equatable, Sendable {
     /// The number of keys whose copy in the cluster is that of the backup, or an earlier or a later state of it.
     package private(set) var relatedCount = 0
     /// The number of keys of which the cluster and the backup each have a write or a delete that the other lacks.
     package private(set) var conflictCount = 0
 
-    /// Creates the survey of no keys.
+    /// Creates the comparison of no keys.
     init() {}
 
     /// Returns the requests for some keys of the backup, which can be sent at the same time.

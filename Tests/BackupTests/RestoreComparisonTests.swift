@@ -6,7 +6,7 @@ import Testing
 
 @testable import Backup
 
-@Suite struct RestoreSurveyTests {
+@Suite struct RestoreComparisonTests {
     private let entries: [TransferEntry]
     private let manifest: BackupManifest
     private let other: TestCluster
@@ -18,40 +18,42 @@ import Testing
         (entries, other) = (try directory.entries(), try TestCluster(id: 2))
     }
 
-    private func survey() throws -> RestoreSurvey {
-        var survey = RestoreSurvey()
+    private func comparison() throws -> RestoreComparison {
+        var comparison = RestoreComparison()
         let ring = other.description.makeRing()
-        let responses = try zip(other.members, survey.requests(for: entries, in: ring)).map {
+        let responses = try zip(other.members, comparison.requests(for: entries, in: ring)).map {
             try $0.serve($1, in: ring)
         }
-        let isAnswered = survey.handle(RestoreReplies(of: other.members.map(\.id), responses), for: entries, in: ring)
+        let isAnswered = comparison.handle(
+            RestoreReplies(of: other.members.map(\.id), responses), for: entries, in: ring)
         try #require(isAnswered)
-        return survey
+        return comparison
     }
 
     @Test func `a cluster with other keys has a history of its own, unless they are deleted`() throws {
         try other.write("x", "own")
-        #expect(try survey().mixesHistories(hasKeys: true))
-        #expect(try !survey().mixesHistories(hasKeys: false))
+        #expect(try comparison().mixesHistories(hasKeys: true))
+        #expect(try !comparison().mixesHistories(hasKeys: false))
     }
 
     @Test func `keys that would get siblings or come back are counted`() throws {
         try other.write("a", "own")
         try other.write("b", nil)
-        #expect(try survey().conflictCount == 2)
-        #expect(try survey().mixesHistories(hasKeys: false))
+        #expect(try comparison().conflictCount == 2)
+        #expect(try comparison().mixesHistories(hasKeys: false))
     }
 
     @Test func `an interrupted restore can go on, until the cluster writes a key that it has not reached`() throws {
         _ = try other.restore(Array(entries.prefix(1)), .merge(readUnder: nil))
         try other.write(entries[0].key.text, "later")
         try other.write("x", "own")
-        #expect(try !survey().mixesHistories(hasKeys: true))
+        #expect(try !comparison().mixesHistories(hasKeys: true))
         try other.write(entries[1].key.text, "own")
-        #expect(try survey().mixesHistories(hasKeys: true))
+        #expect(try comparison().mixesHistories(hasKeys: true))
     }
 
-    @Test func `a merge into another cluster in use is surveyed, and refused unless the operator has chosen it`() throws
+    @Test func `a merge into another cluster in use is comparisoned, and refused unless the operator has chosen it`()
+        throws
     {
         func plan(_ contents: RestorePlan.Contents, revives: Bool? = nil) throws -> RestorePlan {
             try RestorePlan(for: manifest, into: other.description, with: contents, revives: revives)
@@ -59,12 +61,12 @@ import Testing
         let plans = try [
             plan(.nothing), plan(.perhapsTombstones), plan(.keys, revives: true), plan(.keys, revives: false),
         ]
-        #expect(plans.map(\.needsSurvey) == [false, true, true, false])
-        #expect(try !RestorePlan(for: manifest, into: manifest.cluster, with: .keys, revives: nil).needsSurvey)
+        #expect(plans.map(\.needsComparison) == [false, true, true, false])
+        #expect(try !RestorePlan(for: manifest, into: manifest.cluster, with: .keys, revives: nil).needsComparison)
 
-        try plan(.perhapsTombstones).check(survey())
-        #expect(throws: RestorePlan.MixedHistories(conflictCount: 0)) { try plan(.keys).check(survey()) }
-        try plan(.keys, revives: true).check(survey())
+        try plan(.perhapsTombstones).check(comparison())
+        #expect(throws: RestorePlan.MixedHistories(conflictCount: 0)) { try plan(.keys).check(comparison()) }
+        try plan(.keys, revives: true).check(comparison())
     }
 
     @Test func `a cluster is empty only if every member reports that`() {
@@ -73,11 +75,11 @@ import Testing
         #expect(contents == [.nothing, .perhapsTombstones, .perhapsTombstones, .keys])
     }
 
-    @Test func `a survey needs a majority of the holders`() {
-        var survey = RestoreSurvey()
+    @Test func `a comparison needs a majority of the holders`() {
+        var comparison = RestoreComparison()
         let answer = BackupResponse.contexts(entries.map(\.object.context))
         let replies = RestoreReplies(of: other.members.map(\.id), [answer, .busy, .busy])
-        let isAnswered = survey.handle(replies, for: entries, in: other.description.makeRing())
-        #expect(!isAnswered && survey == RestoreSurvey())
+        let isAnswered = comparison.handle(replies, for: entries, in: other.description.makeRing())
+        #expect(!isAnswered && comparison == RestoreComparison())
     }
 }
