@@ -76,7 +76,7 @@ extension HTTPAPI {
         do {
             switch operation {
             case .get(let get, let resolution):
-                let time = timeOfExpiry(for: get)
+                let time = timeBeforeStrictRead(get)
                 try gate.admit(.get(get), in: client).serve { response in
                     completion(BatchAnswer(response, key: key, as: resolution, at: time, now: wallClock()))
                 }

@@ -11,11 +11,11 @@ extension HTTPAPI {
     /// Call it before the node gets the read.
     ///
     /// A strict read must not hide a value that the node has found alive: an atomic operation may still renew it.
-    func timeOfExpiry(for get: GetRequest) -> UInt64? {
+    func timeBeforeStrictRead(_ get: GetRequest) -> UInt64? {
         get.followsRegisters ? configuration.wallClock() : nil
     }
 
-    /// Returns the response to a read, given its ``timeOfExpiry(for:)``.
+    /// Returns the response to a read, given its ``timeBeforeStrictRead(_:)``.
     func reply(to key: ByteBuffer, _ response: Response, at time: UInt64?, as presentation: Presentation) -> Reply {
         switch response {
         case .found(let object):

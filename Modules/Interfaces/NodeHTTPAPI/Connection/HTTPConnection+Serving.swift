@@ -45,7 +45,7 @@ extension HTTPConnection {
         }
         switch parsed {
         case .get(let get, let presentation):
-            let time = api.timeOfExpiry(for: get)
+            let time = api.timeBeforeStrictRead(get)
             try gate.admit(.get(get), in: client).serve { [key = get.key] response in
                 respondFromAnyThread { $0.reply(to: key, response, at: time, as: presentation) }
             }

@@ -61,7 +61,8 @@ extension ReplicaResponse {
 /// The local store's answer to a write that this node coordinates, or to the object of one.
 ///
 /// A merge that has to report reaches the store as a `write` in the stage `replicated`, and returns as `written`,
-/// although nothing has got a dot. This type tells the two apart again.
+/// although nothing has got a dot. This type tells the two apart again. The report cannot bypass those enums, because a
+/// program with a driver of its own passes nothing else between shard and store.
 enum StoreAnswerToPut {
     /// The write has its dot.
     case written(Object, Dot)

@@ -58,7 +58,6 @@ extension RequestShard {
             }
             guard let slot = accept(caller, at: now, into: &effects) else { return }
             let asksForUnseen = if case .write(let placement) = purpose { placement.asksForUnseen } else { false }
-            // With `asksForUnseen`, this merge travels as a write: see `StoreAnswerToPut`.
             let merge = StoreOperation(
                 merging: object, token: token.value, key: key, generation: generation, reportsUnseen: asksForUnseen)
             effects.emit(.store(CallID(.served, slot), merge))
