@@ -42,12 +42,15 @@ public struct GenerationKeeper: TransferMachine, Sendable {
 
     /// The generation under which requests begin. Once its store is suspended, a node serves them from other replicas.
     public var generation: ReapGeneration {
-        guard let revalidation, revalidation.step != .store(.suspend) else { return stored }
+        guard let revalidation, !isSuspensionDue else { return stored }
         return revalidation.goal
     }
 
     /// Whether the store is out of service until its copies are checked.
     public var isRevalidating: Bool { revalidation != nil }
+
+    /// Whether a revalidation has begun, and the store has not confirmed yet that it is suspended.
+    package var isSuspensionDue: Bool { revalidation?.step == .store(.suspend) }
 
     /// The members that the revalidation waits for.
     public var awaited: [NodeID] { revalidation?.awaited ?? [] }

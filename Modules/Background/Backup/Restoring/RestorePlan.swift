@@ -3,7 +3,7 @@ import PlantedBugs
 import Ring
 package import StateMachines
 
-/// Decides what a restore does in a cluster: its course, whether a comparison comes first, and when it refuses or stops.
+/// Decides what a restore does in a cluster: its course, whether it compares first, and when it refuses or stops.
 ///
 /// ```
 ///   init ──┬───────────────────────────────────────────────► restore each batch, on its course

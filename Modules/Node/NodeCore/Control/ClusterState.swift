@@ -80,14 +80,6 @@ final class ClusterState {
         effects.emit(.adoptActor(NodeID(high: generator.next(), low: generator.next())))
     }
 
-    /// Lets the node coordinate writes, once its wait for the peers has ended (``StartupGuard``), and everything that
-    /// they have sent is on disk and used by all shards.
-    func acceptWritesIfAdopted(into effects: inout Effects<ControlEffect>) {
-        if startup.finish(isEverythingAdopted: publisher.isAdopted && durable.isOnDisk) {
-            effects.emit(.acceptWrites)
-        }
-    }
-
     /// Exchanges memberships with a node, unless that is under way.
     func exchange(with node: NodeID, at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard node != own, membership[node] != nil, exchanges.begin(with: node, at: now) else { return }

@@ -194,6 +194,9 @@ public final class ControlPlane: StateMachine {
         while cluster.startup.hasStarted, view.standing != background.machines.standing {
             publication.publish(at: now, into: &effects)
         }
+        // A write must not overtake what the peers have sent: a membership, or a generation that suspends the store.
+        let isAdopted = cluster.publisher.isAdopted && cluster.durable.isOnDisk && !background.reaping.isSuspensionDue
+        if cluster.startup.finish(isEverythingAdopted: isAdopted) { effects.emit(.acceptWrites) }
         if cluster.startup.hasStarted, let record = cluster.ownRecord {
             let (isWaiting, handoff) = (cluster.startup.isWaiting, background.handoff)
             switch departure.advance(record, in: view.ring, hasHandedOver: !isWaiting && handoff.hasHandedOver) {

@@ -63,7 +63,6 @@ struct MembershipSync {
     private func stopWaiting(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard cluster.startup.stopWaiting() else { return }
         publication.followView(at: now, into: &effects)
-        cluster.acceptWritesIfAdopted(into: &effects)
     }
 
     // MARK: - Exchanges with peers
@@ -111,7 +110,6 @@ struct MembershipSync {
         }
         if theirs[cluster.own] != nil, theirs[node]?.isEstablished == true {
             cluster.startup.recognized()
-            cluster.acceptWritesIfAdopted(into: &effects)
         }
         return true
     }
@@ -155,7 +153,6 @@ struct MembershipSync {
         }
         cluster.durable.write(into: &effects)
         reaping.followReportedGeneration(at: now, into: &effects)
-        cluster.acceptWritesIfAdopted(into: &effects)
     }
 
     /// Handles that this node's state may have changed from `before`.

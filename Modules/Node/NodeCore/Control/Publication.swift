@@ -56,7 +56,6 @@ struct Publication {
     /// Handles that all shards use the view of an epoch or a later one.
     func adopt(_ epoch: RingEpoch, at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard let lost = cluster.publisher.adopt(epoch) else { return }
-        cluster.acceptWritesIfAdopted(into: &effects)
         // Until now, the shards may have stored data as an owner, which the transfer machines do not know of.
         for partition in lost {
             background.notify(.storedWithoutOwning(partition), at: now, into: &effects)

@@ -85,7 +85,7 @@ struct StartupGuard {
     }
 
     /// Returns `true` once, when the node may coordinate writes. `isEverythingAdopted` tells whether all received
-    /// changes are on disk and used by all shards.
+    /// changes are on disk, and used by all shards and the store.
     mutating func finish(isEverythingAdopted: Bool) -> Bool {
         guard case .adopting = phase, isEverythingAdopted, !awaitsRecognition else { return false }
         phase = .done

@@ -32,6 +32,9 @@ final class ReapingService {
     /// The generation of the store.
     var storedGeneration: ReapGeneration { machines.generations.stored }
 
+    /// Whether the store has missed generations, and does not know yet. What it wrote now would go to its quarantine.
+    var isSuspensionDue: Bool { machines.generations.isSuspensionDue }
+
     /// Passes a generation to the keeper. If it is the next one, the store enters it before any later task. If it is
     /// further ahead, a revalidation begins.
     func advance(to generation: ReapGeneration, at now: Instant, into effects: inout Effects<ControlEffect>) {
