@@ -16,7 +16,8 @@ import StateMachines
 /// it reports from then on is complete. A cluster without registers pays two questions for each holder.
 ///
 /// A holder that fails for `patience` is left out. So one that is down does not stop atomic operations for good when
-/// another restarts, and a vote can be lost if that one's disk has gone back in time too.
+/// another restarts, and a vote can be lost if that one's disk has gone back in time too. A record that is damaged at
+/// a holder is never waited for: the holder may need this node's copies to restore it.
 package struct CatchUp: Sendable {
     fileprivate enum Phase: Sendable {
         case resting(since: Instant, until: Instant)
@@ -32,6 +33,8 @@ package struct CatchUp: Sendable {
         var wanted: PartitionSet
         var phase: Phase
         var knowsThisStart = false
+        /// See `Comparison.leftOut`.
+        var leftOut: Set<Entry> = []
         /// The time that timeouts and earlier pauses have taken since the last merge.
         var lostTime = Duration.zero
         var retryDelay = Duration.milliseconds(10)
@@ -206,11 +209,12 @@ package struct CatchUp: Sendable {
             comparison.receive(result, at: now, into: &effects)
             holders[index].phase = .comparing(comparison)
             guard case .ended(let isComplete) = comparison.phase else { return }
+            holders[index].leftOut = comparison.leftOut
             guard isComplete else {
                 if comparison.repairedCount > 0 { holders[index].lostTime = .zero }
                 return fail(index, at: now)
             }
-            // A key that is being written may have been left out, or one that the holder will never be able to read.
+            // The next comparison shows whether a key that was left out is being written, or is damaged.
             let merged = comparison.partitions.filtered { !comparison.divergence.contains($0) }
             if !merged.isEmpty { holders[index].note(merged: merged, at: now) }
             if comparison.divergence.count > 0 { fail(index, at: now) }
@@ -229,7 +233,7 @@ package struct CatchUp: Sendable {
             holders[index].phase = .comparing(
                 Comparison(
                     of: holder.wanted, with: holder.node, in: view.tokenSpace, configuration: configuration,
-                    seed: generator.next(), at: now, isCatchingUp: true))
+                    seed: generator.next(), at: now, isCatchingUp: true, leftOut: holder.leftOut))
         } else {
             holders[index].note(merged: holder.wanted, at: now)
             review(at: now)

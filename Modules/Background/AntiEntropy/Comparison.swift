@@ -21,6 +21,9 @@ struct Comparison: Sendable {
     private(set) var phase: Phase
     private(set) var repairedCount = 0
     private(set) var divergence = Divergence()
+    /// While catching up: the entries that the peer has left out of its answers, in this comparison or an earlier one.
+    /// One that it has replaced does not come up again. So one that does is damaged there, and is not waited for.
+    private(set) var leftOut: Set<Entry>
 
     private let configuration: RepairConfiguration
     private let space: TokenSpace
@@ -34,9 +37,10 @@ struct Comparison: Sendable {
 
     init(
         of partitions: PartitionSet, with peer: NodeID, in space: TokenSpace, configuration: RepairConfiguration,
-        seed: UInt64, at now: Instant, isCatchingUp: Bool = false
+        seed: UInt64, at now: Instant, isCatchingUp: Bool = false, leftOut: Set<Entry> = []
     ) {
         self.isCatchingUp = isCatchingUp
+        self.leftOut = leftOut
         self.peer = peer
         self.partitions = partitions
         self.configuration = configuration
@@ -117,6 +121,7 @@ struct Comparison: Sendable {
         let remaining = ended.remaining
         repairedCount += ended.tokenCount - remaining.count
         divergence.add(remaining, in: space)
+        if isCatchingUp { leftOut.formUnion(ended.unfetched) }
         apply(search.proceed(), at: now)
     }
 
@@ -125,9 +130,9 @@ struct Comparison: Sendable {
         case .ask(let afterSettling):
             phase = .ready(at: now.advanced(by: afterSettling ? configuration.settlingTime : .zero))
         case .found(let difference) where isCatchingUp:
-            guard !difference.onlyRemote.isEmpty else { return apply(search.proceed(), at: now) }
-            let wanted = Difference(onlyLocal: [], onlyRemote: difference.onlyRemote)
-            exchange = ObjectExchange(wanted, in: space, seed: search.seed)
+            let wanted = difference.onlyRemote.filter { !leftOut.contains($0) }
+            guard !wanted.isEmpty else { return apply(search.proceed(), at: now) }
+            exchange = ObjectExchange(Difference(onlyLocal: [], onlyRemote: wanted), in: space, seed: search.seed)
         case .found(let difference): exchange = ObjectExchange(difference, in: space, seed: search.seed)
         case .done: phase = .ended(isComplete: true)
         case .failed: abandon()

@@ -60,6 +60,9 @@ struct ObjectExchange: Sendable {
     /// The tokens that have not been repaired, in ascending order.
     var remaining: [UInt64] { lackedLocally.union(lackedRemotely).sorted() }
 
+    /// The entries of the peer that this node still lacks.
+    var unfetched: Set<Entry> { remoteEntries.filter { lackedLocally.contains($0.token) } }
+
     /// Handles the answer of the one store that the step has asked; `nil` if it has given none.
     mutating func handle(_ answer: RepairAnswer?) {
         switch (step, answer) {
