@@ -127,8 +127,9 @@ public final class Simulation {
         }
         if let key = atomic?.workload.keys.first(where: { $0.name == violation.key }) {
             return key.story(of: violation, incidents: incidents) + Story.copies(of: key.key, world)
+                + (violation.invariant == .goodput ? Story.states(of: world) : [])
         }
-        return violation.story + summary
+        return violation.story + Story.states(of: world)
     }
 
     // MARK: - Phases

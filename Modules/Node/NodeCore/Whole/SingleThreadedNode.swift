@@ -160,6 +160,9 @@ public final class SingleThreadedNode: StateMachine {
     /// The state of the store's damage, or `nil` if it has none.
     package var damage: DamageState? { control.condition.damage(of: store.reader) }
 
+    /// The number of partitions in which the node does not vote yet.
+    package var catchingUpCount: Int { control.catchingUpCount }
+
     /// The statistics of the storage engine.
     public var storageStatistics: StorageStatistics { engine.statistics }
 

@@ -65,7 +65,7 @@ final class DamageDrill {
             return nil
         } catch {
             var violation = error
-            violation.story = cluster.story + damagedHosts.map { "host \($0.host.index) is \($0.state)" }
+            violation.story = cluster.story + Story.states(of: world)
             return violation
         }
     }
@@ -130,7 +130,7 @@ final class DamageDrill {
             if generator.chance(1, in: 4) { try? host.node?.close() }
             world.end(host, by: .kill)
         }
-        let before = copies(on: world.hosts)
+        let before = world.hosts.map(reader)
         let lost = victims.count > 1 && generator.chance(1, in: 3) ? victims.removeLast() : nil
         hasLostDisk = lost != nil
         let kinds = RecordDamage.Kind.allCases
@@ -140,11 +140,15 @@ final class DamageDrill {
             return RecordDamage(kind, at: host, near: prefix, using: &generator)
         }
         for damage in damages where damage.kind != .unreadSector { damage.apply() }
-        noteIntactKeys(before: before, after: copies(on: world.hosts.filter { $0 !== lost }))
+        let survivors = world.hosts.filter { $0 !== lost }
+        let after = survivors.map(reader)
         for damage in damages {
             world.report(damage.description)
             if damage.kind == .unreadSector { damage.apply() }
         }
+        // A store waits for a sector that its start needs. Any other is given up when a read fails.
+        let readable = zip(after, survivors.map(reader)).map { $1?.mayLackRecords == false ? $1 : $0 }
+        noteIntactKeys(before: copies(in: before), after: copies(in: after), readable: copies(in: readable))
         try cluster.starting {
             for host in world.hosts where host !== lost { try world.start(host) }
             hasLostGeneration = cluster.nodes.contains { !$0.reader.generation.overlaps(generation) }
@@ -172,24 +176,28 @@ final class DamageDrill {
         world.apply(.leave(host.id))
     }
 
-    /// Returns the intact copies of each key on the disks of some hosts.
-    private func copies(on hosts: [SimulatedHost]) -> [[Object]] {
-        let readers = hosts.compactMap { host in
-            (try? LogEngine(host.fileSystem.image(), directory: SimulatedHost.directory + "/store"))
-                .map { ObjectReader(engine: $0) }
-        }
-        return keys.map { key in
+    /// Opens an image of a host's disk.
+    private func reader(of host: SimulatedHost) -> ObjectReader? {
+        (try? LogEngine(host.fileSystem.image(), directory: SimulatedHost.directory + "/store"))
+            .map { ObjectReader(engine: $0) }
+    }
+
+    /// Returns the intact copies of each key.
+    private func copies(in readers: [ObjectReader?]) -> [[Object]] {
+        keys.map { key in
             readers.compactMap {
-                try? $0.intact(token: world.ring.tokenSpace.token(of: key.bytes).value, key: key.bytes)
+                try? $0?.intact(token: world.ring.tokenSpace.token(of: key.bytes).value, key: key.bytes)
             }
         }
     }
 
-    private func noteIntactKeys(before: [[Object]], after: [[Object]]) {
+    private func noteIntactKeys(before: [[Object]], after: [[Object]], readable: [[Object]]) {
         // A delete that was reaped is only known to stores that have lost nothing.
         let hasWitness = damages.count + (hasLostDisk ? 1 : 0) < world.ring.replicas
         for index in keys.indices {
-            let showsLastWrite = after[index].contains { $0.isDeleted(at: 0) == keys[index].isDeleted }
+            // A record that was given up is replaced by another member's copy, even by an older one.
+            let left = readable[index].isEmpty ? after[index] : readable[index]
+            let showsLastWrite = left.contains { $0.isDeleted(at: 0) == keys[index].isDeleted }
             let wasReaped = before[index].isEmpty
             keys[index].isIntact = wasReaped ? hasWitness : showsLastWrite
         }
