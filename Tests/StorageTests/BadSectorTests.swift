@@ -52,6 +52,23 @@ struct BadSectorTests {
         #expect(try !log.files("segment").contains(bad) && log.read(damaged) == .success(6))
     }
 
+    @Test("a replaced record that the start could not read goes without another start", arguments: [false, true])
+    func twin(isReadableAgain: Bool) throws {
+        var log = try SmallLog()
+        try log.set(keys, to: 5)
+        try log.engine.checkpoint()
+        try log.set([0], to: 6)
+        let bad = try #require(try log.files("segment").first)
+        log.disk.setUnreadable(0..<512, in: bad)
+        log.disk.endProcess()
+        log = try SmallLog(on: log.disk)
+        try #require(log.engine.scan(.objects, tokens: 0...0, after: nil, limit: 9).count == 2)
+        if isReadableAgain { log.disk.setReadable(bad) }
+        for _ in 0..<2 { try log.compact() }
+        #expect(log.engine.scan(.objects, tokens: 0...0, after: nil, limit: 9).count == 1)
+        #expect(log.read(0) == .success(6))
+    }
+
     @Test("a start after a crash knows that a record was restored")
     func crashWhileRestoring() throws {
         var log = try SmallLog()

@@ -57,6 +57,8 @@ struct Catalog: ~Copyable {
     var choices = 0
     /// Whether a read has failed that the next start must repeat, so that no checkpoint may take the place of the log.
     var needsReplay = false
+    /// The objects that are in the index only because the start could not compare their keys with that of a newer one.
+    var twins: [(token: UInt64, sequence: UInt64, newerKey: ByteBuffer)] = []
     var damage = DamageLedger()
     var corruptRecords = 0
     var failedWrites = 0

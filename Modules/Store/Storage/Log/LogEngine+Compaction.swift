@@ -10,6 +10,7 @@ extension LogEngine {
             try writer.checkWritable()
             catalog.withLock { $0.endedBy = configuration.shrink == nil ? 0 : time }
             try rewriteUnsyncedTails(&writer)
+            removeTwins()
             try sealDamagedSegment(&writer)
             var progress = try compactStep(budget: min(max(budget, 4 << 10), 64 << 20), &writer)
             progress.isUrgent = progress.hasMore && (writer.isShort || catalog.withLock { $0.awaitsRescue })

@@ -41,13 +41,16 @@ extension Recovery {
                     finding = .damaged
                 } catch {
                     // It may have another key, so it stays beside the new record. Reads return the newest one that they
-                    // find, the next write of the key replaces both, and the next start compares them again.
+                    // find, the next write of the key replaces both, and compaction and the next start compare again.
                     catalog.needsReplay = true
                     // Reads skip drops, so they would find the object that this one has removed.
                     let newer = candidate.slot.sequence < head.sequence ? slot : candidate.slot
                     if newer.isDrop, head.space == .objects, let index = catalog.index(of: candidate.slot.segment) {
                         catalog.segments[index].condition.noteUnreadKey()
                         isBlind = true
+                    } else if head.space == .objects, candidate.slot.sequence < head.sequence {
+                        let key = ByteBuffer(bytes: item.key.readableBytesView)
+                        catalog.twins.append((head.token, candidate.slot.sequence, key))
                     }
                     continue
                 }
