@@ -9,7 +9,7 @@ import StateMachines
 /// ```
 ///   counting ──► beginning ── ranges ──► reading, each range on its own ── all have ended ──► draining
 ///      │             └─────── no ranges: the holder declines ────────────────────────────────────▲
-///      └───────────────────── this node has more than a page already ────────────────────────────┘
+///      └───────────────────── this node has more than `storedLimit` entries already ─────────────┘
 /// ```
 struct BulkCopy: Sendable {
     /// A request that is under way.

@@ -3,33 +3,13 @@ import Ring
 import StateMachines
 
 extension OutboundTransfer {
-    /// Adopts a new view. What happens to the entries of a partition depends on the roles that this node has now:
-    ///
-    /// | owns it | holds it | every owner holds it | entries |
-    /// |---|---|---|---|
-    /// | yes | | | stay; those from before this node owned or held it are also sent to the other owners |
-    /// | no | yes | yes | are sent to the owners; then this node relinquishes the partition |
-    /// | no | yes | no | stay, because requests may still need them |
-    /// | no | no | | are strays: they are sent to the owners, and then dropped |
+    /// Adopts a new view, and schedules or ends the push of each partition by this node's ``Role`` for it.
     mutating func change(to view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>) {
         let before = self.view
         self.view = view
-        let releasable = view.releasable
-        for partition in pending
-        where view.owned.contains(partition) && !(before?.held ?? view.held).contains(partition) {
-            formerStrays.insert(partition)
-        }
-        formerStrays = formerStrays.intersection(view.owned)
-        pushes.removeAll { active in
-            !formerStrays.contains(active.push.partition) && !releasable.contains(active.push.partition)
-                && (view.owned.contains(active.push.partition) || view.held.contains(active.push.partition))
-        }
-        // A partition stays handed over only if it has the same owners. It is then relinquished again, in the
-        // new membership.
-        let sameOwners = handedOver.partitions.filtered { partition in
-            before.map { Set(otherOwners(of: partition, $0)) == Set(otherOwners(of: partition, view)) } ?? false
-        }
-        handedOver.keepOnly(sameOwners.intersection(releasable))
+        updateFormerStrays(in: view, before: before)
+        pushes = pushes.filter { role(for: $0.push.partition, in: view) != .keeping }
+        keepHandovers(withTheSameOwnersIn: view, before: before)
         for index in 0..<UInt32(pending.capacity) {
             let partition = PartitionID(index: index)
             switch role(for: partition, in: view) {
@@ -54,16 +34,16 @@ extension OutboundTransfer {
 
     /// What this node has to do with its entries of a partition.
     private enum Role {
-        /// It has become an owner, and the other owners may lack what it had as strays.
-        case sharingFormerStrays
-        /// Every owner holds the partition, and this node hands over in order to relinquish it.
-        case releasing
-        /// It has handed over, and waits until the view no longer shows it as a holder.
-        case awaitingRelinquishment
-        /// It owns the partition, or holds it for owners that do not yet.
+        /// It owns the partition, or holds it for owners that do not yet. Requests need the entries.
         case keeping
+        /// It only holds the partition, and so does every owner. It sends them the entries, in order to relinquish it.
+        case releasing
+        /// It has done so, and waits until the view no longer shows it as a holder.
+        case awaitingRelinquishment
         /// It neither owns nor holds the partition, and drops what the owners have confirmed.
         case stray
+        /// It has become an owner before it was rid of its strays. It keeps them, and sends them to the other owners.
+        case sharingFormerStrays
     }
 
     private func role(for partition: PartitionID, in view: TransferView) -> Role {
@@ -72,6 +52,20 @@ extension OutboundTransfer {
             return handedOver.partitions.contains(partition) ? .awaitingRelinquishment : .releasing
         }
         return mayDrop(partition, view) ? .stray : .keeping
+    }
+
+    /// Notes the partitions that this node now owns, and in which it had strays.
+    private mutating func updateFormerStrays(in view: TransferView, before: TransferView?) {
+        formerStrays.formUnion(pending.subtracting(before?.held ?? view.held))
+        formerStrays = formerStrays.intersection(view.owned)
+    }
+
+    /// A partition stays handed over only if it has the same owners. It is then relinquished again, in the new view.
+    private mutating func keepHandovers(withTheSameOwnersIn view: TransferView, before: TransferView?) {
+        let sameOwners = handedOver.partitions.filtered { partition in
+            before.map { Set(otherOwners(of: partition, $0)) == Set(otherOwners(of: partition, view)) } ?? false
+        }
+        handedOver.keepOnly(sameOwners.intersection(view.releasable))
     }
 
     /// Handles a change of the owners of a pending partition, or of their reachability.
