@@ -116,6 +116,23 @@ import VirtualDisk
             """)
     }
 
+    @Test func `a get that repairs`() throws {
+        let trace = try KeyTrace(nodes: 4)
+        trace.put("apples", to: "a")
+        trace.run(.seconds(1))
+        trace.cluster.partition([trace.host("a")], from: [trace.host("b"), trace.host("c")])
+        trace.put("pears", to: "a", RequestOptions(write: .one, sloppy: false))
+        trace.skip()
+        trace.get(from: "d")
+        trace.run(.milliseconds(10))
+        try trace.expect(
+            matches: "read-repair",
+            """
+            Only a has the last write. A get asks a and b, and replies with the merge of their copies. It also sends
+            that to b, and does not wait for the outcome.
+            """)
+    }
+
     @Test func `a strict get that writes back`() throws {
         let trace = try KeyTrace(nodes: 4)
         trace.put("apples", to: "a")
@@ -189,7 +206,7 @@ import VirtualDisk
             """
             The new node d becomes an owner of the key in place of c. It pulls the partition from the holders, and only
             then becomes a holder itself. After that, c gives up the partition. It deletes its copy once all owners have
-            the same.
+            the same. Its second comparison overtakes its record, and is repeated.
             """)
     }
 
