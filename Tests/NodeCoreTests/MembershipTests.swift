@@ -1,5 +1,7 @@
+import Causality
 import Gossip
 import NodeCore
+import ReplicaHandoff
 import Ring
 import StateMachines
 import Testing
@@ -34,6 +36,7 @@ import WireFormat
         var exchanged: [Membership] = []
         var actors: [NodeID] = []
         var acceptsWrites = false
+        var suspension: ControlTicket?
 
         init(_ effects: inout Effects<ControlEffect>) {
             for effect in effects.takeAll() {
@@ -43,6 +46,7 @@ import WireFormat
                 case .exchange(let exchange, _), .answerExchange(let exchange, _): exchanged.append(exchange.membership)
                 case .adoptActor(let actor): actors.append(actor)
                 case .acceptWrites: acceptsWrites = true
+                case .storage(.reaping(.suspend), let ticket): suspension = ticket
                 default: break
                 }
             }
@@ -166,6 +170,21 @@ import WireFormat
         let alone = self.control(knowing: [member(Self.own)])
         alone.receive(.start(seeds: []), at: .zero, into: &effects)
         alone.receive(.viewAdopted(alone.membership.epoch), at: .zero, into: &effects)
+        #expect(Outcome(&effects).acceptsWrites)
+    }
+
+    @Test func `a node that has missed generations coordinates no write before its store is suspended`() throws {
+        let control = control(knowing: [member(Self.own), member(Self.other)])
+        var effects = Effects<ControlEffect>()
+        control.receive(.start(seeds: []), at: .zero, into: &effects)
+        control.receive(.viewAdopted(control.membership.epoch), at: .zero, into: &effects)
+        let answer = MembershipExchange(
+            configuration: ring, generation: ReapGeneration(4), membership: control.membership)
+        control.receive(.exchangeAnswered(answer, from: Self.other), at: .zero, into: &effects)
+        control.receive(.membershipPersisted, at: .zero, into: &effects)
+        let outcome = Outcome(&effects)
+        #expect(!outcome.acceptsWrites)
+        control.receive(.stored(try #require(outcome.suspension), .done), at: .zero, into: &effects)
         #expect(Outcome(&effects).acceptsWrites)
     }
 

@@ -99,28 +99,6 @@ import WireFormat
         #expect(try node(3).reader.generation == ReapGeneration(4) && node(3).reader.quarantinedCount == 0)
     }
 
-    @Test(arguments: [20, 200, 2000])
-    func `a new member writes nothing before its slow store has the generation`(commitFactor: Int) throws {
-        try deleteAndReap()
-        cluster.partition([3], from: [0, 1, 2])
-        try cluster.add(joiningThrough: 0)
-        cluster.run(.seconds(5))
-        cluster.hosts[3].commitFactor = .init(commitFactor)
-        cluster.heal()
-        for number in 0..<600 {
-            let put = PutRequest(
-                key: ByteBuffer(string: "\(number)"), content: .value(key, contentType: ""),
-                options: RequestOptions(write: .one))
-            _ = cluster.submit(.put(put), to: 3)
-            cluster.run(.milliseconds(5))
-        }
-        cluster.hosts[3].commitFactor = 1
-        cluster.rest()
-        #expect(try node(3).reader.quarantinedCount == 0)
-        #expect(
-            !cluster.observations.contains { if case .control(.rolledBack) = $0.observation { true } else { false } })
-    }
-
     @Test func `new members that reach only each other coordinate no write`() throws {
         try deleteAndReap()
         cluster.partition([3, 4], from: [0, 1, 2])

@@ -4,6 +4,13 @@ import StateMachines
 import WireFormat
 
 /// What this node knows about the members. All parts of the ``ControlPlane`` share it, and it calls none of them.
+///
+/// | a change of the membership is | property | used by |
+/// |---|---|---|
+/// | merged | `durable.pending` | this node's further changes of it |
+/// | on disk | `membership` | exchanges with peers |
+/// | published | `view`, `publisher.latestForTransfers` | the shards, and this node's own transfers |
+/// | used by all shards | `publisher.adopted` | answers to other nodes' transfers |
 final class ClusterState {
     let own: NodeID
     let configuration: ControlConfiguration
