@@ -6,10 +6,11 @@ import Testing
 @Suite struct DamageStateTests {
     /// Has node 1 restore its first partition from holders of which some have damaged copies, and returns how far it
     /// gets.
-    private func restore(under view: TransferView, damaged: Set<UInt64>) -> DamageState.Repair {
+    private func restore(under view: TransferView, damaged: Set<UInt64>, reports: Int = 1) -> DamageState.Repair {
         let bench = Bench(machine: InboundTransfer(partitionCount: 4, seed: 1))
-        var effects = bench.tell(.viewChanged(view)) + bench.tell(.damaged(partitions(0)))
-        for _ in 0..<20 {
+        var effects = bench.tell(.viewChanged(view))
+        for step in 0..<20 * reports {
+            if step.isMultiple(of: 20) { effects += bench.tell(.damaged(partitions(0))) }
             if effects.isEmpty { effects = bench.wait() }
             switch effects.popLast() {
             case .store(.scan, let ticket): effects += bench.tell(.stored(ticket, .scanned([], next: nil)))
@@ -32,6 +33,10 @@ import Testing
         #expect(restore(under: view(owners: [1, 2, 3], holders: [1, 2]), damaged: []) == .exhausted)
         #expect(restore(under: view(owners: [1, 2], holders: [1, 2]), damaged: []) == .idle)
         #expect(restore(under: view(owners: [1], holders: [1]), damaged: []) == .exhausted)
+    }
+
+    @Test func `a copy that is known to be damaged is read again after further damage here`() {
+        #expect(restore(under: view(owners: [1, 2, 3], holders: [1, 2, 3]), damaged: [3], reports: 2) == .exhausted)
     }
 
     @Test func `a former owner restores damaged records, which it could not hand over`() {

@@ -159,5 +159,7 @@ struct InboundSource: Sendable {
     mutating func readAgain(_ partitions: PartitionSet) {
         done.subtract(partitions)
         pass.subtract(partitions)
+        // A copy that is known to be unsound is not read to its end.
+        unsound.keepOnly(done)
     }
 }
