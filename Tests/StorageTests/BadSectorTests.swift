@@ -47,6 +47,9 @@ struct BadSectorTests {
         _ = log.read(damaged)
         try log.compact()
         #expect(log.read(damaged) == .failure(.damaged))
+        let token = UInt64(damaged) << 32
+        let entry = try #require(log.engine.scan(.objects, tokens: token...token, after: nil, limit: 1).first)
+        #expect(!log.engine.isGivenUp(entry, in: .objects), "a handover would wait for it to become readable")
         try log.set([damaged], to: 6)
         try log.compact()
         #expect(try !log.files("segment").contains(bad) && log.read(damaged) == .success(6))
@@ -64,7 +67,7 @@ struct BadSectorTests {
         log = try SmallLog(on: log.disk)
         try #require(log.engine.scan(.objects, tokens: 0...0, after: nil, limit: 9).count == 2)
         if isReadableAgain { log.disk.setReadable(bad) }
-        for _ in 0..<2 { try log.compact() }
+        try log.compact()
         #expect(log.engine.scan(.objects, tokens: 0...0, after: nil, limit: 9).count == 1)
         #expect(log.read(0) == .success(6))
     }

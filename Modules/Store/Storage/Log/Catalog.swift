@@ -18,12 +18,15 @@ struct SegmentState: Sendable {
     var condition = SegmentCondition.sound
     /// Whether a read has failed, and that was reported.
     var hasFailedReads = false
+    /// Its objects whose keys the start could not compare with that of a newer one, by their sequence numbers. They
+    /// look like keys that other replicas lack, and keep tombstones from being reaped, until compaction has decided.
+    var twins: [UInt64: (token: UInt64, newerKey: ByteBuffer)] = [:]
     /// How often compaction could not read it. Compaction tries it again, after more and more of its other choices.
     var refusals = 0
     var nextTry = 0
 
     /// Whether compaction should save its intact records before anything else.
-    var needsRescue: Bool { condition.isDamaged || hasFailedReads }
+    var needsRescue: Bool { condition.isDamaged || hasFailedReads || !twins.isEmpty }
 
     /// Returns the entry of the manifest. If the segment is being written, `durable` is how far it is on disk, so that
     /// a start does not take damage before that offset for a torn write.
@@ -57,8 +60,6 @@ struct Catalog: ~Copyable {
     var choices = 0
     /// Whether a read has failed that the next start must repeat, so that no checkpoint may take the place of the log.
     var needsReplay = false
-    /// The objects that are in the index only because the start could not compare their keys with that of a newer one.
-    var twins: [(token: UInt64, sequence: UInt64, newerKey: ByteBuffer)] = []
     var damage = DamageLedger()
     var corruptRecords = 0
     var failedWrites = 0
@@ -153,6 +154,16 @@ struct Catalog: ~Copyable {
         damage.remove(sequence)
         count(slot, sign: -1)
         return slot
+    }
+
+    /// Removes the twins that compaction has not copied: they have the key of the newer record, or are lost anyway.
+    mutating func removeTwins(leftIn segment: UInt32) {
+        guard let index = index(of: segment) else { return }
+        for (sequence, twin) in segments[index].twins.sorted(by: { $0.key < $1.key })
+        where slot(of: twin.token, sequence: sequence, in: .objects)?.segment == segment {
+            remove(twin.token, sequence: sequence, in: .objects)
+        }
+        segments[index].twins = [:]
     }
 
     /// Points the index to a record's new place.

@@ -60,31 +60,6 @@ extension LogEngine {
         return slots.sorted { $0.offset < $1.offset }
     }
 
-    /// Removes the replaced objects that the start could not read, once they are readable or given up. Until then, they
-    /// look like keys that other replicas lack, and keep a tombstone from being reaped. Stops at the first failed read.
-    func removeTwins() {
-        while let twin = catalog.withLock({ $0.twins.last }) {
-            let candidate = catalog.withLock { catalog -> Candidate? in
-                guard let slot = catalog.slot(of: twin.token, sequence: twin.sequence, in: .objects),
-                    let index = catalog.index(of: slot.segment), !catalog.segments[index].condition.awaitsStart
-                else { return nil }
-                return Candidate(slot: slot, segment: catalog.segments[index])
-            }
-            var isReplaced = false
-            if let candidate {
-                do throws(StorageFailure) {
-                    isReplaced = try candidate.compareKey(twin.newerKey) != .other
-                } catch {
-                    return noteFailedRead(of: candidate.slot.segment, error)
-                }
-            }
-            catalog.withLock { catalog in
-                if isReplaced { catalog.remove(twin.token, sequence: twin.sequence, in: .objects) }
-                catalog.twins.removeLast()
-            }
-        }
-    }
-
     /// Returns whether a record was given up because the disk fails to read it (``StorageEngine/isGivenUp(_:in:)``).
     public func isGivenUp(_ entry: IndexEntry, in space: Space) -> Bool {
         catalog.withLock { catalog in

@@ -10,7 +10,6 @@ extension LogEngine {
             try writer.checkWritable()
             catalog.withLock { $0.endedBy = configuration.shrink == nil ? 0 : time }
             try rewriteUnsyncedTails(&writer)
-            removeTwins()
             try sealDamagedSegment(&writer)
             var progress = try compactStep(budget: min(max(budget, 4 << 10), 64 << 20), &writer)
             progress.isUrgent = progress.hasMore && (writer.isShort || catalog.withLock { $0.awaitsRescue })
@@ -201,8 +200,8 @@ extension LogEngine {
                     let slot = catalog.slot(of: token, sequence: item.head.sequence, in: space),
                     slot.segment == segment.number, slot.offset == item.offset
                 else { continue }
-                // A damaged record stays where it is: see `keepDamage(in:)`.
-                if item.value != nil { live.append((item, slot)) }
+                // A damaged record stays where it is: see `keepDamage(in:)`. So does a twin that was replaced.
+                if item.value != nil, segment.twins[slot.sequence]?.newerKey != item.key { live.append((item, slot)) }
             }
             return live
         }
@@ -214,6 +213,7 @@ extension LogEngine {
         // The records that replaced those of this segment must be on disk before it is deleted.
         try syncActive(&writer)
         writer.compaction = nil
+        catalog.withLock { $0.removeTwins(leftIn: segment.number) }
         if keepDamage(in: segment.number) {
             // The next start compacts it first.
             try saveManifest(&writer)

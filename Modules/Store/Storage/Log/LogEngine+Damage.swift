@@ -108,7 +108,6 @@ extension LogEngine {
         catalog.withLock { catalog in
             guard let index = catalog.index(of: segment), !catalog.segments[index].hasFailedReads else { return }
             catalog.segments[index].hasFailedReads = true
-            catalog.segments[index].condition.noteFailedRead()
             catalog.damage.report(SegmentDamage(path: path(FileName.segment(segment)), failure: failure))
         }
     }

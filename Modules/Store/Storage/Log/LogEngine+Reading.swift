@@ -231,7 +231,7 @@ struct Candidate: Sendable {
         self.slot = slot
         file = segment.file
         nonce = segment.nonce
-        isGivenUp = segment.condition.hasBadSectors
+        isGivenUp = segment.condition.hasBadSectors || segment.condition.keepsDamage
     }
 
     /// Reads bytes from the start of the record on. Returns none if it was given up, and is still unreadable.

@@ -3,7 +3,7 @@
 /// ```
 ///               a check fails          compaction has saved the intact records
 ///   sound ───────────────────► damaged ──────────────┬──────────────► kept ───────────┐ the others are replaced
-///     │                                  bad sectors │    a read fails ▼              ▼
+///     │                                              │ bad sectors                    ▼
 ///     ├── a read fails, and compaction follows ──────┴──────────────► givenUp ────► deleted
 ///     │                                                                 ▲  │ a read succeeds
 ///     │ at a start                                         compaction   │  ▼
@@ -50,12 +50,6 @@ enum SegmentCondition: Equatable, Sendable {
     mutating func noteDamage() {
         if self == .sound { self = .damaged }
         if self == .unresolved { self = .unread(isOpenEnded: false) }
-    }
-
-    /// Notes that the disk has failed to read it. Compaction does not return to a segment that is ``kept``, so its
-    /// records are given up here. Otherwise each write that is to replace one would fail when it reads the record.
-    mutating func noteFailedRead() {
-        if self == .kept { self = .givenUp }
     }
 
     /// Notes that the start could not read a key.

@@ -45,12 +45,15 @@ extension Recovery {
                     catalog.needsReplay = true
                     // Reads skip drops, so they would find the object that this one has removed.
                     let newer = candidate.slot.sequence < head.sequence ? slot : candidate.slot
-                    if newer.isDrop, head.space == .objects, let index = catalog.index(of: candidate.slot.segment) {
+                    guard head.space == .objects, let index = catalog.index(of: candidate.slot.segment) else {
+                        continue
+                    }
+                    if newer.isDrop {
                         catalog.segments[index].condition.noteUnreadKey()
                         isBlind = true
-                    } else if head.space == .objects, candidate.slot.sequence < head.sequence {
+                    } else if candidate.slot.sequence < head.sequence {
                         let key = ByteBuffer(bytes: item.key.readableBytesView)
-                        catalog.twins.append((head.token, candidate.slot.sequence, key))
+                        catalog.segments[index].twins[candidate.slot.sequence] = (head.token, key)
                     }
                     continue
                 }
