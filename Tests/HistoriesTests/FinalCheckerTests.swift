@@ -23,21 +23,6 @@ import Testing
         #expect(checker.check(third, of: builder.key) == nil)
     }
 
-    @Test(arguments: [false, true])
-    func `a delete may be replaced by the tombstone of reaping, and that by a write`(isRestamped: Bool) throws {
-        var builder = Builder()
-        builder.write(dot: Builder.dot(1), isDelete: true)
-        builder.write(dot: Builder.dot(1, epoch: 2))
-        var object = Object()
-        object.write(
-            .tombstone, timestamp: HybridTimestamp(milliseconds: 9), seeing: .everythingHere, as: Builder.dot(1).actor)
-        if isRestamped { object = try #require(object.restamped(at: 1, hash: 2)) }
-        object.write(
-            .value(Builder.value(of: 1), contentType: ""), timestamp: .zero, seeing: .everythingHere,
-            as: Builder.dot(1, epoch: 2).actor)
-        #expect((FinalChecker().check(object, of: builder.key) == nil) == isRestamped)
-    }
-
     @Test func `a write that comes back after it was replaced is found`() {
         var builder = Builder()
         builder.write(dot: Builder.dot(1))

@@ -11,7 +11,7 @@ extension Object {
     /// arrives at the same object.
     package func restamped(at wall: UInt64, hash: UInt64) -> Object? {
         guard siblings.contains(where: { $0.timestamp.milliseconds > wall }) else { return nil }
-        let actor = ActorID(node: CausalContext.nobody, epoch: max(hash >> 1, 1))
+        let actor = ActorID(node: Sibling.nobody, epoch: max(hash >> 1, 1))
         guard context.highestCounter(of: actor) == 0 else { return nil }
         var object = self
         object.write(.tombstone, timestamp: .zero, seeing: .everythingHere, as: actor)
@@ -19,9 +19,9 @@ extension Object {
     }
 }
 
-extension CausalContext {
+extension Sibling {
     fileprivate static let nobody = NodeID(high: 0, low: 0)
 
-    /// Whether it has seen a tombstone of ``Object/restamped(at:hash:)``.
-    package var isRestamped: Bool { vector.entries.contains { $0.actor.node == Self.nobody } }
+    /// Whether this is the tombstone of ``Object/restamped(at:hash:)``.
+    package var isRestamped: Bool { dot.actor.node == Self.nobody }
 }

@@ -39,9 +39,10 @@ package struct FinalChecker: Sendable {
                     invariant, "write \(number) (\(dot)) was acknowledged, and no owner knows of it", key: key.name,
                     writes: [number])
             }
-            // Reaping may replace the last tombstone by one of its own, which any client may replace in turn.
+            // Reaping may replace the last tombstone by one of its own, which no client has written.
             let isDead = write.value == nil || write.timeToLive > 0
-            let isRestamped = isDead && (key.forgotten.contains(dot) || object?.context.isRestamped == true)
+            let isRestamped =
+                isDead && (key.forgotten.contains(dot) || object?.siblings.contains(where: \.isRestamped) ?? false)
             if !shown.contains(number), !key.forgottenSiblings.contains(dot), !isRestamped,
                 !isReplaced(number, key, context)
             {

@@ -130,6 +130,8 @@ extension Workload {
             }
             guard let found else {
                 unnamed.insert(sibling.dot)
+                // It stands for the deletes and the expired values that reaping has replaced by it.
+                if sibling.isRestamped { unnamed.merge(object.context) }
                 continue
             }
             shown.append(found)
