@@ -180,16 +180,15 @@ private final class Starter {
         #expect(node.isCaughtUp)
     }
 
-    @Test func `a key that the holder leaves out of its answer because it changes is asked for again`() throws {
+    @Test func `a key that the holder leaves out of its answer is asked for again`() throws {
         let node = try Starter()
         node.promise(3, at: 1)
         node.omitsObjects = true
         node.show()
         #expect(!node.isCaughtUp)
-        node.promise(4, at: 1)
         node.omitsObjects = false
         node.run(for: .seconds(1))
-        #expect(try node.isCaughtUp && node.promised() == 4)
+        #expect(try node.isCaughtUp && node.promised() == 3)
     }
 
     @Test func `a record that is damaged at a holder is not waited for, whatever the setting says`() throws {

@@ -33,7 +33,7 @@ package struct CatchUp: Sendable {
         var wanted: PartitionSet
         var phase: Phase
         var knowsThisStart = false
-        /// See `Comparison.leftOut`.
+        /// What it has left out of its answers in the last comparison.
         var leftOut: Set<Entry> = []
         /// The time that timeouts and earlier pauses have taken since the last merge.
         var lostTime = Duration.zero
@@ -209,7 +209,7 @@ package struct CatchUp: Sendable {
             comparison.receive(result, at: now, into: &effects)
             holders[index].phase = .comparing(comparison)
             guard case .ended(let isComplete) = comparison.phase else { return }
-            holders[index].leftOut = comparison.leftOut
+            holders[index].leftOut = isComplete ? comparison.leftOut : []
             guard isComplete else {
                 if comparison.repairedCount > 0 { holders[index].lostTime = .zero }
                 return fail(index, at: now)
@@ -233,7 +233,7 @@ package struct CatchUp: Sendable {
             holders[index].phase = .comparing(
                 Comparison(
                     of: holder.wanted, with: holder.node, in: view.tokenSpace, configuration: configuration,
-                    seed: generator.next(), at: now, isCatchingUp: true, leftOut: holder.leftOut))
+                    seed: generator.next(), at: now, isCatchingUp: true, leftOutBefore: holder.leftOut))
         } else {
             holders[index].note(merged: holder.wanted, at: now)
             review(at: now)

@@ -21,14 +21,16 @@ struct Comparison: Sendable {
     private(set) var phase: Phase
     private(set) var repairedCount = 0
     private(set) var divergence = Divergence()
-    /// While catching up: the entries that the peer has left out of its answers, in this comparison or an earlier one.
-    /// One that it has replaced does not come up again. So one that does is damaged there, and is not waited for.
-    private(set) var leftOut: Set<Entry>
+    /// While catching up: the entries that the peer has listed, and then left out of its answers.
+    private(set) var leftOut: Set<Entry> = []
 
     private let configuration: RepairConfiguration
     private let space: TokenSpace
     /// Whether this node only fetches, and has to get all that the peer had at the beginning (``CatchUp``).
     private let isCatchingUp: Bool
+    /// The same of the comparison before. An entry that the peer has replaced is not listed again. So one that is left
+    /// out twice is damaged there, and is no divergence.
+    private let leftOutBefore: Set<Entry>
     private var search: DifferenceSearch
     private var exchange: ObjectExchange?
     /// The tickets of the results that have not arrived, and the results that have.
@@ -37,10 +39,10 @@ struct Comparison: Sendable {
 
     init(
         of partitions: PartitionSet, with peer: NodeID, in space: TokenSpace, configuration: RepairConfiguration,
-        seed: UInt64, at now: Instant, isCatchingUp: Bool = false, leftOut: Set<Entry> = []
+        seed: UInt64, at now: Instant, isCatchingUp: Bool = false, leftOutBefore: Set<Entry> = []
     ) {
         self.isCatchingUp = isCatchingUp
-        self.leftOut = leftOut
+        self.leftOutBefore = leftOutBefore
         self.peer = peer
         self.partitions = partitions
         self.configuration = configuration
@@ -118,10 +120,13 @@ struct Comparison: Sendable {
     /// Counts what the exchange has not repaired, and continues the search. Does nothing while a step is in progress.
     mutating func endExchange(at now: Instant) {
         guard case .ready = phase, let ended = exchange.take() else { return }
-        let remaining = ended.remaining
+        var remaining = ended.remaining
         repairedCount += ended.tokenCount - remaining.count
+        if isCatchingUp {
+            leftOut.formUnion(ended.unfetched)
+            remaining = ended.unfetched.subtracting(leftOutBefore).map(\.token).sorted()
+        }
         divergence.add(remaining, in: space)
-        if isCatchingUp { leftOut.formUnion(ended.unfetched) }
         apply(search.proceed(), at: now)
     }
 
@@ -130,9 +135,9 @@ struct Comparison: Sendable {
         case .ask(let afterSettling):
             phase = .ready(at: now.advanced(by: afterSettling ? configuration.settlingTime : .zero))
         case .found(let difference) where isCatchingUp:
-            let wanted = difference.onlyRemote.filter { !leftOut.contains($0) }
-            guard !wanted.isEmpty else { return apply(search.proceed(), at: now) }
-            exchange = ObjectExchange(Difference(onlyLocal: [], onlyRemote: wanted), in: space, seed: search.seed)
+            guard !difference.onlyRemote.isEmpty else { return apply(search.proceed(), at: now) }
+            let wanted = Difference(onlyLocal: [], onlyRemote: difference.onlyRemote)
+            exchange = ObjectExchange(wanted, in: space, seed: search.seed)
         case .found(let difference): exchange = ObjectExchange(difference, in: space, seed: search.seed)
         case .done: phase = .ended(isComplete: true)
         case .failed: abandon()

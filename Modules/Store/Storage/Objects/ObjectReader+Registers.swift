@@ -15,9 +15,10 @@ extension ObjectReader {
     /// are on their way to the store do not count as votes either.
     package func voidsFirstVote() -> Bool {
         guard !hasRegisters else { return false }
-        // A step sets the flag and then reads the count, so one of the two threads sees what the other has done.
+        // A step or a merge sets its flag before the count is read, so one thread sees what the other has done.
         shared.forgettings.add(1, ordering: .sequentiallyConsistent)
         return !shared.hasBegunVote.load(ordering: .sequentiallyConsistent)
+            && !shared.hasRegisters.load(ordering: .sequentiallyConsistent)
     }
 
     /// Counts one of the ``forgettings``. A store without registers has no vote to forget.

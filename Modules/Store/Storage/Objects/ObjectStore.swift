@@ -246,7 +246,7 @@ public final class ObjectStore {
         do throws(StorageFailure) {
             if batch.hasRegisters, !identity.identity.hasRegisters {
                 try identity.update { $0.hasRegisters = true }
-                reader.shared.hasRegisters.store(true, ordering: .releasing)
+                reader.shared.hasRegisters.store(true, ordering: .sequentiallyConsistent)
             }
             if !batch.records.isEmpty {
                 try engine.append(batch.records, durability: batch.generation == nil ? configuration.durability : .sync)
