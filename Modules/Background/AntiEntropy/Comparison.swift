@@ -29,7 +29,7 @@ struct Comparison: Sendable {
     /// Whether this node only fetches, and has to get all that the peer had at the beginning (``CatchUp``).
     private let isCatchingUp: Bool
     /// The same of the comparison before. An entry that the peer has replaced is not listed again. So one that is left
-    /// out twice is damaged there, and is no divergence.
+    /// out twice is damaged there, and is not a divergence.
     private let leftOutBefore: Set<Entry>
     private var search: DifferenceSearch
     private var exchange: ObjectExchange?
