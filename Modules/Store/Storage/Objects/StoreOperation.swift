@@ -78,6 +78,8 @@ public struct ClientWrite: Sendable {
     public var expiry: Expiry
     /// What other replicas have of the key. If the local copy is damaged or lost, the write is rejected without this:
     /// the new copy would lack earlier writes, but look complete.
+    ///
+    /// If a replica merges a coordinator's object, and reports what that lacks, this is the object.
     public var recovered: Object?
     /// The generation under which ``recovered`` was read.
     public var generation: ReapGeneration
