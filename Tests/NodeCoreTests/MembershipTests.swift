@@ -185,6 +185,8 @@ import WireFormat
         let outcome = Outcome(&effects)
         #expect(!outcome.acceptsWrites)
         control.receive(.stored(try #require(outcome.suspension), .done), at: .zero, into: &effects)
+        // The shards get a view with the new generation.
+        control.receive(.viewAdopted(control.membership.epoch), at: .zero, into: &effects)
         #expect(Outcome(&effects).acceptsWrites)
     }
 
