@@ -28,8 +28,8 @@ struct Comparison: Sendable {
     private let space: TokenSpace
     /// Whether this node only fetches, and has to get all that the peer had at the beginning (``CatchUp``).
     private let isCatchingUp: Bool
-    /// The same of the comparison before. An entry that the peer has replaced is not listed again. So one that is left
-    /// out twice is damaged there, and is not a divergence.
+    /// ``leftOut`` of the comparison before. An entry that the peer has replaced is not listed again. So one that is
+    /// left out twice is damaged there, and is not a divergence.
     private let leftOutBefore: Set<Entry>
     private var search: DifferenceSearch
     private var exchange: ObjectExchange?
