@@ -157,6 +157,15 @@ import Testing
         #expect(checker.check(key)?.invariant == .orderIsDecided)
     }
 
+    @Test func `a value of unknown appends is explained early, however many others could give its length`() {
+        func append(_ text: String) -> AtomicCall.Kind { .atomic(AtomicOperation(.append(ByteBuffer(string: text)))) }
+        let unseen: [Call] = Array(repeating: (append("-"), 0...1, Self.unknown), count: 100)
+        let seen: [Call] = "abcdefgh".map { (append(String($0)), 2...3, Self.unknown) }
+        var checker = AtomicChecker()
+        checker.workLimit = 100
+        #expect(checker.check(Self.key(unseen + seen + [(Self.read, 4...5, Self.found(1, "hgfedcba"))])) == nil)
+    }
+
     @Test func `a failure without a fault is found`() {
         let checker = AtomicChecker()
         #expect(checker.checkSuccess(Self.key([(Self.set("a"), 0...1, .failed(.preconditionFailed))])) == nil)

@@ -23,6 +23,16 @@ import Testing
         #expect(checker.check(third, of: builder.key) == nil)
     }
 
+    @Test func `a delete may only be gone unseen if enough writes were concurrent to reach the limit of siblings`() {
+        var builder = Builder()
+        builder.write(dot: Builder.dot(1))
+        builder.history.keys[0].writes[0].value = nil
+        for number in 2...4 as ClosedRange<UInt64> { builder.write(dot: Builder.dot(number)) }
+        let left = Builder.object((1...3).map { (Builder.dot(UInt64($0) + 1), write: $0) })
+        #expect(FinalChecker(siblingLimit: 3).check(left, of: builder.key) == nil)
+        #expect(FinalChecker(siblingLimit: 8).check(left, of: builder.key)?.invariant == .acknowledgedIsPresent)
+    }
+
     @Test func `a write that comes back after it was replaced is found`() {
         var builder = Builder()
         builder.write(dot: Builder.dot(1))

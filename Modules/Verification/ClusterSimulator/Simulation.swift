@@ -242,9 +242,7 @@ public final class Simulation {
     }
 
     private func checkFinalState() throws(Violation) {
-        let limit = world.options.siblingLimit
-        let checker = FinalChecker(
-            disksLost: injector.disksLost, siblingLimit: limit < SiblingLimits().siblings ? limit : .max)
+        let checker = FinalChecker(disksLost: injector.disksLost, siblingLimit: world.options.siblingLimit)
         for key in workload.history.keys.indices {
             try endRun(if: checker.check(audited[key], of: workload.history.keys[key]))
         }

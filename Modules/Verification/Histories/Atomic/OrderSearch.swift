@@ -104,6 +104,8 @@ struct OrderSearch {
             next.value = nil
             paths.append((next, used))
         }
+        // An unknown step has rather led to a value that some call has seen, than to one of the many others.
+        var unseen: [Path] = []
         for group in groups {
             guard let index = group.first(where: { !used.contains($0) }), unknown[index].began <= deadline,
                 case .leaves(let value) = unknown[index].apply(to: position.value), value != position.value
@@ -111,9 +113,9 @@ struct OrderSearch {
             var more = used
             more.insert(index)
             next.value = blurred(value)
-            paths.append((next, more))
+            if next.value == value { paths.append((next, more)) } else { unseen.append((next, more)) }
         }
-        return paths
+        return paths + unseen
     }
 
     /// Opens the steps that begin before any open one has ended.
