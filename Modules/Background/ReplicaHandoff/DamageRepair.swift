@@ -40,6 +40,9 @@ struct DamageRepair: Sendable {
         }
     }
 
+    /// Returns those of some partitions whose entries can be trusted. A record that cannot be read may still be listed.
+    func intact(of others: PartitionSet) -> PartitionSet { others.subtracting(partitions) }
+
     /// Ends the repair of the partitions that are complete, and returns those of them that were damaged.
     mutating func end(_ complete: PartitionSet) -> PartitionSet {
         let restored = complete.intersection(partitions)
@@ -63,9 +66,7 @@ extension InboundTransfer {
 
     /// Reads partitions from their other holders again, because this node's copies have lost records.
     mutating func beginRepair(of partitions: PartitionSet, at now: Instant) {
-        for index in sources.indices {
-            sources[index].readAgain(partitions)
-        }
+        sources.readAgain(partitions)
         damageRepair.begin(partitions)
         if let view { change(to: view, at: now) }
     }
@@ -74,9 +75,7 @@ extension InboundTransfer {
     mutating func planRepairs(under next: TransferView) -> PartitionSet {
         // A holder may not have known this node as an owner when it sent its copy for a repair.
         let released = view?.held.subtracting(next.held) ?? .none(of: next.partitionCount)
-        for index in sources.indices {
-            sources[index].readAgain(released)
-        }
+        sources.readAgain(released)
         return damageRepair.needed(under: next)
     }
 

@@ -10,6 +10,7 @@ import StateMachines
 /// |---|---|
 /// | none | nothing is needed from this holder |
 /// | `wanted` | waits for the next pass |
+/// | `wanted`, those of `bulk` | is copied in bulk, and then waits for a pass |
 /// | `wanted`, `pass` | is read in this pass |
 /// | `wanted`, `refused` | was refused by the holder in this pass, and waits for the next |
 /// | `done` | was read completely, and counts unless it is `unsound` |
@@ -96,14 +97,13 @@ struct InboundSource: Sendable {
         readyAt = min(readyAt, now)
     }
 
-    /// Records unsound copies. If a copy was unsound before and still is, the rest of it is not read.
-    mutating func record(unsound found: PartitionSet) {
-        let stillUnsound = unsound.note(pass.intersection(found))
-        pass.subtract(stillUnsound)
-    }
+    /// Whether its copy of a partition has been read, and counts for a claim.
+    func counts(for partition: PartitionID) -> Bool { done.contains(partition) && !unsound.contains(partition) }
+
+    // MARK: - A pass
 
     /// Begins to read some of the wanted partitions.
-    mutating func begin(_ partitions: PartitionSet, _ view: TransferView) {
+    mutating func beginPass(over partitions: PartitionSet, _ view: TransferView) {
         refused = .none(of: refused.capacity)
         unsound.beginPass()
         pass = partitions
@@ -111,27 +111,80 @@ struct InboundSource: Sendable {
         known = nil
     }
 
-    /// Notes that a batch is being stored.
-    mutating func begin(_ merge: Merge) {
-        self.merge = merge
-        let position = position
-        if let end = known?.through, end < position {
-            known = nil
-        }
-        known?.entries.removeAll { $0.token < position }
+    /// Whether a scan or a batch ends after ``position``. Otherwise the same one would be requested forever.
+    func makesProgress(to next: UInt64?) -> Bool { next.map { $0 > position } ?? true }
+
+    /// Notes what this node has before the token `next`. Returns it as a request lists it, or `nil` without progress.
+    mutating func noteKnown(_ entries: [OfferRequest.Entry], before next: UInt64?) -> KnownEntries? {
+        guard makesProgress(to: next) else { return nil }
+        let isTooLong = entries.count > HandoffLimits.offerEntries
+        known = KnownEntries(isTooLong ? [] : entries, through: next.map { $0 - 1 } ?? .max)
+        return known
     }
 
-    /// Moves the cursor to `next`, or ends the pass if it is `nil`. Returns the partitions that have been read
-    /// completely.
-    mutating func advance(to next: UInt64?, _ view: TransferView) -> PartitionSet {
-        let completed = next.map { next in pass.filtered { view.tokenSpace.tokens(of: $0).upperBound < next } } ?? pass
-        cursor = next ?? 0
-        pass.subtract(completed)
-        wanted.subtract(completed)
-        done.formUnion(completed)
-        unsound.finish(completed)
-        return completed
+    /// Takes the partitions that the holder refuses out of the pass. Returns whether there were any.
+    mutating func noteRefusals(_ partitions: PartitionSet) -> Bool {
+        let new = pass.intersection(partitions)
+        pass.subtract(new)
+        refused.formUnion(new)
+        return !new.isEmpty
     }
+
+    /// Keeps a batch until it can be stored.
+    mutating func noteArrival(of batch: PulledBatch, byteCount: Int, _ view: TransferView) {
+        // If a copy was unsound before and still is, the rest of it is not read.
+        pass.subtract(unsound.note(pass.intersection(batch.damaged)))
+        estimateSize(from: batch, view)
+        phase = .received(batch, byteCount: byteCount)
+    }
+
+    /// Estimates the size of the holder's partitions from what it has left of this pass.
+    private mutating func estimateSize(from batch: PulledBatch, _ view: TransferView) {
+        guard let next = batch.next else { return }
+        let left = pass.count { view.tokenSpace.tokens(of: $0).upperBound >= next }
+        if left > 0 { bytesPerPartition = batch.bytesLeft / UInt64(left) }
+    }
+
+    /// Returns the entries of the batch that has arrived, and the ticket for their merge; `nil` if there is no such
+    /// batch, or the one before it is still being stored.
+    mutating func beginMerge(_ tickets: inout TicketSource) -> (entries: [TransferEntry], ticket: TransferTicket)? {
+        guard merge == nil, case .received(let batch, let byteCount) = phase else { return nil }
+        let ticket = tickets.next()
+        phase = .idle
+        merge = Merge(ticket: ticket, next: batch.next, byteCount: byteCount)
+        let position = position
+        if let end = known?.through, end < position { known = nil }
+        known?.entries.removeAll { $0.token < position }
+        return (batch.entries, ticket)
+    }
+
+    /// Moves the cursor behind a batch that is on disk. Returns the partitions that are ``done`` now.
+    mutating func finish(_ stored: Merge, _ view: TransferView) -> PartitionSet {
+        merge = nil
+        bytesMerged += UInt64(clamping: stored.byteCount)
+        let read =
+            stored.next.map { next in pass.filtered { view.tokenSpace.tokens(of: $0).upperBound < next } } ?? pass
+        cursor = stored.next ?? 0
+        pass.subtract(read)
+        wanted.subtract(read)
+        done.formUnion(read)
+        unsound.finish(read)
+        return read
+    }
+
+    /// Ends the pass. Returns `false` if the next has to wait, because it repeats partitions: refused ones, or
+    /// `incomplete` ones whose copy was unsound.
+    mutating func endPass(incomplete: PartitionSet, at now: Instant) -> Bool {
+        phase = .idle
+        let again = unsound.partitions.intersection(incomplete)
+        wanted.formUnion(again)
+        guard refused.isEmpty, again.isEmpty else { return false }
+        backoff.reset()
+        readyAt = now
+        return true
+    }
+
+    // MARK: - A new view
 
     /// Removes all partitions that this node does not need any longer.
     mutating func keepOnly(_ needed: PartitionSet) {
@@ -140,19 +193,13 @@ struct InboundSource: Sendable {
         unsound.keepOnly(needed)
         pass = pass.intersection(wanted)
         refused = refused.intersection(needed)
+        if wanted.isEmpty { phase = .idle }
     }
 
     /// Leaves out partitions that are complete without this holder.
     mutating func skip(_ complete: PartitionSet) {
         wanted.subtract(complete)
         pass.subtract(complete)
-    }
-
-    /// Estimates the size of the holder's partitions from what it has left of this pass.
-    mutating func measure(_ batch: PulledBatch, _ view: TransferView) {
-        guard let next = batch.next else { return }
-        let left = pass.count { view.tokenSpace.tokens(of: $0).upperBound >= next }
-        if left > 0 { bytesPerPartition = batch.bytesLeft / UInt64(left) }
     }
 
     /// Forgets that partitions were read, because this node has lost some of their records again.

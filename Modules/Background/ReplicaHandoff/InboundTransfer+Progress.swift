@@ -75,7 +75,9 @@ extension InboundTransfer {
     }
 
     /// Measures a transfer until the former owners have relinquished its partitions, because an operator waits as long.
-    mutating func updateMeter(_ view: TransferView, at now: Instant) {
+    mutating func updateProgress(neededBefore: PartitionSet, _ view: TransferView, at now: Instant) {
+        let received = neededBefore.subtracting(needed).intersection(view.held)
+        transferredCount = needed.isEmpty ? 0 : transferredCount + received.count
         guard needed.isEmpty else { return meter.begin(at: now) }
         guard meter.isRunning else { return }
         let hasFormerOwners = view.owned.contains { partition in

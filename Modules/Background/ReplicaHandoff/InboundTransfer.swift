@@ -89,8 +89,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
     var damageRepair: DamageRepair
     var bulkPlan: BulkPlan
     var claims: Claims
-    /// The holders of needed partitions, and former ones that were read, sorted by ID.
-    var sources: [InboundSource] = []
+    var sources = InboundSources()
     var throttle: Throttle
     var meter = RateMeter()
     var transferredCount = 0
@@ -134,6 +133,22 @@ public struct InboundTransfer: TransferMachine, Sendable {
         proceed(at: now, into: &effects)
     }
 
+    /// Applies a view: determines what is needed and from whom, and discards progress that is no longer valid.
+    mutating func change(to view: TransferView, at now: Instant) {
+        let before = needed
+        needed = view.owned.subtracting(view.held)
+        needed.formUnion(planRepairs(under: view))
+        updateProgress(neededBefore: before, view, at: now)
+        self.view = view
+        // If a partition is lost and comes back later, it is read from the start: this node may have dropped entries
+        // meanwhile.
+        claims.keepOnly(needed)
+        sources.update(needed: needed, claimed: claims.claimed, view)
+        // Whether a partition is complete depends on its holders, which may have changed.
+        claims.claimable = needed.subtracting(claims.claimed).filtered { sources.isComplete($0, view) }
+        sources.skip(claims.claimable)
+    }
+
     /// Passes a result to the bulk copy or the pass that waits for it. Returns `false` if it comes too late.
     private mutating func handleResult(
         _ event: TransferEvent, for ticket: TransferTicket, at now: Instant, into effects: inout Effects<TransferEffect>
@@ -152,34 +167,35 @@ public struct InboundTransfer: TransferMachine, Sendable {
         return false
     }
 
+    /// Claims what is complete, and starts the requests for the rest. Every event ends here.
+    private mutating func proceed(at now: Instant, into effects: inout Effects<TransferEffect>) {
+        guard let view else { return }
+        if let complete = claims.takeIfDue(of: needed, every: configuration.claimInterval, at: now) {
+            claim(complete.subtracting(view.held), at: now, into: &effects)
+            reportRestored(complete, view, at: now, into: &effects)
+        }
+        requestBulkBatches(view, at: now, into: &effects)
+        startPulls(view, at: now, into: &effects)
+    }
+
+    private mutating func claim(
+        _ partitions: PartitionSet, at now: Instant, into effects: inout Effects<TransferEffect>
+    ) {
+        guard !partitions.isEmpty else { return }
+        effects.emit(.claim(partitions))
+        claims.noteClaim(of: partitions, until: now.advanced(by: configuration.claimTimeout))
+    }
+
     /// Handles timeouts of requests, tries holders again after their backoff, and makes claims that are due.
     public mutating func expire(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        for index in sources.indices {
-            if case .pulling(_, let deadline) = sources[index].phase, deadline <= now {
-                fail(index, at: now)
-            }
-        }
+        expirePulls(at: now)
         expireBulkRequests(at: now, into: &effects)
         claims.expire(at: now)
         proceed(at: now, into: &effects)
     }
 
     /// The next timeout, attempt or claim; O(sources).
-    public var nextDeadline: Instant? {
-        var earliest = claims.nextDeadline.orEarlier(nextBulkDeadline)
-        func consider(_ instant: Instant) {
-            earliest = earliest.map { min($0, instant) } ?? instant
-        }
-        let hasFreeStream = activeStreams < configuration.streams
-        for source in sources {
-            if case .pulling(_, let deadline) = source.phase {
-                consider(deadline)
-            } else if hasFreeStream || source.isActive, canPull(source) {
-                consider(max(source.readyAt, throttle.readyAt))
-            }
-        }
-        return earliest
-    }
+    public var nextDeadline: Instant? { claims.nextDeadline.orEarlier(nextBulkDeadline).orEarlier(nextPullDeadline) }
 
     /// Returns how many copies a new owner must merge before it can hold a partition with `owners` owners and `holders`
     /// other holders.
