@@ -25,10 +25,10 @@ import Testing
 
     @Test func `a delete may only be gone unseen if enough writes were concurrent to reach the limit of siblings`() {
         var builder = Builder()
-        builder.write(dot: Builder.dot(1))
-        builder.history.keys[0].writes[0].value = nil
-        for number in 2...4 as ClosedRange<UInt64> { builder.write(dot: Builder.dot(number)) }
-        let left = Builder.object((1...3).map { (Builder.dot(UInt64($0) + 1), write: $0) })
+        builder.write(dot: Builder.dot(1), isDelete: true)
+        let dots = [Builder.dot(2), Builder.dot(1, epoch: 2), Builder.dot(1, epoch: 3)]
+        for dot in dots { builder.write(dot: dot) }
+        let left = Builder.object(Array(zip(dots, 1...)))
         #expect(FinalChecker(siblingLimit: 3).check(left, of: builder.key) == nil)
         #expect(FinalChecker(siblingLimit: 8).check(left, of: builder.key)?.invariant == .acknowledgedIsPresent)
     }
