@@ -30,6 +30,23 @@ import Testing
         }
     }
 
+    @Test(arguments: ["bits", "hashes", "lists", "sets", "sorted-sets"])
+    func `a command that changes a part of a value keeps its expiry`(file: String) throws {
+        var key = TestKey()
+        for line in try Self.lines(in: file) {
+            guard line.count > 1 else {
+                key = TestKey()
+                continue
+            }
+            guard !["set", "del"].contains(arguments(line[0])[0].keyword), key.run("EXPIRE k 100") == .integer(1) else {
+                key.run(line[0])
+                continue
+            }
+            key.run(line[0])
+            #expect(key.value == nil || key.run("TTL k") == .integer(100), "\(line[0])")
+        }
+    }
+
     @Test func `every command of Redis in the table has a case`() throws {
         let tested = try Self.files.flatMap(Self.lines).map { arguments($0[0])[0].keyword }
         #expect(Set(ValueCommand.all.map(\.name)).subtracting(tested) == ["delifeq"])
