@@ -77,7 +77,7 @@ extension GetCoordination {
 
     /// Returns the owners and holders that answered with less than the merged object, and were not sent the result.
     func replicasToRepair() -> PositionSet {
-        // If nothing newer arrived after the result was fixed, it is known which replicas have it.
+        // Only a strict read fixes a `result`. If nothing newer has arrived since, it knows which replicas have that.
         let stale = result == nil || hasNews ? staleReplicas() : (answered & map.replicas) - informed - sent
         return merged == nil ? stale : stale | (damaged - informed)
     }

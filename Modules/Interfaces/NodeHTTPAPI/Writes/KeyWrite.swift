@@ -45,7 +45,7 @@ struct KeyWrite {
 
 extension WriteContext {
     /// Parses the context of a write: `none` for a writer that has seen nothing, or the token of a read or write.
-    /// Without a field it is `otherwise`, or everything that the coordinator has.
+    /// Without a field it is `otherwise`, or everything that the quorum has.
     fileprivate init(field: String?, named name: String, key: ByteBuffer, otherwise: CausalContext?) throws(Problem) {
         guard let field else {
             self = otherwise.map { .seen($0) } ?? .everythingHere

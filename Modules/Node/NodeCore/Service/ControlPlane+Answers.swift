@@ -11,7 +11,7 @@ extension ControlPlane {
             for change in request.changes.prefix(PlanToken.changeLimit + 1) {
                 changes.append(try change.resolved(in: membership, isReachable: { view.isReachable($0.id) }))
             }
-            let plan = describe(try describingFailure(of: changes), statistics: statistics)
+            let plan = describe(try makePlan(of: changes), statistics: statistics)
             return MembershipAnswer(.planned, "nothing has changed yet", plan: plan)
         } catch {
             return MembershipAnswer(error.isTooLate ? .tooLate : .invalid, error.reason)
@@ -39,9 +39,7 @@ extension ControlPlane {
         }
     }
 
-    private func describingFailure(
-        of changes: [MembershipChange]
-    ) throws(MembershipRequestFailure) -> MembershipPlan {
+    private func makePlan(of changes: [MembershipChange]) throws(MembershipRequestFailure) -> MembershipPlan {
         do throws(MembershipPlan.Failure) {
             return try plan(changes)
         } catch {

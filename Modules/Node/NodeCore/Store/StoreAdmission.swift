@@ -56,7 +56,7 @@ extension StoreOperation {
         let overhead = 128
         switch self {
         case .write(let write):
-            let known = write.recovered?.context.entryCount ?? 0
+            let known = (write.replicatedObject ?? write.recovered)?.context.entryCount ?? 0
             return overhead + write.key.readableBytes + write.content.byteCount + known * 32
         case .merge(_, let key, let object, _):
             return object.siblings.reduce(overhead + key.readableBytes + object.context.entryCount * 32) {

@@ -144,9 +144,10 @@ public final class ObjectStore {
         do throws(StorageFailure) {
             switch consume operation {
             case .write(let write):
-                guard let object = write.replicatedObject else {
+                guard case .replicated(let object) = write.stage else {
                     return try writer.write(write, wall: wall, through: &gate, into: &batch)
                 }
+                // This node is a replica of the write, and merges the coordinator's object.
                 if let refusal = reader.refusal(ofCopyFrom: write.generation) { return .refused(refusal) }
                 return try writer.merge(
                     object, token: write.token, key: write.key, wall: wall, reportsUnseen: true, into: &batch)

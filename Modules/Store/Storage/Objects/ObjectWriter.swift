@@ -20,9 +20,9 @@ struct ObjectWriter {
 
     /// Adds a client's write to the local copy, with a new dot, unless there is a reason to reject it.
     mutating func write(
-        _ write: ClientWrite, wall: UInt64, through gate: inout WriteGate, into batch: inout Batch
+        _ write: ClientWrite, wall: UInt64, through writeGate: inout WriteGate, into batch: inout Batch
     ) throws(StorageFailure) -> PreparedOperation {
-        try gate.admit()
+        try writeGate.admit()
         if let refusal = reader.refusal(ofCopyFrom: write.recovered == nil ? reader.generation : write.generation) {
             return .refused(refusal)
         }
@@ -32,7 +32,7 @@ struct ObjectWriter {
         let isDelete = write.content == .tombstone
         let byteCount = write.key.readableBytes + write.content.byteCount + (isDelete ? 0 : object.encodedByteLimit)
         let hasRoom = batch.hasRoom(for: byteCount, isDelete ? .delete : .write)
-        if !isDelete { gate.checkedRoom(for: byteCount, found: hasRoom) }
+        if !isDelete { writeGate.checkedRoom(for: byteCount, found: hasRoom) }
         guard hasRoom else { return .refused(.storage(.full)) }
         guard copy.isKnown || write.recovered != nil else { return .refused(.storage(.damaged)) }
         guard write.precondition.holds(for: object, at: wall) else { return .refused(.preconditionFailed) }
@@ -49,7 +49,7 @@ struct ObjectWriter {
         if case .seen(let context) = write.seeing { incoming.merge(context) }
         // What was recovered may have displaced a vote with this node's last dot.
         let isNewLifetime = write.recovered != nil && object.hasRegister
-        guard gate.mayIssueDots,
+        guard writeGate.mayIssueDots,
             let epoch = epochs.epoch(after: isNewLifetime ? Batch.LocalCopy() : copy, incoming: incoming)
         else { return .refused(.busy) }
         clock.comeBack(to: wall)

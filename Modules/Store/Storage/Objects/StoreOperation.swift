@@ -32,8 +32,8 @@ public enum StoreOperation: Sendable {
         }
         var write = ClientWrite(
             token: token, key: key, content: object.siblings.last?.content ?? .tombstone, seeing: .everythingHere,
-            recovered: object, generation: generation)
-        write.stage = .replicated
+            generation: generation)
+        write.stage = .replicated(object)
         self = .write(write)
     }
 
@@ -53,9 +53,9 @@ public struct ClientWrite: Sendable {
     package enum Stage: Sendable {
         /// The coordinator checks the write, and gives it a dot and a timestamp.
         case first
-        /// A replica merges the coordinator's object, which is in ``ClientWrite/recovered``. If its copy knew more, the
-        /// result is ``PreparedOperation/written(object:dot:)`` with that context, and without siblings.
-        case replicated
+        /// A replica merges the coordinator's object. If its copy knew more, the result has that as
+        /// ``PreparedOperation/unseen``.
+        case replicated(Object)
         /// The coordinator gives the write another dot, to replace what replicas have reported. It keeps its
         /// timestamp, so that it hides no later write.
         case second(HybridTimestamp)
@@ -63,7 +63,7 @@ public struct ClientWrite: Sendable {
 
     package var stage = Stage.first
     /// At another replica than the coordinator, the object to merge.
-    var replicatedObject: Object? { if case .replicated = stage { recovered } else { nil } }
+    package var replicatedObject: Object? { if case .replicated(let object) = stage { object } else { nil } }
     /// The key's token.
     public var token: UInt64
     /// The key.
@@ -78,10 +78,8 @@ public struct ClientWrite: Sendable {
     public var expiry: Expiry
     /// What other replicas have of the key. If the local copy is damaged or lost, the write is rejected without this:
     /// the new copy would lack earlier writes, but look complete.
-    ///
-    /// If a replica merges a coordinator's object, and reports what that lacks, this is the object.
     public var recovered: Object?
-    /// The generation under which ``recovered`` was read.
+    /// The generation under which ``recovered`` was read, or the object that a replica is to merge.
     public var generation: ReapGeneration
     /// The last instant at which the write may be prepared. After it, the client may have been told that the outcome is
     /// unknown, and other writes may have followed. The caller of ``ObjectStore/prepare(_:wall:)`` checks it.
