@@ -6,6 +6,7 @@ import NodeCore
 import Ring
 import StateMachines
 import Storage
+import WireFormat
 
 @testable import ClusterSimulator
 
@@ -23,6 +24,7 @@ final class KeyTrace {
         var copy: String?
         var hints: [String] = []
         var ring = ""
+        var departure: String?
     }
 
     static let key = "cart"
@@ -139,6 +141,12 @@ final class KeyTrace {
         new.ring =
             "ring: owners \(members.prefix(replicas.ownerCount).joined(separator: " ")), "
             + "holders \(holders.joined(separator: " "))"
+        switch node.exchange.membership[node.id]?.effectiveState {
+        case .leaving: new.departure = "knows that it is leaving"
+        case .left:
+            new.departure = node.hasLeft ? "has its witnesses, and reports that it has left" : "has the state left"
+        default: break
+        }
         defer { states[index] = new }
 
         guard let old else {
@@ -155,6 +163,7 @@ final class KeyTrace {
         for owner in old.hints where !new.hints.contains(owner) {
             add(name, "deleted the hint for \(owner)")
         }
+        if let departure = new.departure, departure != old.departure { add(name, departure) }
         // A node becomes a holder once its copies are complete.
         if new.ring != old.ring {
             add(name, new.ring, isShared: true)
@@ -187,6 +196,11 @@ final class KeyTrace {
         add("operator → \(name)", "remove \(member)")
         let all = Set(MembershipPlan.Risk.allCases)
         try cluster.apply([.remove(cluster.hosts[host(member)].id)], through: host(name), accepting: all)
+    }
+
+    func leave(_ member: String, through name: String) throws {
+        add("operator → \(name)", "leave \(member)")
+        try cluster.apply([.leave(cluster.hosts[host(member)].id)], through: host(name), accepting: [])
     }
 
     /// Starts a new node, which joins through `a` and gets the next letter as its name.

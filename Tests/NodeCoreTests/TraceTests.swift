@@ -211,6 +211,21 @@ import VirtualDisk
             """)
     }
 
+    @Test func `a member that leaves`() throws {
+        let trace = try KeyTrace(nodes: 4)
+        trace.put("apples", to: "a")
+        trace.run(.seconds(1))
+        trace.skip()
+        try trace.leave("c", through: "a")
+        trace.run(.seconds(30))
+        try trace.expect(
+            matches: "leave",
+            """
+            The owner c is told to leave. The partition moves to d as after a join, and c holds it until d has it. Once c
+            has nothing left, it changes its own state. It reports its departure when others know of that.
+            """)
+    }
+
     @Test func `a member that is removed`() throws {
         let trace = try KeyTrace(nodes: 4)
         trace.put("apples", to: "a")

@@ -35,7 +35,7 @@ struct Restore: Verb {
     @Flag(
         inversion: .prefixedNo,
         help:
-            "For another cluster that is in use: serve the values that it does not know, or quarantine them."
+            "Serve the values that another cluster in use does not know, or quarantine those that any cluster does not know."
     )
     var revive: Bool?
     @Flag(help: "Restore a damaged backup from the members whose files are intact, or else from the intact records.")

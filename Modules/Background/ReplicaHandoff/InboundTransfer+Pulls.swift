@@ -43,7 +43,8 @@ extension InboundTransfer {
         }
     }
 
-    /// Has the store list this node's next entries of the pass, so that the source need not send them.
+    /// Has the store list this node's next entries of the pass, so that the source need not send them. The list
+    /// returns to `continuePass` as `known`.
     private mutating func scan(for index: Int, into effects: inout Effects<TransferEffect>) {
         let ticket = tickets.next()
         sources[index].phase = .scanning(ticket)
@@ -51,7 +52,7 @@ extension InboundTransfer {
         effects.emit(.store(.scan(partitions, from: sources[index].position, limit: Self.scanLimit), ticket))
     }
 
-    /// Requests the next entries that this node lacks.
+    /// Requests the next entries that this node lacks. They return to `continuePass` as `batch`.
     private mutating func pull(
         from index: Int, besides known: KnownEntries, _ view: TransferView, at now: Instant,
         into effects: inout Effects<TransferEffect>
@@ -75,7 +76,7 @@ extension InboundTransfer {
         storeReceived(from: index, view, at: now, into: &effects)
     }
 
-    /// Stores the batch that has arrived, unless an earlier one is still being stored.
+    /// Stores the batch that has arrived, unless an earlier one is still being stored. `continuePass` then gets `merged`.
     private mutating func storeReceived(
         from index: Int, _ view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {

@@ -55,6 +55,7 @@ struct KeyOperation {
     }
 
     init(writing value: ByteBuffer, to key: ByteBuffer, expiry: Expiry) {
+        // Without a context, the put replaces every value that its quorum has.
         request = .put(PutRequest(key: key, content: .value(value, contentType: ""), expiry: expiry))
         stage = .write
     }

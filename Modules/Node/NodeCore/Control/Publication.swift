@@ -45,6 +45,10 @@ struct Publication {
     func followView(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard !cluster.startup.isWaiting else { return }
         background.notify(.viewChanged(cluster.publisher.latestForTransfers), at: now, into: &effects)
+        becomeUpIfComplete(into: &effects)
+    }
+
+    private func becomeUpIfComplete(into effects: inout Effects<ControlEffect>) {
         let ring = cluster.view.ring
         guard let record = cluster.durable.pending[cluster.own], record.effectiveState == .joining,
             let index = ring.index(of: cluster.own),

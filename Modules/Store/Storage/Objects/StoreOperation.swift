@@ -5,6 +5,8 @@ public import StateMachines
 /// A write to the object store.
 public enum StoreOperation: Sendable {
     /// A client's write, at the node that coordinates it. The store adds it to the local copy, with a new dot.
+    ///
+    /// The other replicas get a write without a context in this case too, and merge its object.
     case write(ClientWrite)
     /// A copy from another replica, to be merged into the local one, and the generation under which it was read.
     case merge(token: UInt64, key: ByteBuffer, object: Object, generation: ReapGeneration = .first)
@@ -47,7 +49,7 @@ public enum StoreOperation: Sendable {
     }
 }
 
-/// A client's write, as its coordinator passes it to the store.
+/// A client's write, as a node passes it to its store: the coordinator, or a replica that has to report on its merge.
 public struct ClientWrite: Sendable {
     /// What a store does with a write. Only writes without a context have more than the first stage.
     package enum Stage: Sendable {
@@ -106,6 +108,8 @@ public struct ClientWrite: Sendable {
 /// The result of adding an operation to the batch. It is stored when the batch is.
 public enum PreparedOperation: Equatable, Sendable {
     /// A client's write has this dot, and the whole object is to be sent to the other replicas.
+    ///
+    /// At those replicas, an object without siblings has the dots that the coordinator's object has lacked.
     case written(object: Object, dot: Dot)
     /// The operation is in the batch, or nothing has to be stored because the local copy already covers it.
     case accepted
