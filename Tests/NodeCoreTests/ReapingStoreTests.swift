@@ -133,9 +133,9 @@ import VirtualDisk
         #expect(!store.reader.isSuspended)
     }
 
-    @Test mutating func `values of the last three generations are not in doubt, after any number of restarts`() throws {
+    @Test mutating func `values of the last two generations are not in doubt, after any number of restarts`() throws {
         var written: [[OfferRequest.Entry]] = []
-        for number in 3...6 as ClosedRange<UInt64> {
+        for number in 4...6 as ClosedRange<UInt64> {
             try perform(.reaping(.enter(ReapGeneration(number))))
             written.append(try write("in \(number)"))
         }

@@ -28,6 +28,6 @@ import VirtualDisk
             let first = reader.firstYoungSequence(under: ReapGeneration(generation))
             return (11...13).filter { reader.entries(of: $0).contains { $0.sequence >= first } }
         }
-        #expect(young(under: 3) == [12, 13] && young(under: 4) == [12, 13] && young(under: 5).isEmpty)
+        #expect(young(under: 3) == [12, 13] && young(under: 4) == [13])
     }
 }

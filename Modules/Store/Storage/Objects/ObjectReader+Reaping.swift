@@ -11,11 +11,11 @@ extension ObjectReader {
     public var generationSequence: UInt64 { shared.generationSequence.load(ordering: .acquiring) }
 
     /// Returns the sequence number from which on values are too young to have been reaped in a cluster with this
-    /// generation: they were written in it, or in one of the two before it. A round takes four.
+    /// generation: they were written in it, or in the one before it. A round takes four.
     package func firstYoungSequence(under cluster: ReapGeneration) -> UInt64 {
         let own = generation
         guard own.overlaps(cluster) else { return .max }
-        return shared.starts.withLock { cluster > own ? $0.previous : $0.earliest }
+        return shared.starts.withLock { cluster > own ? $0.current : $0.previous }
     }
 
     /// Whether the store may have values that were deleted and reaped. Until other nodes have vouched for its copies,

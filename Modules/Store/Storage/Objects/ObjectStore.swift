@@ -106,8 +106,8 @@ public final class ObjectStore {
     /// came from other replicas and may be older. If that start has dropped such a copy, they take its place: the drop
     /// was not meant for them.
     ///
-    /// It leaves out those that are old enough to have been reaped. A member that has missed a write stops the
-    /// generations, so they are not needed for that. Without the whole log, the store's generation may be an old one,
+    /// It leaves out those that are old enough to have been reaped. A member that is down stops the generations,
+    /// so the writes that it has missed stay young. Without the whole log, the store's generation may be an old one,
     /// which does not tell what is young.
     private func mergeOverlookedObjects() throws(StorageFailure) {
         guard engine.recovery.hasKnownDamage, reader.isComplete, let log = engine as? LogEngine else { return }

@@ -8,7 +8,7 @@ final class SharedStoreState: Sendable {
     /// The sequence number of the record with the generation.
     let generationSequence = Atomic<UInt64>(0)
     /// Where that generation and the one before it have begun.
-    let starts = Mutex(GenerationStarts(earliest: 0, previous: 0, current: 0))
+    let starts = Mutex(GenerationStarts(previous: 0, current: 0))
     /// See ``ObjectReader/isSuspended``.
     let isSuspended = Atomic(false)
     /// See ``ObjectReader/incidents``.

@@ -35,7 +35,7 @@ final class DamageDrill {
     private var keys: [Key] = []
     private var damages: [RecordDamage] = []
     private var hasLostDisk = false
-    /// Whether the damage has hit the last records of a store's generation, so that it takes itself for a restored one.
+    /// Whether the damage has hit a store's last records of generations, so that it cannot tell which values are young.
     private var hasLostGeneration = false
     private var leaver: SimulatedHost?
     private var world: World { cluster.world }
@@ -124,6 +124,7 @@ final class DamageDrill {
 
     private func damage() throws(Violation) {
         let generation = cluster.nodes.map(\.reader.generation).max() ?? .first
+        let youngBefore = world.hosts.map { $0.node?.reader.firstYoungSequence(under: generation) }
         var victims = world.running.map { world.hosts[$0] }
         for _ in 0..<draw(below: victims.count) { victims.remove(at: draw(below: victims.count)) }
         for host in victims {
@@ -151,7 +152,12 @@ final class DamageDrill {
         noteIntactKeys(before: copies(in: before), after: copies(in: after), readable: copies(in: readable))
         try cluster.starting {
             for host in world.hosts where host !== lost { try world.start(host) }
-            hasLostGeneration = cluster.nodes.contains { !$0.reader.generation.overlaps(generation) }
+            hasLostGeneration = zip(world.hosts, youngBefore).contains { host, before in
+                guard let reader = host.node?.reader else { return false }
+                // The index may still have the number of a record whose value is lost.
+                return !reader.generation.overlaps(generation)
+                    || reader.firstYoungSequence(under: generation) > before ?? .max
+            }
             if let lost { try replaceDisk(of: lost) }
             cluster.run(for: 10_000)
             if generator.chance(1, in: 3) { try beginDeparture(of: victims[0]) }
