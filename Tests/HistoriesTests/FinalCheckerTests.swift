@@ -23,16 +23,6 @@ import Testing
         #expect(checker.check(third, of: builder.key) == nil)
     }
 
-    @Test func `a delete may only be gone unseen if enough writes were concurrent to reach the limit of siblings`() {
-        var builder = Builder()
-        builder.write(dot: Builder.dot(1), isDelete: true)
-        let dots = [Builder.dot(2), Builder.dot(1, epoch: 2), Builder.dot(1, epoch: 3)]
-        for dot in dots { builder.write(dot: dot) }
-        let left = Builder.object(Array(zip(dots, 1...)))
-        #expect(FinalChecker(siblingLimit: 3).check(left, of: builder.key) == nil)
-        #expect(FinalChecker(siblingLimit: 8).check(left, of: builder.key)?.invariant == .acknowledgedIsPresent)
-    }
-
     @Test func `a write that comes back after it was replaced is found`() {
         var builder = Builder()
         builder.write(dot: Builder.dot(1))

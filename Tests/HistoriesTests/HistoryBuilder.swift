@@ -45,7 +45,7 @@ struct HistoryBuilder {
     /// Adds a write whose client had seen the writes `past`.
     mutating func write(
         past: [Int] = [], outcome: Outcome = .done, dot: Dot? = nil, elements: WriteSet = WriteSet(), copies: Int = 2,
-        isBlind: Bool = false, isDelete: Bool = false
+        isBlind: Bool = false
     ) {
         let number = key.writes.count
         var seen = WriteSet()
@@ -57,8 +57,7 @@ struct HistoryBuilder {
         }
         history.keys[0].writes.append(
             Write(
-                operation: operation(.write(number)), client: 0, value: isDelete ? nil : Self.value(of: number),
-                past: seen,
+                operation: operation(.write(number)), client: 0, value: Self.value(of: number), past: seen,
                 unnamed: CausalContext(), isBlind: isBlind, elements: elements, began: 0, ended: 1, outcome: outcome,
                 dot: dot, copies: copies))
     }

@@ -242,9 +242,12 @@ public final class Simulation {
     }
 
     private func checkFinalState() throws(Violation) {
-        let checker = FinalChecker(disksLost: injector.disksLost, siblingLimit: world.options.siblingLimit)
-        for key in workload.history.keys.indices {
-            try endRun(if: checker.check(audited[key], of: workload.history.keys[key]))
+        let limit = world.options.siblingLimit
+        for (key, history) in workload.history.keys.enumerated() {
+            // Any key may reach a low limit. Few reach the default, and their reads show it.
+            let mayReachLimit = limit < SiblingLimits().siblings || history.mostSiblings >= limit / 2
+            let checker = FinalChecker(disksLost: injector.disksLost, siblingLimit: mayReachLimit ? limit : .max)
+            try endRun(if: checker.check(audited[key], of: history))
         }
         try endRun(if: ClusterChecker(world: world).checkCopies() ?? checkLinearity())
     }

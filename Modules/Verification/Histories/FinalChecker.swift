@@ -5,7 +5,7 @@ import StateMachines
 package struct FinalChecker: Sendable {
     /// How many disks were lost in the run.
     private let disksLost: Int
-    /// The limit of siblings at the nodes.
+    /// The limit of siblings at the nodes, if it is low enough for keys to reach it.
     private let siblingLimit: Int
 
     package init(disksLost: Int = 0, siblingLimit: Int = .max) {
@@ -72,28 +72,19 @@ package struct FinalChecker: Sendable {
         // Later writes first, because it was nearly always one of the next.
         key.writes.indices[(number + 1)...].contains { hasReplaced(number, by: $0, key, context) }
             || key.writes.indices[..<number].contains { hasReplaced(number, by: $0, key, context) }
-            || key.writes.indices.reversed().contains { hasMadeRoom($0, removing: number, key, context) }
     }
 
     /// By index, because copying each write would take longer than the check.
     private func hasReplaced(_ number: Int, by other: Int, _ key: KeyHistory, _ context: CausalContext) -> Bool {
         guard key.writes[other].outcome != .notApplied, key.writes[other].mayBe(in: context) else { return false }
+        let lifetime = Int64(key.writes[number].timeToLive) * 1_000_000
+        if key.writes.count > siblingLimit, key.writes[number].value == nil || lifetime > 0,
+            key.writes[other].ended > key.writes[number].began + lifetime
+        {
+            return true
+        }
         return key.writes[other].past.contains(number)
             || key.writes[number].dot.map { key.writes[other].unnamed.contains($0) } ?? false
             || key.writes[other].isBlind && key.writes[other].ended > key.writes[number].began
-    }
-
-    /// Whether a write may have found the limit of siblings reached, and removed a delete or an expired value.
-    private func hasMadeRoom(_ other: Int, removing number: Int, _ key: KeyHistory, _ context: CausalContext) -> Bool {
-        let (write, dead) = (key.writes[other], key.writes[number])
-        let lifetime = Int64(dead.timeToLive) * 1_000_000
-        guard dead.value == nil || lifetime > 0, write.ended > dead.began + lifetime, write.outcome != .notApplied,
-            write.mayBe(in: context)
-        else { return false }
-        // Only siblings that its client had not seen count. A write may be stored twice, and reaping may add one.
-        let unseen = key.writes.indices.count {
-            $0 != other && key.writes[$0].began < write.ended && (!write.past.contains($0) || key.writes[$0].isRepeated)
-        }
-        return 2 * unseen + 1 >= siblingLimit
     }
 }

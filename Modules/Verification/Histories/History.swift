@@ -139,6 +139,8 @@ package struct KeyHistory: Sendable {
     package private(set) var forgotten = CausalContext()
     /// Those of them that nothing had replaced.
     private(set) var forgottenSiblings = CausalContext()
+    /// The most siblings that a read has shown.
+    package internal(set) var mostSiblings = 0
     /// The numbers of its operations.
     package internal(set) var operations: [Int] = []
 

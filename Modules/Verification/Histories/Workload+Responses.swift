@@ -145,6 +145,7 @@ extension Workload {
             count(.siblingsRead)
         }
         history.operations[number].shown = shown
+        history.keys[key].mostSiblings = max(history.keys[key].mostSiblings, object.siblings.count)
         // Counted for all reads; `AnswerChecker` reports them where they are violations.
         for (guarantee, _) in clients[client].knowledge[key].session.lacking(in: object.context) {
             count(RequestMark(breaking: guarantee))
