@@ -11,7 +11,7 @@ extension RequestShardTests {
         effects.compactMap { effect in
             switch effect {
             case .store(let call, .merge): call
-            case .store(let call, .write(let write)) where write.recovered != nil: call
+            case .store(let call, .write(let write)) where write.replicatedObject != nil: call
             default: nil
             }
         }

@@ -76,7 +76,7 @@ extension InboundTransfer {
         storeReceived(from: index, view, at: now, into: &effects)
     }
 
-    /// Stores the batch that has arrived, unless an earlier one is still being stored. `continuePass` then gets `merged`.
+    /// Stores the batch that has arrived, unless an earlier one is being stored. `continuePass` then gets `merged`.
     private mutating func storeReceived(
         from index: Int, _ view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {

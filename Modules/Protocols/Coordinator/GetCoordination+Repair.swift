@@ -5,9 +5,10 @@ import PlantedBugs
 extension GetCoordination {
     /// Returns the owners and holders that answered with less than the merged object, and were not sent the result.
     func replicasToRepair() -> PositionSet {
-        // Only a strict read fixes a `result`. If nothing newer has arrived since, it knows which replicas have that.
-        let stale = result == nil || hasNews ? staleReplicas() : (answered & map.replicas) - informed - sent
-        return merged == nil ? stale : stale | (damaged - informed)
+        let toRebuild = merged == nil ? [] : damaged - informed
+        guard result != nil, !hasNews else { return staleReplicas() | toRebuild }
+        // A strict read has fixed its `result`, and nothing newer has arrived since. So it knows who has that.
+        return ((answered & map.replicas) - informed - sent) | toRebuild
     }
 
     /// Returns the owners and holders that answered with less than the merged object.

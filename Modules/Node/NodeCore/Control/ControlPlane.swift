@@ -24,7 +24,7 @@ import WireFormat
 ///         ▼                                       ▼
 ///   BackgroundWork ──► ReapResponder ──► ReapingService ──► HandoffService ──► BackgroundPacing       ListingService
 ///
-///   Commits, Eviction, RollbackRecovery, MemberNotices
+///   Commits, Eviction, RollbackRecovery, MemberNotices      TransferHost   the state machines of background work
 /// ```
 /// Use it from one thread at a time.
 public final class ControlPlane: StateMachine {

@@ -6,7 +6,7 @@ public import StateMachines
 public enum StoreOperation: Sendable {
     /// A client's write, at the node that coordinates it. The store adds it to the local copy, with a new dot.
     ///
-    /// The other replicas get a write without a context in this case too, and merge its object.
+    /// This case also carries a replica's merge of such a write, if that has to report what the coordinator has missed.
     case write(ClientWrite)
     /// A copy from another replica, to be merged into the local one, and the generation under which it was read.
     case merge(token: UInt64, key: ByteBuffer, object: Object, generation: ReapGeneration = .first)
