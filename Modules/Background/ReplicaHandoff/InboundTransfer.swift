@@ -167,7 +167,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
         return false
     }
 
-    /// Claims what is complete, and starts the requests for the rest. Every event ends here.
+    /// Claims what is complete, and starts the requests for the rest. Every event that matters ends here.
     private mutating func proceed(at now: Instant, into effects: inout Effects<TransferEffect>) {
         guard let view else { return }
         if let complete = claims.takeIfDue(of: needed, every: configuration.claimInterval, at: now) {

@@ -14,14 +14,15 @@ extension OutboundTransfer {
             let partition = PartitionID(index: index)
             switch role(for: partition, in: view) {
             case .releasing where !pending.contains(partition):
+                // The first push.
                 queue.schedule(partition, at: now)
             case .sharingFormerStrays, .releasing:
                 reconsider(partition, view, before: before, at: now)
             case .awaitingRelinquishment, .keeping:
                 forget(partition)
             case .stray where before.map({ !mayDrop(partition, $0) }) ?? false:
-                // A push that began while this node owned or held the partition does not drop entries. There must be
-                // only one push for each partition, since only one is informed of new entries.
+                // The second push: one that began while this node owned or held the partition does not drop entries.
+                // There must be only one push for each partition, since only one is informed of new entries.
                 pushes.removeAll { $0.push.partition == partition }
                 queue.schedule(partition, at: now)
             case .stray:

@@ -58,6 +58,7 @@ extension RequestShard {
             }
             guard let slot = accept(caller, at: now, into: &effects) else { return }
             let asksForUnseen = if case .write(let placement) = purpose { placement.asksForUnseen } else { false }
+            // A merge that has to report is a `write` in the stage `replicated`.
             let merge = StoreOperation(
                 merging: object, token: token.value, key: key, generation: generation, reportsUnseen: asksForUnseen)
             effects.emit(.store(CallID(.served, slot), merge))
