@@ -25,7 +25,11 @@ logs=$(mktemp -d)
 begin() {
     # A process group for each, so that all of it can be ended.
     set -m
-    ("${@:2}") </dev/null >"$logs/$1" 2>&1 &
+    # The exit code goes to a file, because bash forgets it once a later child gets the same process ID.
+    (
+        ("${@:2}")
+        echo "$?" >"$logs/$1.status"
+    ) </dev/null >"$logs/$1" 2>&1 &
     set +m
     jobs[$1]=$!
 }
@@ -38,17 +42,19 @@ when_idle() {
 
 # finish NAME: waits for the command, prints what it has written, and returns its exit code.
 finish() {
-    local status=0
-    wait "${jobs[$1]}" || status=$?
+    [[ -s $logs/$1.status ]] || wait "${jobs[$1]}"
     unset "jobs[$1]"
     cat "$logs/$1"
-    return "$status"
+    [[ -s $logs/$1.status ]] || return 1
+    return "$(<"$logs/$1.status")"
 }
 
 # Compilers have process groups of their own. SwiftPM ends them if it is interrupted, but not if it is terminated.
 end_jobs() {
-    local job
-    for job in "${jobs[@]}"; do kill -INT -- "-$job" 2>/dev/null; done
+    local name
+    for name in "${!jobs[@]}"; do
+        [[ -e $logs/$name.status ]] || kill -INT -- "-${jobs[$name]}" 2>/dev/null
+    done
     rm -r "$logs"
 }
 trap end_jobs EXIT
