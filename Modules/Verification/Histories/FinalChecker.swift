@@ -5,7 +5,7 @@ import StateMachines
 package struct FinalChecker: Sendable {
     /// How many disks were lost in the run.
     private let disksLost: Int
-    /// The limit of siblings at the nodes, if it is low enough for keys to reach it.
+    /// The limit of siblings at the nodes, if the key may have reached it.
     private let siblingLimit: Int
 
     package init(disksLost: Int = 0, siblingLimit: Int = .max) {

@@ -107,8 +107,8 @@ public final class ObjectStore {
     /// was not meant for them.
     ///
     /// It leaves out those that are old enough to have been reaped. A member that is down stops the generations,
-    /// so the writes that it has missed stay young. Without the whole log, the store's generation may be an old one,
-    /// which does not tell what is young.
+    /// so nearly all writes that it misses stay young. Without the whole log, the store's generation may be an old
+    /// one, which does not tell what is young.
     private func mergeOverlookedObjects() throws(StorageFailure) {
         guard engine.recovery.hasKnownDamage, reader.isComplete, let log = engine as? LogEngine else { return }
         try log.forEachReplacedObject(since: reader.firstYoungSequence(under: reader.generation)) {
