@@ -109,6 +109,23 @@ struct FormatTests {
         }
     }
 
+    @Test(arguments: 0..<6)
+    func `a manifest with a valid checksum and an impossible number is rejected`(field: Int) {
+        var manifest = Manifest()
+        manifest.segments = [Manifest.Segment(number: 1, nonce: 1, end: 100)]
+        switch field {
+        case 0: manifest.segments[0].end = 1 << 40
+        case 1: manifest.segments[0].unsynced = .max
+        case 2: manifest.segments[0].number = .max
+        case 3: manifest.checkpoint = Manifest.Checkpoint(number: 1, segment: 1, offset: .max)
+        case 4: manifest.nextCheckpoint = .max
+        default: manifest.nextSequence = .max
+        }
+        var bytes = ByteBuffer()
+        manifest.encode(into: &bytes)
+        #expect(throws: DecodingFailure.invalid("manifest numbers")) { try Manifest(decoding: &bytes) }
+    }
+
     @Test("truncated and mutated manifests are rejected")
     func manifests() throws {
         var manifest = Manifest()

@@ -8,6 +8,8 @@ struct Manifest: Equatable, Sendable {
     /// Version 1 had no records with a ``ValueState``.
     static let version: UInt32 = 2
     static let segmentLimit = 1 << 20
+    /// Twice the size of the largest segment.
+    static let offsetLimit: UInt64 = 1 << 31
 
     /// One segment.
     struct Segment: Equatable, Sendable {
@@ -112,7 +114,15 @@ struct Manifest: Equatable, Sendable {
         if flags & 4 != 0 { try decodeDamaged(from: &buffer) }
         if flags & 8 != 0 { try decodeUnsynced(from: &buffer) }
         guard buffer.readableBytes == 8 else { throw .invalid("manifest length") }
+        guard hasPossibleNumbers else { throw .invalid("manifest numbers") }
         _ = buffer.readSlice(length: 8)
+    }
+
+    /// Whether an engine can have written its offsets and counters, so that a start can compute with them.
+    private var hasPossibleNumbers: Bool {
+        let offsets: [UInt64] = segments.flatMap { [$0.end, $0.unsynced ?? 0] } + [checkpoint?.offset ?? 0]
+        return offsets.allSatisfy { $0 < Self.offsetLimit } && segments.allSatisfy { $0.number < .max }
+            && nextCheckpoint < .max / 2 && nextSequence < .max / 2
     }
 
     private mutating func decodeDamaged(from buffer: inout ByteBuffer) throws(DecodingFailure) {
