@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import Gossip
 import Reaping
 import ReplicaHandoff
 import Ring
@@ -137,6 +138,26 @@ extension VirtualCluster {
         try cluster.stop(3)
         cluster.run(.seconds(15))
         #expect(try kinds(at: 0, in: cluster) == [])
+    }
+
+    @Test func `a replayed acknowledgement of a removed node is never taken for a split`() throws {
+        let cluster = try VirtualCluster.resting(4)
+        var recorded: ByteBuffer?
+        cluster.onEffects = { host, effects in
+            for case .send(let bytes, _) in effects where host == 3 {
+                var rest = bytes
+                if case .acknowledgement = (try? GossipDatagram(decoding: &rest))?.message { recorded = bytes }
+            }
+        }
+        cluster.run(.seconds(10))
+        try cluster.stop(3)
+        cluster.run(.seconds(15))
+        try cluster.apply([.remove(cluster.hosts[3].id)], through: 0)
+        for _ in 0..<20 {
+            cluster.deliver(.datagram(try #require(recorded), from: cluster.hosts[3].address), to: 0)
+            cluster.run(.seconds(1))
+        }
+        #expect(try !kinds(at: 0, in: cluster).contains("split"))
     }
 
     @Test func `a removed node that learns of its removal is never taken for a split`() throws {

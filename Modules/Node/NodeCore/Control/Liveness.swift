@@ -39,8 +39,9 @@ final class Liveness {
         let ring = cluster.view.ring
         cluster.clocks.read(datagram, from: address, at: now) { ring.index(of: $0) != nil }
         notices.reportClocks(into: &effects)
-        if case .acknowledgement(_, let source, let digest) = datagram.message {
-            cluster.splitWatch.heard(digest, from: source, own: cluster.membership.epoch.digest, at: now)
+        if case .acknowledgement(let sequence, let source, let digest) = datagram.message {
+            let own = cluster.membership.epoch.digest
+            cluster.splitWatch.heard(digest, from: source, sequence: sequence, own: own, at: now)
         }
         notifyGossip(.received(datagram, from: address), at: now, into: &effects)
     }
@@ -81,7 +82,8 @@ final class Liveness {
     func pingRemovedMembers(at now: Instant, into effects: inout Effects<ControlEffect>) {
         for (node, address) in cluster.splitWatch.expire(at: now) {
             let ping = GossipDatagram.Message.ping(
-                sequence: 0, source: cluster.own, target: node, digest: cluster.membership.epoch.digest)
+                sequence: cluster.splitWatch.sequence, source: cluster.own, target: node,
+                digest: cluster.membership.epoch.digest)
             let datagram = GossipDatagram(cluster: cluster.configuration.clusterTag, message: ping)
             effects.emit(.send(datagram, to: cluster.gossip.address(of: node) ?? address))
         }

@@ -32,6 +32,8 @@ struct SplitWatch {
     private var removed: [(id: NodeID, address: GossipAddress)] = []
     private var suspects: [Suspect] = []
     private var turn = 0
+    /// The sequence number of the latest pings. It differs each time, so that a replayed reply does not count.
+    private(set) var sequence: UInt64 = 0
     /// The time of the next pings; `nil` if no member was removed.
     private(set) var nextDeadline: Instant?
 
@@ -52,15 +54,16 @@ struct SplitWatch {
     mutating func expire(at now: Instant) -> [(id: NodeID, address: GossipAddress)] {
         guard let deadline = nextDeadline, deadline <= now else { return [] }
         nextDeadline = now.advanced(by: Self.interval)
+        sequence = UInt64(bitPattern: now.nanoseconds)
         suspects.removeAll { $0.misses >= Self.missLimit }
         for index in suspects.indices { suspects[index].misses += 1 }
         turn = (turn + 1) % removed.count
         return removed.filter { node in node.id == removed[turn].id || suspects.contains { $0.id == node.id } }
     }
 
-    /// Notes the digest of a node's membership. `own` is that of this node's.
-    mutating func heard(_ digest: UInt64, from node: NodeID, own: UInt64, at now: Instant) {
-        guard removed.contains(where: { $0.id == node }) else { return }
+    /// Notes the digest of a node's membership, in its reply to a ping. `own` is that of this node's.
+    mutating func heard(_ digest: UInt64, from node: NodeID, sequence: UInt64, own: UInt64, at now: Instant) {
+        guard sequence == self.sequence, removed.contains(where: { $0.id == node }) else { return }
         guard digest != own else { return suspects.removeAll { $0.id == node } }
         guard let index = suspects.firstIndex(where: { $0.id == node }) else {
             return suspects.append(Suspect(id: node, digest: digest, since: now))
