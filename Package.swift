@@ -48,6 +48,13 @@ let metricsTestKit = Target.Dependency.product(name: "MetricsTestKit", package: 
 let subprocess = Target.Dependency.product(name: "Subprocess", package: "swift-subprocess")
 let tracing = Target.Dependency.product(name: "Tracing", package: "swift-distributed-tracing")
 let inMemoryTracing = Target.Dependency.product(name: "InMemoryTracing", package: "swift-distributed-tracing")
+let withTLS = TargetDependencyCondition.when(traits: ["TLS"])
+let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl", condition: withTLS)
+let nioLocks = Target.Dependency.product(name: "NIOConcurrencyHelpers", package: "swift-nio")
+let nioTLS = Target.Dependency.product(name: "NIOTLS", package: "swift-nio")
+let crypto = Target.Dependency.product(name: "Crypto", package: "swift-crypto", condition: withTLS)
+let x509 = Target.Dependency.product(name: "X509", package: "swift-certificates", condition: withTLS)
+let asn1 = Target.Dependency.product(name: "SwiftASN1", package: "swift-asn1", condition: withTLS)
 let yams = Target.Dependency.product(name: "Yams", package: "Yams")
 
 let package = Package(
@@ -79,6 +86,7 @@ let package = Package(
                 Lets toystore-sim and toystore-node plant known bugs, to see whether tests find them. Never for real \
                 data.
                 """),
+        .trait(name: "TLS", description: "Adds TLS, sealed gossip and tokens, for which BoringSSL is compiled twice."),
         .trait(name: "ConfigReader", description: "Lets the client read its settings through swift-configuration."),
         .trait(name: "Hummingbird", description: "Fetches Hummingbird, for the product ToystoreHummingbird."),
     ],
@@ -94,6 +102,10 @@ let package = Package(
         .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
+        .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
+        .package(url: "https://github.com/apple/swift-certificates", from: "1.21.1"),
+        .package(url: "https://github.com/apple/swift-crypto", from: "4.5.2"),
+        .package(url: "https://github.com/apple/swift-asn1", from: "1.7.4"),
         .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
     ],
     targets: [
@@ -135,6 +147,8 @@ let package = Package(
         tests("Reaping", ["StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
         module("ClusterAdministration", in: "Libraries", ["StateMachines", "Causality"]),
         tests("ClusterAdministration"),
+        module("AccessControl", in: "Security", ["PlantedBugs", "StateMachines"]),
+        tests("AccessControl", ["StateMachines"]),
         // Layer 3
         module("Histories", in: "Verification", ["StateMachines", "Hashing", "Causality", "Coordinator"]),
         tests("Histories", ["StateMachines", "Causality", "Coordinator"]),
@@ -203,16 +217,30 @@ let package = Package(
         tests(
             "NodeMetrics",
             ["StateMachines", "Causality", "Ring", "Coordinator", "Storage", "WireFormat", "NodeCore", metricsTestKit]),
-        module("NodeGate", in: "Interfaces", ["Coordinator", "NodeCore", "AsyncNodeService", nioCore]),
+        module(
+            "ClusterSecrets", in: "Security", ["AccessControl", nioCore, nioTLS, nioSSL, crypto, x509, asn1]),
+        tests("ClusterSecrets", [nioSSL, "AccessControl", nioCore, nioEmbedded]),
+        module(
+            "NodeGate", in: "Interfaces",
+            ["AccessControl", "Causality", "Coordinator", "NodeCore", "AsyncNodeService", nioCore]),
         module("ConnectionAdmission", in: "Interfaces", ["StateMachines", nioCore, nioPosix, serviceLifecycle]),
         tests("ConnectionAdmission", ["StateMachines", nioCore, nioEmbedded]),
         module(
             "RPC", in: "Interfaces", ["StateMachines", "WireFormat", "ConnectionAdmission", nioCore, nioPosix, logging]),
         tests("RPC", ["StateMachines", "WireFormat", "ConnectionAdmission", nioCore, nioPosix, nioEmbedded]),
         module(
+            "NodeSecurity", in: "Security",
+            [
+                "StateMachines", "AccessControl", "Storage", "WireFormat", "NodeCore", "ClusterSecrets", "NodeGate",
+                "ConnectionAdmission", "RPC", nioCore, logging,
+            ]),
+        tests(
+            "NodeSecurity", ["AccessControl", "ClusterSecrets", "NodeCore", "NodeGate", nioCore, nioEmbedded, logging]),
+        module(
             "ClusterClient", in: "Libraries",
             [
-                "StateMachines", "Causality", "Coordinator", "WireFormat", "RPC", nioCore, nioPosix, logging,
+                "AccessControl", "ClusterSecrets", "StateMachines", "Causality", "Coordinator", "WireFormat", "RPC",
+                nioCore, nioPosix, logging,
                 "RequestTracing", tracing, "Ring", "ClusterAdministration", metrics, serviceLifecycle,
                 .product(
                     name: "Configuration", package: "swift-configuration", condition: .when(traits: ["ConfigReader"])),
@@ -277,7 +305,8 @@ let package = Package(
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "Storage",
                 "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore", "Backup",
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
-                "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts",
+                "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
+                "NodeSecurity",
             ]),
         tests(
             "NodeRuntime",
@@ -292,7 +321,7 @@ let package = Package(
             [
                 "StateMachines", "Ring", "Coordinator", "Storage", "WireFormat", "ProcessOutput", "NodeRuntime",
                 logging,
-                yams, "RequestTracing",
+                yams, "RequestTracing", "ClusterSecrets",
             ]),
         tests(
             "NodeSettings",
@@ -316,6 +345,7 @@ let package = Package(
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "Consensus", "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
                 "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "Backup", "ProcessOutput", deque,
+                "AccessControl",
             ]),
         tests(
             "ClusterSimulator",
@@ -340,7 +370,8 @@ let package = Package(
             [
                 "StateMachines", "Causality", "Coordinator", "Ring", "WireFormat", "NodeCore", "Backup", "NodeGate",
                 "AsyncNodeService", "ConnectionAdmission", "RPC", "ClusterClient", "NodeHTTPAPI", "NodeRedisAPI",
-                "NodeRuntime", "NodeSettings", "Toystore", nioCore, nioPosix, logging,
+                "NodeRuntime", "NodeSettings", "Toystore", "AccessControl", "ClusterSecrets", nioCore, nioPosix,
+                logging,
             ]),
         // Creates a network device, which takes a structure that Swift does not show.
         .target(name: "CTunDevice", path: "Modules/Foundation/CTunDevice"),
@@ -375,8 +406,8 @@ let package = Package(
             [
                 "StateMachines", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC", "ClusterClient",
                 "ProcessOutput",
-                "Backup", "Ring", "ReplicaHandoff", "Storage", "PosixDisk",
-                argumentParser,
+                "Backup", "Ring", "ReplicaHandoff", "Storage", "PosixDisk", "AccessControl", "ClusterSecrets",
+                "NodeSecurity", "Hashing", nioLocks, argumentParser,
             ]),
         // Not toystoreTests, which is ToystoreTests where case does not count in a file's name.
         .testTarget(
@@ -389,7 +420,7 @@ let package = Package(
             "toystore-bench", in: "Executables/toystore-bench",
             [
                 "StateMachines", "Hashing", "Ring", "Coordinator", "Storage", "ClusterLoadGenerator", "NodeRuntime",
-                "ProcessOutput",
+                "ProcessOutput", "ClusterClient",
                 nioCore, logging,
                 argumentParser,
             ]),

@@ -1,6 +1,8 @@
 import ArgumentParser
+import ClusterClient
 import ClusterLoadGenerator
 import Coordinator
+import FoundationEssentials
 import Logging
 import NodeRuntime
 import ProcessOutput
@@ -22,6 +24,13 @@ struct LoadCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("A node of a running cluster to measure; may be repeated.", valueName: "host:port"))
     var target: [Endpoint] = []
 
+    @Option(help: ArgumentHelp("With --target: act as the administrator, with the secret.", valueName: "file"))
+    var secretFile: String?
+    @Option(help: ArgumentHelp("With --target: log in with the token in this file.", valueName: "file"))
+    var tokenFile: String?
+    @Option(name: .customLong("tls-ca"), help: ArgumentHelp("With a token: the CA of the nodes.", valueName: "file"))
+    var authorityFile: String?
+
     @OptionGroup(title: "Load") var load: LoadOptions
     @OptionGroup(title: "Nodes in this process") var nodes: NodeOptions
     @OptionGroup(title: "Output") var output: OutputOptions
@@ -32,6 +41,9 @@ struct LoadCommand: AsyncParsableCommand {
         }
         guard (1...64).contains(nodes.count) else { throw ValidationError("--nodes must be 1 to 64") }
         guard (1...64).contains(nodes.loops ?? 1) else { throw ValidationError("--loops must be 1 to 64") }
+        guard !target.isEmpty || secretFile == nil && tokenFile == nil && authorityFile == nil else {
+            throw ValidationError("--secret-file, --token-file and --tls-ca need --target")
+        }
         guard target.isEmpty || !nodes.isGiven else {
             throw ValidationError(
                 "--nodes, --engine, --durability, --no-hedging, --loops and --data-dir apply only to nodes in this process: omit --target"
@@ -79,7 +91,13 @@ struct LoadCommand: AsyncParsableCommand {
 
     /// Runs the load on the cluster.
     func measure(_ cluster: OwnCluster?, logger: Logger) async throws -> (report: LoadReport, tally: LoadTally) {
-        let plan = plan(targets: cluster?.endpoints ?? target)
+        var plan = plan(targets: cluster?.endpoints ?? target)
+        if cluster == nil {
+            let login = try ClientLogin(
+                secretFile: secretFile, tokenFile: tokenFile, authorityFile: authorityFile,
+                environment: ProcessInfo.processInfo.environment)
+            (plan.encryption, plan.token) = (login.tls?.encryption, login.token)
+        }
         let run = try await LoadRun.open(plan, logger: logger)
         let interruption = Interruption { run.stop() }
         defer { interruption.end() }

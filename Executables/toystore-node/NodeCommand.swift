@@ -17,7 +17,8 @@ struct NodeCommand: AsyncParsableCommand {
             setting or an invalid value is rejected, with the place where it was found.
 
             The node prints a line that starts with “ready” once it serves, and logs to standard error. On SIGTERM or SIGINT \
-            it finishes the requests in flight and exits with 0; it ignores SIGHUP.
+            it finishes the requests in flight and exits with 0. SIGHUP only makes it read its secret and \
+            certificates again.
 
             EXIT STATUS:
               0  stopped by SIGTERM or SIGINT
@@ -62,6 +63,7 @@ struct NodeCommand: AsyncParsableCommand {
         if printConfig {
             print(configuration.yaml, terminator: "")
         } else {
+            try configuration.checkSecretFile()
             try await serve(configuration)
         }
     }

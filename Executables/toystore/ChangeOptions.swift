@@ -43,6 +43,7 @@ struct ChangeOptions: ParsableArguments {
             try show(answer, json: json, members, on: console)
             answer = try await applyIfApproved(answer, members, on: console)
         }
+        try adviseRotation(after: answer, on: console)
         if wait, answer.outcome == .applied {
             try await cluster.waitForTransfers(on: console, planned: answer.plan)
         }
@@ -59,7 +60,20 @@ struct ChangeOptions: ParsableArguments {
         }
         try check(answer, is: .applied)
         try show(answer, json: json, members, on: console)
+        try adviseRotation(after: answer, on: console)
         if wait { try await cluster.waitForTransfers(on: console, planned: answer.plan) }
+    }
+
+    /// Says that a member which goes keeps the secret, if the cluster has one.
+    private func adviseRotation(after answer: MembershipAnswer, on console: Console) throws(CommandFailure) {
+        let takesMemberOut = (answer.plan?.changes ?? []).contains { change in
+            switch change {
+            case .remove, .replace, .leave: true
+            case .stay, .weight, .zone, .admit: false
+            }
+        }
+        guard answer.outcome == .applied, takesMemberOut, try cluster.login(on: console).tls != nil else { return }
+        console.remark("a former member still has the secret: to shut it out, rotate that (toystore secret --help)\n")
     }
 
     /// Commits a plan. If it is outdated, commits the new one for the same changes. Returns the last answer.

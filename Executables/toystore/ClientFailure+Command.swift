@@ -9,6 +9,7 @@ extension ClientFailure {
     /// The exit status of a command that failed this way.
     var status: ExitStatus {
         switch self {
+        case _ where isDenied: .denied
         case .failed(.preconditionFailed): .no
         case .failed(.unattainable), .failed(.tooLarge), .failed(.invalid), .tooLarge, .invalid: .usage
         case .failed, .unreachable, .noAnswer, .malformedAnswer, .busy, .cancelled, .closed: .cannotServe
@@ -18,6 +19,12 @@ extension ClientFailure {
     /// What the user can do about it.
     var advice: String {
         switch self {
+        case .failed where isDenied:
+            "Use a token that allows it, or --secret-file."
+        case _ where isDenied:
+            "Give --secret-file, or --tls-ca and a valid token in --token-file or TOYSTORE_TOKEN."
+        case .unreachable(let nodes) where nodes.contains { $0.reason?.isOfTLS == true }:
+            "Check --node, and --secret-file or --tls-ca."
         case .unreachable(let nodes) where nodes.contains { $0.reason == .speaksHTTP }:
             "Pass the node's base port to --node: \(Endpoint.standardPort) unless it was configured, and usually one below the HTTP port."
         case .unreachable(let nodes) where nodes.contains { $0.reason == .speaksRedis }:

@@ -1,5 +1,7 @@
+import ClusterClient
 import FoundationEssentials
 import Glibc
+import NIOConcurrencyHelpers
 import ProcessOutput
 import StateMachines
 
@@ -26,6 +28,8 @@ struct Console: Sendable {
     var isErrorOutputJSON = false
     /// What a signal does to the command.
     let interruption = Interruption()
+    /// The login of the command, once its files have been read.
+    var login: NIOLockedValueBox<ClientLogin?> = NIOLockedValueBox(nil)
 
     /// Why input could not be read.
     enum ReadFailure: Error {

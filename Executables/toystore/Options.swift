@@ -2,6 +2,7 @@ import ArgumentParser
 import Causality
 import ClusterClient
 import Coordinator
+import NIOConcurrencyHelpers
 import RPC
 import StateMachines
 
@@ -20,6 +21,13 @@ struct ConnectionOptions: ParsableArguments {
     @Flag(help: "Print the result as JSON.")
     var json = false
 
+    @Option(help: ArgumentHelp("Act as the administrator, with the cluster's secret.", valueName: "file"))
+    var secretFile: String?
+    @Option(help: ArgumentHelp("Log in with the token in this file.", valueName: "file"))
+    var tokenFile: String?
+    @Option(name: .customLong("tls-ca"), help: ArgumentHelp("With a token: the CA of the nodes.", valueName: "file"))
+    var authorityFile: String?
+
     /// Runs `body` with a client of the cluster. `purpose` completes the error message “cannot …”. If `writes` is set
     /// and certainly nothing was written, the message says so. `unanswered` is what to do if a request was sent and not
     /// answered, if that is not about a key. `verdict` returns the exit status and the advice of a failure.
@@ -29,8 +37,10 @@ struct ConnectionOptions: ParsableArguments {
         _ body: (ToystoreClient) async throws(ClientFailure) -> Result
     ) async throws(CommandFailure) -> Result {
         let nodes = try endpoints(on: console)
+        let login = try login(on: console)
         do throws(ClientFailure) {
             var configuration = ClientConfiguration()
+            (configuration.tls, configuration.credential) = (login.tls, login.token)
             configuration.timeout = timeout ?? configuration.timeout
             let client = try ToystoreClient(nodes: nodes, configuration: configuration)
             let result: Swift.Result<Result, ClientFailure>
@@ -46,6 +56,20 @@ struct ConnectionOptions: ParsableArguments {
             var (status, advice) = verdict(error)
             if case .noAnswer = error, let unanswered { advice = unanswered }
             throw CommandFailure(status, "cannot \(purpose): \(error).\(effect) \(advice)")
+        }
+    }
+
+    /// Returns how to log in. The files are read only once for a command, since they may be pipes.
+    func login(on console: Console) throws(CommandFailure) -> ClientLogin {
+        if let known = console.login.withLockedValue(\.self) { return known }
+        do throws(ClientFailure) {
+            let login = try ClientLogin(
+                secretFile: secretFile, tokenFile: tokenFile, authorityFile: authorityFile,
+                environment: console.environment)
+            console.login.withLockedValue { $0 = login }
+            return login
+        } catch {
+            throw CommandFailure(.usage, "\(error).")
         }
     }
 

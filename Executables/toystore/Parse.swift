@@ -64,6 +64,14 @@ enum Parse {
         return time
     }
 
+    /// Parses the time for which a token is valid.
+    static func lifetime(_ text: String) throws -> Duration {
+        guard let time = try duration(text), time >= .seconds(1), time <= .seconds(100 * 365 * 86_400) else {
+            throw ValidationError("“\(text)” is not a lifetime: give 1s to 36500d, with s, m, h or d.")
+        }
+        return time
+    }
+
     /// Parses the limit of a wait.
     static func waitingTime(_ text: String) throws -> Duration {
         guard let time = try duration(text) else {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import NIOConcurrencyHelpers
 
 /// The exit status of the program.
 enum ExitStatus: Int32 {
@@ -13,6 +14,8 @@ enum ExitStatus: Int32 {
     case notWritten = 4
     /// An increment or a write with --atomic may have taken effect.
     case unknown = 5
+    /// The cluster has denied the login or the request.
+    case denied = 6
     /// The reader of the output has ended; nothing is reported.
     case readerEnded = 141
 }
@@ -63,6 +66,7 @@ enum Program {
     static func run(_ arguments: [String], on console: Console) async -> ExitStatus {
         let isJSON = wantsJSON(arguments)
         var console = console
+        console.login = NIOLockedValueBox(nil)
         console.isErrorOutputJSON = isJSON && console.errorWidth() == nil
         do throws(CommandFailure) {
             try await perform(arguments, on: console)
@@ -107,7 +111,7 @@ enum Program {
 
     /// Rejects unknown commands. The parser would complain about unexpected arguments, or print the general help.
     private static func checkVerb(_ arguments: [String]) throws(CommandFailure) {
-        let names = Toystore.configuration.subcommands.map { "\($0)".lowercased() }
+        let names = Toystore.configuration.subcommands.map { $0.configuration.commandName ?? "\($0)".lowercased() }
         guard let word = arguments.first == "help" ? arguments.dropFirst().first : arguments.first,
             !word.hasPrefix("-"), word != "help", !names.contains(word)
         else { return }

@@ -12,6 +12,9 @@ struct Toystore: ParsableCommand {
             Any node of a cluster can answer. --node names one or several: if one cannot be reached, the next is tried. \
             Without --node, the variable TOYSTORE_NODE is used, and without that 127.0.0.1:7400.
 
+            A cluster with a secret needs a login: --secret-file, or --token-file with --tls-ca. Without these, the \
+            variables TOYSTORE_TOKEN, TOYSTORE_TLS_CA and TOYSTORE_SECRET_FILE are used.
+
             With --json, every command prints its result as JSON, and a failure as JSON on the standard error. On a \
             terminal, tables are fitted to its width, and have colours unless NO_COLOR is set.
 
@@ -22,6 +25,7 @@ struct Toystore: ParsableCommand {
               3  the cluster cannot serve the request, or cannot be reached
               4  not all of the output could be written
               5  an increment or a write with --atomic may or may not have taken effect
+              6  the login or the request was denied
             SIGINT and SIGTERM end a command; a shell then reports 130 or 143.
 
             EXAMPLES:
@@ -54,6 +58,7 @@ struct Toystore: ParsableCommand {
                 ]),
             CommandGroup(name: "Maintenance", subcommands: [Repair.self, Verify.self, Reap.self, Quarantine.self]),
             CommandGroup(name: "Backup", subcommands: [Backup.self, Restore.self]),
+            CommandGroup(name: "Security", subcommands: [Secret.self, Authority.self, Tokens.self, Security.self]),
         ])
 
     static func main() async {

@@ -20,6 +20,7 @@ enum VerbSuggestion {
         (["getendpoints", "where"], "locate KEY"),
         (["decommission"], "leave MEMBER"),
         (["removenode", "force-remove"], "remove MEMBER"),
+        (["user", "users", "role", "acl", "auth", "login", "passwd"], "token"),
         (["version"], "--version"),
     ]
     /// The words for what `toystore-node` does.

@@ -92,3 +92,22 @@ run restore "$data/backup"
 goes_on 4
 stop "$pid"
 echo "a data directory and a backup with registers are read whole"
+
+# The file `access` of format 1. Tokens do not depend on the secret, so any will do.
+data=$(mktemp -d -p "$folder")
+tar -xzf "$root/Tests/EarlierReleases/access.tar.gz" -C "$data" || exit 1
+export TOYSTORE_SECRET_FILE=$data/secret TOYSTORE_TLS_CA=$data/ca.pem
+run secret "$TOYSTORE_SECRET_FILE"
+run ca && cp "$folder/out" "$TOYSTORE_TLS_CA"
+for directory in secured restored; do
+    subject=access/$directory
+    open "$directory"
+    [[ $directory == restored ]] && run restore "$data/backup"
+    prints '^milk$' get cart/7 --token-file "$data/shop"
+    prints '^shop .* read cart/…$' token list
+    prints '^TLS is required' security
+    "$toystore" status --token-file "$data/gone" >"$folder/out" 2>&1
+    grep -q 'was revoked' "$folder/out" || fail "$subject has lost a revocation" "$folder/out"
+    stop "$pid"
+done
+echo "a data directory and a backup with tokens are read whole"

@@ -12,7 +12,9 @@ package=${root##*/}
 # -- The README's replicated map --
 
 cp -r Tests/BlackBox/replicated-map "$folder/map" || exit 1
-sed -i "s#\"../toystore\"#\"$root\"#; s#package: \"toystore\"#package: \"$package\"#" "$folder/map/Package.swift"
+# With the trait of the tests' build, so that our modules are not compiled again.
+sed -i "s#\"../toystore\"#\"$root\", traits: [\"TLS\"]#; s#package: \"toystore\"#package: \"$package\"#" \
+    "$folder/map/Package.swift"
 with_copy swift build "${test_options[@]}" --package-path map --scratch-path "$root/.build" >"$folder/log" 2>&1 ||
     fail "the README's replicated map does not build" "$folder/log"
 PROGRAMS=$root/.build/debug bash Tests/BlackBox/lib/replicated-map.sh "$folder/build/debug/map" || exit 1
@@ -139,7 +141,7 @@ import PackageDescription
 let package = Package(
     name: "newer",
     dependencies: [
-        .package(path: "$root"),
+        .package(path: "$root", traits: ["TLS"]),
 $(sed -n 's#^\( *\.package(url: "[^"]*", \)[a-zA-Z]*: "\([0-9]*\)\.[0-9.]*"\(.*\)#\1exact: "\2.999.0"\3#p' <<<"$manifest")
     ],
     targets: [.target(name: "Newer", dependencies: [.product(name: "Toystore", package: "$package")])])

@@ -60,8 +60,15 @@ ends "$pid" 20
 node_program=$folder/released-node start again --data-dir /data --port "$port"
 says again '^ready ' 30
 put_and_get "$port" third second first
+kill_now "$pid"
 
-for file in share/man/man1/toystore-put.1 share/zsh/site-functions/_toystore toystore-node@.service container/pre-stop; do
+inside /bin/toystore secret /secret >"$folder/secret.log" 2>&1 || fail "the release lacks TLS" "$folder/secret.log"
+node_program=$folder/released-node start secure --data-dir /secure --port "$port" --secret-file /secret
+says secure '^ready ' 30
+TOYSTORE_SECRET_FILE=/secret put_and_get "$port" secure
+
+for file in share/man/man1/toystore-put.1 share/zsh/site-functions/_toystore toystore-node@.service container/pre-stop \
+    licences/swift-{nio-ssl,crypto,certificates,asn1}/{LICENSE,NOTICE}.txt licences/swift-{nio-ssl,crypto}/BoringSSL.txt; do
     [[ -s $jail/$file ]] || fail "the release lacks $file"
 done
-echo "the release runs without Swift, and its data opens in a debug build and back"
+echo "the release runs without Swift, also with TLS, and its data opens in a debug build and back"

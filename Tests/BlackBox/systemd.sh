@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # systemd accepts the units of a release, and rates their protections well. A node says when it serves and when it
-# stops, and uses no system call that the units forbid. A node that waits does not hold up the boot.
+# stops, and uses no system call that the units forbid, with TLS and a rotation of its secret. A node that waits does
+# not hold up the boot.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 source "$root/tools/lib/packaging.sh"
 # Installing systemd starts nothing: it runs only as the first process of a system.
@@ -30,6 +31,24 @@ grep -q 'WantedBy: multi-user.target' "$folder/order.log" && grep -q 'Before: sh
     fail "the unit does not start with the boot, or does not stop with it" "$folder/order.log"
 grep -q 'Before: multi-user.target' "$folder/order.log" && fail "the boot waits for the node"
 
+# The README puts the secret where the unit and supervisord's file expect it, for a group that the unit has.
+read -r group path < <(sed -n 's/^ *sudo install -D -m 640 -g \([a-z]*\) secret /\1 /p' "$root/tools/lib/release/README.md")
+for unit in "$folder"/*.service; do
+    grep -qx "SupplementaryGroups=$group" "$unit" && grep -qx "Environment=TOYSTORE_SECRET_FILE=$path" "$unit" ||
+        fail "${unit##*/} cannot read the secret of the README"
+done
+grep -q "^environment=.*TOYSTORE_SECRET_FILE=\"$path\"" "$folder/toystore-node.conf" || fail "supervisord's file lacks the secret"
+
+toystore=$(dirname "$node_program")/toystore
+export TOYSTORE_SECRET_FILE=$folder$path
+install_secret() { install -D -m 640 "$folder/secret" "$TOYSTORE_SECRET_FILE"; }
+# The unit does not restart after this status.
+new_port
+start unprepared --port "$port" --data-dir "$folder/data"
+ends "$pid" 30
+((status == 2)) && grep -qF "$path" "$folder/unprepared.log" || fail "a missing secret gives $status" "$folder/unprepared.log"
+"$toystore" secret "$folder/secret" >/dev/null && install_secret || fail "a secret cannot be created"
+
 /usr/bin/python3 -uc '
 import socket, sys
 manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -45,7 +64,17 @@ NOTIFY_SOCKET=$folder/notify strace -D -f -o "$folder/calls.log" "$node_program"
 pid=$!
 started+=("$pid")
 says manager '^READY=1$' 60
-curl -sf -m 30 -X PUT --data value "http://127.0.0.1:$((port + 1))/v1/kv/key" || fail "the node is not ready" "$folder/node.log"
+token=$("$toystore" token create shop --write '' --node "127.0.0.1:$port") || fail "the node is not ready" "$folder/node.log"
+# put: writes a key, and trusts only the CA of the first secret.
+put() {
+    curl -sSf -m 30 --cacert <("$toystore" ca --secret-file <(head -n 1 "$folder/secret")) --oauth2-bearer "$token" \
+        -X PUT --data value "https://127.0.0.1:$((port + 1))/v1/kv/key"
+}
+put || fail "the node does not serve TLS" "$folder/node.log"
+for step in --add --drop-first; do
+    "$toystore" secret "$folder/secret" "$step" >/dev/null && install_secret || fail "the secret cannot be rotated"
+done
+eventually put
 
 # A node that only an operator can move on.
 first=$pid seed=127.0.0.1:$port

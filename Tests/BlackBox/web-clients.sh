@@ -17,7 +17,7 @@ new_port
 start n1 --port "$port" --engine memory --partitions 64 --allow-origin "http://localhost:$proxy_port"
 says n1 '^ready ' 60
 
-# The first server has nothing but defaults; the second is that of the guide.
+# The first server has nothing but defaults; the second is that of the guide, for a node without a secret.
 guide=$root/Modules/Guides/OperatorsGuide.md
 cat >"$folder/nginx.conf" <<END
 daemon off;
@@ -34,7 +34,7 @@ http {
     }
     server {
         listen 127.0.0.1:$((proxy_port + 1));
-        $(sed -n "/^...nginx$/,/^}/{/nginx$/d; s/10.0.0.1:7401/127.0.0.1:$((port + 1))/; p}" "$guide")
+        $(sed -n "/^...nginx$/,/^}/{/nginx$/d; /proxy_ssl/d; s/s:..10.0.0.1:7401/:\/\/127.0.0.1:$((port + 1))/; p}" "$guide")
     }
 }
 END

@@ -68,7 +68,7 @@ private final class RecordingPolicy: Sendable {
             }
             let response = try await node.http("PUT /v1/kv/k")
             #expect(response.hasPrefix("HTTP/1.1 403 ") && response.contains(#""outcome":"not-applied""#))
-            #expect(try await node.redis("SET k 1") == "-ERR not today\r\n+OK\r\n")
+            #expect(try await node.redis("SET k 1") == "-NOPERM not today\r\n+OK\r\n")
             policy.refusal.withLock { $0 = nil }
             #expect(try await node.embedded.get("k").values.map(\.text) == ["old"])
             #expect(try await node.embedded.status().members[0].load?.puts == 1)

@@ -1,3 +1,4 @@
+import ClusterClient
 import Logging
 import NIOCore
 import NIOPosix
@@ -20,6 +21,9 @@ struct ServedNode {
     let embedded: ToystoreNode
     let httpPort: Int
     let redisPort: Int
+    /// How the requests are sent: in plaintext unless there is `tls`, and with the token if there is one.
+    var tls: ClientTLS?
+    var token: String?
 
     /// Runs a test with the first node of a cluster of `members`, all of which are configured alike.
     static func run(
@@ -59,22 +63,27 @@ struct ServedNode {
 
     /// Sends a request whose line begins with `start`, and returns the whole response.
     func http(_ start: String, fields: String = "", body: String = "") async throws -> String {
-        try await Self.exchange(
+        let fields = fields + (token.map { "Authorization: Bearer \($0)\r\n" } ?? "")
+        return try await exchange(
             "\(start) HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\n\(fields)"
                 + "Content-Length: \(body.utf8.count)\r\n\r\n\(body)", at: httpPort)
     }
 
     /// Sends an inline command, and returns its reply, followed by that of `QUIT`.
     func redis(_ command: String) async throws -> String {
-        try await Self.exchange("\(command)\r\nQUIT\r\n", at: redisPort)
+        try await exchange((token.map { "AUTH \($0)\r\n" } ?? "") + "\(command)\r\nQUIT\r\n", at: redisPort)
     }
 
     /// Sends the request that `encode` writes, and returns the response.
     func rpc(_ kind: FrameKind, asPeer: Bool = false, _ encode: (inout ByteBuffer) -> Void) async throws -> Frame {
         let id = asPeer ? NodeID(high: 7, low: 7) : .zero
-        let hello = try Hello(role: asPeer ? .peer : .client, nodeID: id, clusterName: "toystore")
+        let hello = try Hello(
+            role: asPeer ? .peer : .client, nodeID: id, clusterName: "toystore",
+            credential: ByteBuffer(string: token ?? ""))
+        var dialer = PeerDialer(as: hello)
+        dialer.encryption = tls?.encryption
         let connection = try await RPCClientConnection.connect(
-            to: embedded.server.endpoint, with: PeerDialer(as: hello), on: MultiThreadedEventLoopGroup.singleton.next())
+            to: embedded.server.endpoint, with: dialer, on: MultiThreadedEventLoopGroup.singleton.next())
         var payload = ByteBuffer()
         encode(&payload)
         let response = try await connection.call(kind, payload: payload, timeout: .seconds(30))
@@ -83,13 +92,14 @@ struct ServedNode {
     }
 
     /// Sends text, and returns all that the node sends until it closes the connection.
-    private static func exchange(_ text: String, at port: Int) async throws -> String {
+    func exchange(_ text: String, at port: Int) async throws -> String {
         let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
-            .connect(host: "127.0.0.1", port: port) { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try NIOAsyncChannel<ByteBuffer, ByteBuffer>(wrappingChannelSynchronously: channel)
-                }
-            }
+            .connect(host: "127.0.0.1", port: port).flatMap { [tls] channel in
+                (tls?.encryption.encrypt(channel, to: "127.0.0.1") ?? channel.eventLoop.makeSucceededFuture(false))
+                    .flatMapThrowing { _ in
+                        try NIOAsyncChannel<ByteBuffer, ByteBuffer>(wrappingChannelSynchronously: channel)
+                    }
+            }.get()
         return try await channel.executeThenClose { inbound, outbound in
             try await outbound.write(ByteBuffer(string: text))
             var answer = ByteBuffer()

@@ -1,3 +1,4 @@
+import AccessControl
 import AsyncNodeService
 import Backup
 import Causality
@@ -36,13 +37,17 @@ extension Visit {
         ClientOperation(kind, of: .key(ByteBuffer(string: key)))
     }
 
+    /// A write that depends on the value.
+    private static let change = ClientOperation(.put, of: .key(key), alsoReads: true)
     private static let listing = ClientOperation(.list, of: .prefix(key))
 
     private static let overHTTP: [Visit] = [
         http("GET /v1/kv/k", [operation(.get)]),
         http("PUT /v1/kv/k", body: "1", [operation(.put)]),
         http("DELETE /v1/kv/k", [operation(.delete)]),
-        http("POST /v1/kv/k?increment=1", [operation(.put)]),
+        http("POST /v1/kv/k?increment=1", [change]),
+        http("PUT /v1/kv/k?return=body", body: "1", [change]),
+        http("PUT /v1/kv/k", fields: "If-None-Match: *\r\n", body: "1", [change]),
         http(
             "POST /v1/kv:batch",
             body: #"[{"op":"get","key":"a"},{"op":"put","key":"k","value":"AA=="},{"op":"delete","key":"b"}]"#,
@@ -71,8 +76,11 @@ extension Visit {
     private static let overRedis: [Visit] = [
         redis("GET k", [operation(.get)]),
         redis("SET k 1", [operation(.put)]),
-        redis("DEL k", [operation(.delete), operation(.delete)]),
-        redis("INCR k", [operation(.put)]),
+        redis("DEL k", Array(repeating: .init(.delete, of: .key(key), alsoReads: true), count: 2)),
+        redis("INCR k", [change]),
+        redis("GETSET k 1", [change]),
+        redis("TOY.SIBLINGS k", [operation(.get)]),
+        redis("CLIENT LIST", [.init(.connections)]),
         redis("MGET a k", [operation(.get, of: "a"), operation(.get)]),
         redis("SCAN 0 MATCH k*", [listing]),
         redis("KEYS k*", [listing]),
@@ -105,6 +113,7 @@ extension Visit {
         backup(.contexts([key]), .init(.restore, of: .all)),
         backup(.merge([], readUnder: nil), .init(.restore, of: .all)),
         backup(.quarantine([]), .init(.restore, of: .all)),
+        rpc("security", .security, [.init(.security)]) { SecurityCommand.report.encode(into: &$0) },
         rpc("statistics", .statistics, [.init(.status)]) { StatisticsRequest().encode(into: &$0) },
         rpc("statistics for a peer", .statistics, asPeer: true, []) { StatisticsRequest().encode(into: &$0) },
         rpc("status for a peer", .query, asPeer: true, []) { ClusterRequest.cluster.encode(into: &$0) },

@@ -102,7 +102,8 @@ struct AccessTests {
         for field in [
             "Allow-Origin: https://app.example.org", "Allow-Methods: GET, HEAD, PUT, DELETE, POST",
             "Allow-Private-Network: true",
-            "Allow-Headers: Accept, Content-Type, If-Match, If-None-Match, X-Toystore-Context, traceparent, tracestate",
+            "Allow-Headers: Accept, Authorization, Content-Type, If-Match, If-None-Match, X-Toystore-Context, "
+                + "traceparent, tracestate",
         ] {
             #expect(allowed.contains("\r\nAccess-Control-\(field)\r\n"))
         }

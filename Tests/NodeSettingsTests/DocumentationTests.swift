@@ -29,7 +29,9 @@ import Testing
         let settable = served.filter { $0 != "config" }
         let lines = try load().yaml.split(separator: "\n").map { $0.drop { "# ".contains($0) } }
         #expect(lines.map { $0.prefix { $0 != ":" } } == settable.map { $0[...] })
-        #expect(Sample.all.map(\.key) == settable)
+        // These depend on each other and on a trait, and have tests of their own.
+        let security = DaemonConfiguration.SecuritySettings.settings.map(\.key)
+        #expect(Sample.all.map(\.key) == settable.filter { !security.contains($0) })
     }
 
     /// Messages, comments and pages name settings by their flags; variables are in the files for systemd and
@@ -37,13 +39,18 @@ import Testing
     @Test func `every flag and variable that the node's texts mention is a setting`() throws {
         let settings = DaemonConfiguration.settings.flatMap { [$0.flag, $0.variable] } + ["--help", "--print-config"]
         // The commands of `toystore` have these.
-        let operatorOptions = ["--admit", "--commit", "--cancel", "--check", "--node", "--resume", "--latest"]
+        let operatorOptions = [
+            "--admit", "--commit", "--cancel", "--check", "--node", "--resume", "--latest", "--token-file",
+            "TOYSTORE_TOKEN",
+        ]
+        // SwiftPM, redis-cli and groupadd have these.
+        let foreignOptions = ["--traits", "--tls", "--system", "--force"]
         let others = ["Verification", "Node/NodeSettings"]
         var mentions = 0
         for file in try Self.files(in: "Modules", except: others) + Self.files(in: "tools/lib/release") {
             let text = try String(contentsOf: file, encoding: .utf8)
-            for mention in text.matches(of: /(?:--|TOYSTORE_)[A-Za-z][A-Za-z_-]*/).map({ String($0.output) }) {
-                #expect((settings + operatorOptions).contains(mention), "\(file.path)")
+            for mention in text.matches(of: /(?:--[a-z]|TOYSTORE_[A-Z])[A-Za-z_-]*/).map({ String($0.output) }) {
+                #expect((settings + operatorOptions + foreignOptions).contains(mention), "\(file.path)")
                 mentions += 1
             }
         }

@@ -131,13 +131,30 @@ import Testing
         #expect((long?.utf8.count ?? .max) < 200)
     }
 
-    @Test(arguments: ["tls-cert", "tls-key", "tls-ca", "gossip-key", "auth"])
+    @Test(arguments: ["gossip-key", "auth"])
     func `a setting that this build does not support is rejected in every source`(_ key: String) throws {
         let setting = try #require(DaemonConfiguration.settings.first { $0.key == key })
         let reason = try #require(setting.unavailability)
         #expect(refusal([key: ["file"]]) == "\(setting.flag): \(reason)")
         #expect(refusal(variables: [setting.variable: "file"]) == "\(setting.variable): \(reason)")
         #expect(refusal(file: "\(setting.key): file") == "node.yaml:1: \(setting.key): \(reason)")
+    }
+
+    #if TLS
+    @Test func `a certificate needs its key and a secret`() {
+        #expect(refusal(["tls-cert": ["c"], "tls-key": ["k"]])?.contains("needs --secret-file too") == true)
+        #expect(refusal(["secret-file": ["s"], "tls-cert": ["c"]])?.contains("both --tls-cert and --tls-key") == true)
+        #expect(refusal(["secret-file": ["s"], "tls-cert": ["c"], "tls-key": ["k"]]) == nil)
+    }
+    #else
+    @Test(arguments: ["secret-file", "tls-cert", "tls-key", "tls-ca"])
+    func `a build without TLS rejects its settings`(_ key: String) {
+        #expect(refusal([key: ["file"]])?.hasPrefix("--\(key): this build does not support TLS") == true)
+    }
+    #endif
+
+    @Test func `the variables of the command line do not disturb a node`() {
+        #expect(refusal(variables: ["TOYSTORE_TOKEN": "toy_1", "TOYSTORE_TLS_CA": "ca.pem"]) == nil)
     }
 
     @Test func `an unsupported engine has its own message`() {

@@ -3,6 +3,9 @@ import StateMachines
 import Testing
 
 @Suite struct PrintingTests {
+    private let unsetSecurity =
+        "# secret-file: none\n# tls-cert: derived from the secret\n# tls-key: none\n# tls-ca: none"
+
     @Test func `the defaults are printed like this`() throws {
         #expect(
             try load().yaml == """
@@ -52,6 +55,7 @@ import Testing
                 trace: requested
                 trace-limit: 10
                 # otlp-endpoint: none
+                \(unsetSecurity)
 
                 """)
     }
@@ -109,6 +113,7 @@ import Testing
                 trace: "0.25"
                 trace-limit: 500
                 otlp-endpoint: "http://a.example:4318"
+                \(unsetSecurity)
 
                 """)
     }

@@ -11,7 +11,12 @@ import Testing
         let exitStatus: Int32
     }
 
-    private static let verbs = Toystore.configuration.subcommands.map { $0._commandName }
+    private static let verbs: [[String]] = Toystore.configuration.subcommands.flatMap { verb in
+        let nested = verb.configuration.subcommands.map { [verb._commandName, $0._commandName] }
+        return nested.isEmpty ? [[verb._commandName]] : nested
+    }
+    /// The verbs that only use files.
+    private static let local = [["secret"], ["ca"]]
 
     /// Valid arguments for the verbs that need any.
     private static let arguments = [
@@ -21,23 +26,24 @@ import Testing
     ]
 
     @Test(arguments: verbs)
-    func `the help of a verb offers --json and --node`(_ verb: String) async {
-        let help = await toystoreProgram([verb, "--help"])
-        #expect(help.status == .success && help.text.contains("  --json ") && help.text.contains("  --node "))
+    func `the help of a verb offers --json and --node`(_ verb: [String]) async {
+        let help = await toystoreProgram(verb + ["--help"])
+        #expect(help.status == .success && help.text.contains("  --json "))
+        #expect(help.text.contains("  --node ") != Self.local.contains(verb))
     }
 
     @Test(arguments: verbs)
-    func `a wrong call ends with 2, and with --json says so as JSON`(_ verb: String) async throws {
-        let output = await toystoreProgram([verb, "--json", "--no-such-option"])
+    func `a wrong call ends with 2, and with --json says so as JSON`(_ verb: [String]) async throws {
+        let output = await toystoreProgram(verb + ["--json", "--no-such-option"])
         #expect(output.status == .usage && output.text.isEmpty)
         #expect(try JSONDecoder().decode(Failure.self, from: Data(output.complaint.utf8)).exitStatus == 2)
     }
 
     @Test(arguments: verbs)
-    func `without a cluster, a verb fails with nothing but JSON on the standard error`(_ verb: String) async throws {
+    func `without a cluster, a verb fails with nothing but JSON on the standard error`(_ verb: [String]) async throws {
         let output = await toystoreProgram(
-            [verb] + Self.arguments[verb, default: []] + ["--json", "--node", "127.0.0.1:1"])
-        let lacksArguments = Self.arguments[verb] == nil && output.status == .usage
+            verb + Self.arguments[verb[0], default: []] + ["--json", "--node", "127.0.0.1:1"])
+        let lacksArguments = Self.arguments[verb[0]] == nil && output.status == .usage
         #expect((output.status == .cannotServe || lacksArguments) && output.text.isEmpty)
         let report = try JSONDecoder().decode(Failure.self, from: Data(output.complaint.utf8))
         #expect(report.exitStatus == output.status.rawValue && !report.failure.isEmpty)

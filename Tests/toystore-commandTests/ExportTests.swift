@@ -6,9 +6,9 @@ import Testing
 
 @Suite(.timeLimit(.minutes(1))) struct ExportTests {
     private static let header =
-        #"{"export":{"cluster":"toys","clusterID":"1","clusterToken":"7","prefixBase64":"","version":1}}"#
+        #"{"export":{"cluster":"toys","clusterID":"1","clusterToken":"12870643901589541235","prefixBase64":"","#
+        + #""version":1}}"#
     private static let page = #"{"key":"a","values":[{"value":""}]}"# + "\n" + #"{"checkpoint":{"keys":1,"next":"9"}}"#
-    private static let location = #"{"key":"toys","token":"7","partition":0,"owners":[],"fallbacks":[]}"#
     private static let end = #"{"checkpoint":{"keys":1}}"#
 
     /// Resumes the export in a file from a cluster with the key `b`. Returns the output, and the file afterwards.
@@ -19,7 +19,7 @@ import Testing
             let other = open(file, O_RDONLY)
             defer { close(other) }
             if isLocked { flock(other, LOCK_EX) }
-            try await StoringNode.run(json: Self.location) { node in
+            try await StoringNode.run { node in
                 node.answerBackups { _ in StoringNode.cluster(id: clusterID) }
                 node.write("x", at: "b", seconds: 1)
                 node.list { _ in ["b"] }

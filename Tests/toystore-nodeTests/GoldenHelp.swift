@@ -7,7 +7,8 @@ let goldenHelp = """
     unknown setting or an invalid value is rejected, with the place where it was found.
 
     The node prints a line that starts with “ready” once it serves, and logs to standard error. On
-    SIGTERM or SIGINT it finishes the requests in flight and exits with 0; it ignores SIGHUP.
+    SIGTERM or SIGINT it finishes the requests in flight and exits with 0. SIGHUP only makes it read
+    its secret and certificates again.
 
     EXIT STATUS:
       0  stopped by SIGTERM or SIGINT
@@ -117,6 +118,15 @@ let goldenHelp = """
                               may be repeated.
       --allow-host <name>     Another host name by which HTTP requests may address the node; may be
                               repeated.
+
+    SECURITY:
+      --secret-file <file>    The cluster's secret, from toystore secret FILE. It turns on TLS, sealed
+                              gossip and tokens. (default: none)
+      --tls-cert <file>       A certificate of your own for clients, with its chain, in PEM. (default:
+                              derived from the secret)
+      --tls-key <file>        The private key of that certificate. (default: none)
+      --tls-ca <file>         The CA of that certificate. The node does not use one that it has not
+                              signed. (default: none)
 
     OPTIONS:
       --config <file>         A YAML file of settings. Its keys are the options without the dashes.

@@ -1,4 +1,7 @@
-# A cluster of three nodes. README.md in this folder says how to scale it.
+# A cluster of three nodes. README.md in this folder says how to use and scale it. Create its secret first:
+#
+#   toystore secret secret
+#   kubectl create secret generic toystore --from-file=secret
 apiVersion: v1
 kind: Service
 metadata:
@@ -90,10 +93,12 @@ spec:
             - {name: TOYSTORE_EXPECT, value: "3"}
             # The root of a volume may have other content, such as lost+found.
             - {name: TOYSTORE_DATA_DIR, value: /var/lib/toystore/node}
+            - {name: TOYSTORE_SECRET_FILE, value: /etc/toystore/secret}
             - name: NAMESPACE
               valueFrom:
                 fieldRef: {fieldPath: metadata.namespace}
-            # The names by which HTTP clients address the service and the pod. Your cluster's domain may differ.
+            # The names by which clients address the service and the pod. The node's certificate has them too. Your
+            # cluster's domain may differ.
             - name: TOYSTORE_ALLOW_HOST
               value: >-
                 toystore,
@@ -106,6 +111,7 @@ spec:
                 $(TOYSTORE_NAME).toystore-peers.$(NAMESPACE).svc.cluster.local
             - {name: TOYSTORE_LOG_FORMAT, value: json}
           # There is no liveness probe: HTTP opens only after the node has found its seeds and read its log.
+          # /readyz needs neither TLS nor a login.
           readinessProbe:
             httpGet: {path: /readyz, port: 7401}
           lifecycle:
@@ -118,6 +124,12 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/toystore}
+            # Without subPath, with which Kubernetes would never update the file, and a rotation would not arrive.
+            - {name: secret, mountPath: /etc/toystore, readOnly: true}
+      volumes:
+        - name: secret
+          # The node reads it through fsGroup.
+          secret: {secretName: toystore, defaultMode: 0440}
   volumeClaimTemplates:
     - metadata:
         name: data

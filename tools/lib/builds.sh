@@ -16,13 +16,14 @@ fi
 # `swift build -c release`, and in one folder each build would undo the other.
 optimized=(-c release --static-swift-stdlib "${without_debug_information[@]}")
 static_folder=.build/release-static
-static_options=("${optimized[@]}" --scratch-path "$static_folder")
+static_options=("${optimized[@]}" --traits TLS --scratch-path "$static_folder")
 # The simulator can plant bugs, for which all modules are compiled differently. It does not check for exclusive access,
 # which saves a twentieth of its time. The tests are debug builds, and have these checks.
 simulator_folder=.build/release-simulator
 simulator_options=(
     "${optimized[@]}" --traits PlantedBugs --scratch-path "$simulator_folder" -Xswiftc -enforce-exclusivity=unchecked)
-# tools/test compiles all optimized modules only once, as for the simulator, which saves minutes.
+# tools/test compiles all optimized modules only once, as for the simulator, which saves minutes. That build is without
+# TLS, so it also shows that the package builds without the trait.
 if [[ -n ${SHARED_BUILD-} ]]; then
     static_folder=$simulator_folder
     static_options=("${simulator_options[@]}")

@@ -10,19 +10,26 @@ say() {
     echo "$(bold "==") $1"
 }
 
-# build_release ROOT PRODUCT…: builds in release mode; ends the script on failure. Colours are off, because they change
-# the compiler's arguments, and a build from a pipe would be repeated on a terminal.
+# build_release [--tls] ROOT PRODUCT…: builds in release mode, into the folder `release_programs`; ends the script on
+# failure. Colours are off, because they change the compiler's arguments, and a build from a pipe would be repeated on a
+# terminal. A trait changes them too, so the build with TLS has a folder of its own.
 build_release() {
-    local root=$1 product begun
+    local root product begun options=() scratch=.build duration="about 5 minutes on two cores"
+    if [[ $1 == --tls ]]; then
+        scratch=.build/release-tls duration="longer than one without TLS, because it includes BoringSSL"
+        options=(--traits TLS --scratch-path "$scratch")
+        shift
+    fi
+    root=$1 release_programs=$1/$scratch/release
     shift
     for product in "$@"; do
         begun=$SECONDS
-        if [[ -x $root/.build/release/$product ]]; then
+        if [[ -x $release_programs/$product ]]; then
             say "building $product (only what has changed)"
         else
-            say "building $product: the first release build takes about 5 minutes on two cores"
+            say "building $product: the first release build takes $duration"
         fi
-        if ! (cd "$root" && swift build -c release --no-color-diagnostics --product "$product"); then
+        if ! (cd "$root" && swift build -c release --no-color-diagnostics "${options[@]}" --product "$product"); then
             echo "$product could not be built; see the compiler's output above" >&2
             exit 1
         fi

@@ -168,3 +168,29 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has values that no other member has vouched for."
           description: "Restore or discard them with toystore quarantine."
+
+  # Only a certificate of --tls-cert has an expiry. Those that the secret derives never expire.
+  - name: toystore-security
+    rules:
+      - alert: ToystoreCertificateExpiresSoon
+        expr: 2 * 86400 <= toystore_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
+          description: "Replace the files of --tls-cert and --tls-key. The node needs no restart."
+      # Prometheus cannot scrape a node whose certificate has expired, so the rule remembers the last value for a day.
+      - alert: ToystoreCertificateExpires
+        expr: last_over_time(toystore_certificate_expiry_timestamp_seconds[1d]) - time() < 2 * 86400
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires within two days, or has expired."
+          description: "Clients refuse an expired certificate. Replace the files of --tls-cert and --tls-key."
+      # A certificate and its key do not match for a moment while they are replaced.
+      - alert: ToystoreCredentialFileIsUnusable
+        expr: toystore_credential_file_unusable == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its changed secret or certificate, and keeps the last good one."
+          description: "toystore security has the reason. Correct the file before the node restarts."

@@ -39,6 +39,7 @@ struct Backup: Verb {
             let scope = try member.map { try Self.find($0, in: links.cluster) }
             let opened = try BackupDirectory(at: directory, on: PosixFileSystem(), creating: true)
             try opened.manifest()?.checkReplacement(by: links.cluster, scope: scope)
+            try await BackedUpTokens(in: directory, isReadOnly: false).save(from: links)
             let run = BackupRun(links: links, directory: opened, scope: scope, isPartial: partial, rate: rate)
             console.ifInterrupted(say: "Run the backup again: it keeps the files that it has copied.")
             return try await console.interruption.delaying {
@@ -66,6 +67,7 @@ struct Backup: Verb {
         guard backup.damage.isEmpty else {
             throw CommandFailure(.no, "the backup is damaged. The next backup into the directory replaces these files.")
         }
+        _ = try BackedUpTokens(in: directory, isReadOnly: true).read()
     }
 
     private static func find(_ member: String, in cluster: ClusterDescription) throws(CommandFailure) -> NodeID {

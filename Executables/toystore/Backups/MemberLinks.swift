@@ -145,6 +145,10 @@ extension CommandFailure {
             self = failure
             return
         }
+        if let failure = error as? ClientFailure, failure.isDenied {
+            self.init(failure.status, "cannot \(purpose): \(failure). \(failure.advice)")
+            return
+        }
         if let refusal = error as? RestoreMode.Refusal {
             self.init(refusal)
             return

@@ -40,6 +40,7 @@ struct Restore: Verb {
     var revive: Bool?
     @Flag(help: "Restore a damaged backup from the members whose files are intact, or else from the intact records.")
     var acceptDamage = false
+    @Flag(help: "Do not bring the tokens and revocations of the backup into the cluster.") var noTokens: Bool = false
     @Option(
         help: ArgumentHelp("Bytes of data per second, such as 20MiB. (default: unlimited)", valueName: "size"),
         transform: ByteRate.parse)
@@ -60,6 +61,7 @@ struct Restore: Verb {
         let report = try await cluster.withMembers(on: console, to: "restore \(directory)") { links in
             let backup = try CheckedBackup(at: directory, on: console)
             try checkDamage(of: backup)
+            let tokens = noTokens || prefix != nil ? nil : try BackedUpTokens(in: directory, isReadOnly: true).read()
             var reader = try BackupReader(backup.manifest, in: backup.directory, damaged: backup.damagedMembers)
             var report = RestoreReport(backup)
             let advice = "What was restored stays. Run the command again."
@@ -75,6 +77,7 @@ struct Restore: Verb {
                 report.add(run.session)
                 isMergedIntoItsCluster = backup.manifest.isOf(links.cluster) && run.session.tally.merged > 0
             }
+            if let tokens { try await BackedUpTokens.restore(tokens, through: links, on: console) }
             report.add(reader)
             return report
         }

@@ -3,6 +3,7 @@ import Backup
 import ClusterClient
 import Coordinator
 import FoundationEssentials
+import Hashing
 import NodeCore
 import Ring
 import StateMachines
@@ -83,11 +84,9 @@ struct Export: Verb {
     private func header(for prefix: ByteBuffer, with bulk: BulkClient) async throws(CommandFailure) -> ExportLine.Header
     {
         let cluster = try await bulk.describeCluster()
-        let location = try await bulk.attempt(to: "export") { (client) async throws(ClientFailure) in
-            try await client.locate(cluster.name)
-        }
+        let token = Token(key: ByteBuffer(string: cluster.name), hash: cluster.configuration.hash)
         return ExportLine.Header(
-            cluster: cluster.name, clusterID: "\(cluster.configuration.clusterID)", clusterToken: location.token,
+            cluster: cluster.name, clusterID: "\(cluster.configuration.clusterID)", clusterToken: "\(token.value)",
             prefixBase64: Data(prefix.readableBytesView))
     }
 

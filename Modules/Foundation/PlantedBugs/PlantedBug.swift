@@ -276,6 +276,25 @@
     /// An operation gives way to plain writes although its key has a vote.
     case fallbackOverlooksVote
 
+    // MARK: Security
+
+    /// A member that still has a revoked token brings it back.
+    case tokenOutlivesRevocation
+    /// A change of the ledger is acknowledged although only a minority has it.
+    case minorityConfirmsLedger
+    /// A member confirms a ledger before it is on its disk.
+    case ledgerIsConfirmedBeforeStored
+    /// TLS is required although a member has not shown that it has the secret.
+    case requirementOverlooksSilentMember
+    /// A new node serves plaintext before a member has told it whether the cluster does.
+    case newNodeAllowsPlaintext
+    /// A rotation advises to drop the first secret although a member that is down may lack the next.
+    case rotationOverlooksSilentMember
+    /// A former member that goes on serving clients stops asking for the ledger.
+    case formerMemberStopsAsking
+    /// A command goes on although its survey has shown that the token of its caller is revoked.
+    case revokedCallerGoesOn
+
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between
     /// runs.

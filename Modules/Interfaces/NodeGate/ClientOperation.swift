@@ -1,3 +1,4 @@
+import Causality
 import Coordinator
 import NIOCore
 import NodeCore
@@ -46,6 +47,10 @@ package struct ClientOperation: Hashable, Sendable {
         case backup
         /// Compares or stores the copies of a backup.
         case restore
+        /// Lists the connections of other clients.
+        case connections
+        /// Lists, creates or revokes tokens, or requires TLS.
+        case security
 
         /// The class of operations of this kind.
         package var workClass: WorkClass {
@@ -53,7 +58,7 @@ package struct ClientOperation: Hashable, Sendable {
             case .readiness: .health
             case .get, .put, .delete, .list: .data
             case .status, .ring, .locate, .explain, .metrics, .events, .plan, .commit, .stop, .repairStatus,
-                .repairAction, .quarantineListing, .quarantineAction:
+                .repairAction, .quarantineListing, .quarantineAction, .connections, .security:
                 .administration
             case .backup, .restore: .background
             }
@@ -87,11 +92,14 @@ package struct ClientOperation: Hashable, Sendable {
     package let kind: Kind
     /// The keys that it concerns, or `nil` if it is only about the cluster.
     package let keys: Keys?
+    /// Whether a write depends on what its key has, or returns that.
+    package let alsoReads: Bool
 
     /// Describes an operation.
-    package init(_ kind: Kind, of keys: Keys? = nil) {
+    package init(_ kind: Kind, of keys: Keys? = nil, alsoReads: Bool = false) {
         self.kind = kind
         self.keys = keys
+        self.alsoReads = alsoReads
     }
 
     /// Describes a request for one key.
@@ -102,5 +110,10 @@ package struct ClientOperation: Hashable, Sendable {
         case .delete: kind = .delete
         }
         keys = .key(request.key)
+        if case .put(let put) = request {
+            alsoReads = put.atomic != nil || put.precondition != .none || put.returnsObject
+        } else {
+            alsoReads = false
+        }
     }
 }

@@ -15,14 +15,20 @@ package final class Gate: Sendable {
     let node: any NodeService
     /// Returns the node's terms. It is `nil` for a service of another program, which cannot run atomic operations.
     package let writeTerms: (@Sendable () -> WriteTerms)?
+    /// What the interfaces give their new connections to; `nil` if the node has no secret.
+    package let reception: (any Reception)?
     private let policy: Policy?
     private let isClosed = Atomic(false)
 
     /// Creates a gate in front of a node. Without a policy, it admits everything until it is closed.
-    package init(before node: any NodeService, policy: Policy? = nil, writeTerms: (@Sendable () -> WriteTerms)? = nil) {
+    package init(
+        before node: any NodeService, policy: Policy? = nil, reception: (any Reception)? = nil,
+        writeTerms: (@Sendable () -> WriteTerms)? = nil
+    ) {
         self.node = node
         self.writeTerms = writeTerms
         self.policy = policy
+        self.reception = reception
     }
 
     /// Returns the gate through which `service` leads, or a new one in front of a service that has none.
@@ -55,7 +61,7 @@ package final class Gate: Sendable {
     private func understandable(_ request: Request) throws(GateRefusal) -> Request {
         guard writeTerms == nil, case .put(let put) = request, let operation = put.atomic else { return request }
         guard operation.fallback != .never else {
-            throw .denied("the service behind this port has no atomic operations")
+            throw .unsupported("the service behind this port has no atomic operations")
         }
         return .get(GetRequest(key: put.key))
     }

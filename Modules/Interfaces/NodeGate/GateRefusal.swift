@@ -6,12 +6,15 @@ package enum GateRefusal: Error, Hashable, Sendable {
     case stopping
     /// The policy does not allow the operation, for this reason.
     case denied(String)
+    /// The node cannot perform the operation, for this reason.
+    case unsupported(String)
 
     /// The refusal for an interface that has no form of its own for it. Clients of all releases can decode it.
     package var failure: RequestFailure {
         switch self {
         case .stopping: .unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)
-        case .denied(let reason): .invalid(reason)
+        case .denied(let reason): .denied(reason)
+        case .unsupported(let reason): .invalid(reason)
         }
     }
 }

@@ -75,6 +75,7 @@ public struct HTTPAPI: Sendable {
 
     /// Serves a new channel, on its event loop, if there is room for another connection.
     func serve(_ channel: any Channel) throws {
+        let visitor = try gate.reception?.receive(channel, via: .http)
         let handlers = channel.pipeline.syncOperations
         guard let account = ClientAccount(of: channel, in: connections, usesReserve: true) else {
             observer?(.refused)
@@ -91,7 +92,8 @@ public struct HTTPAPI: Sendable {
         limits.maxHeaderFieldCount = configuration.headerCountLimit
         let decoder = RequestDecoder(limits: limits)
         try handlers.addHandlers(
-            ByteToMessageHandler(decoder), HTTPConnection(api: self, decoder: decoder, account: account))
+            ByteToMessageHandler(decoder),
+            HTTPConnection(api: self, decoder: decoder, account: account, visitor: visitor))
         observer?(.opened(isRestricted: account.isRestricted))
     }
 

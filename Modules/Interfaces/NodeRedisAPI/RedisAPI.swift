@@ -75,13 +75,14 @@ public final class RedisAPI: Sendable {
 
     /// Serves a new channel, on its event loop, if there is room for another connection.
     func serve(_ channel: any Channel) throws {
+        let visitor = try gate.reception?.receive(channel, via: .redis)
         let handlers = channel.pipeline.syncOperations
         guard let account = ClientAccount(of: channel, in: connections) else {
             observer?(.refused)
             let answer = ByteBuffer(string: "-ERR max number of clients reached\r\n")
             return try handlers.addHandler(RefusingHandler(answer: answer))
         }
-        try handlers.addHandler(RedisConnection(api: self, account: account, channel: channel))
+        try handlers.addHandler(RedisConnection(api: self, account: account, channel: channel, visitor: visitor))
     }
 
     /// Lists a page, and selects the keys that are wanted. Calls `completion` on any thread.

@@ -17,6 +17,9 @@ public struct PeerDialer: Sendable {
     /// on any event loop.
     package var admit: (@Sendable (ProtocolFeatures) -> HandshakeRefusal?)?
 
+    /// Sets up TLS on each channel once it is connected; `nil` for plaintext.
+    package var encryption: (any ChannelEncryption)?
+
     /// Creates a dialer that introduces itself with `hello`.
     public init(
         as hello: Hello, configuration: RPCConfiguration = RPCConfiguration(), observer: RPCObserver? = nil,

@@ -1,3 +1,4 @@
+import NIOCore
 public import WireFormat
 
 /// How a listener treats incoming connections: this node's introduction, which initiators it admits, and
@@ -8,6 +9,9 @@ public struct RPCAcceptor: Sendable {
     /// Returns why an initiator with a compatible version and cluster is rejected, or `nil` to admit it.
     /// Called on any event loop.
     public var admit: @Sendable (Hello) -> HandshakeRefusal?
+    /// Returns why an initiator may not connect at all. It is asked first, so that a stranger learns nothing of the
+    /// cluster. Called on the event loop of the channel.
+    package var logIn: (@Sendable (Hello, any Channel) -> HandshakeRefusal?)?
     /// Creates the delegate of a connection, on the connection's event loop, once its handshake is done.
     public var makeDelegate: @Sendable (RPCConnection) -> any RPCConnectionDelegate
 

@@ -1,6 +1,7 @@
 public import NIOCore
 import NIOPosix
 public import StateMachines
+import WireFormat
 
 extension RPCConnection {
     /// Starts to open a connection, and returns it at once. Must be called on `eventLoop`.
@@ -22,7 +23,7 @@ extension RPCConnection {
             return connection
         }
         // In a later turn of the loop, so that the caller has the connection before it can fail.
-        eventLoop.flatSubmit { dialer.openChannel(to: endpoint, on: eventLoop) }
+        eventLoop.flatSubmit { dialer.openEncryptedChannel(to: endpoint, on: eventLoop) }
             .assumeIsolated()
             .whenComplete { connection.connected($0) }
         return connection
@@ -30,9 +31,10 @@ extension RPCConnection {
 
     /// Takes over a connected channel. For a host with several addresses NIO opens a channel for each, and this is the
     /// one that connected first. Adding the handler only now misses nothing, because the initiator sends first.
-    private func connected(_ result: Result<any Channel, any Error>) {
+    private func connected(_ result: Result<(any Channel, ProtocolFeatures), any Error>) {
         switch result {
-        case .success(let channel):
+        case .success((let channel, let features)):
+            furtherFeatures = features
             do {
                 try channel.pipeline.syncOperations.addHandler(ConnectionHandler(self))
             } catch {
@@ -46,7 +48,27 @@ extension RPCConnection {
 }
 
 extension PeerDialer {
-    fileprivate func openChannel(to endpoint: Endpoint, on eventLoop: any EventLoop) -> EventLoopFuture<any Channel> {
+    /// Opens a channel, with TLS if the dialer has it, and returns it with the features to add to the hello.
+    fileprivate func openEncryptedChannel(
+        to endpoint: Endpoint, on eventLoop: any EventLoop
+    ) -> EventLoopFuture<(any Channel, ProtocolFeatures)> {
+        let opening = openChannel(to: endpoint, on: eventLoop)
+        guard let encryption else { return opening.map { ($0, []) } }
+        return opening.flatMap { channel in
+            let isEncrypted = eventLoop.makePromise(of: Bool.self)
+            let timer = eventLoop.scheduleTask(in: TimeAmount(configuration.handshakeTimeout)) {
+                isEncrypted.fail(ConnectionCloseReason.handshakeTimeout)
+                channel.close(promise: nil)
+            }
+            encryption.encrypt(channel, to: endpoint.host).always { _ in timer.cancel() }.cascade(to: isEncrypted)
+            return isEncrypted.futureResult.flatMap { isEncrypted in
+                guard !isEncrypted else { return eventLoop.makeSucceededFuture((channel, [])) }
+                return openChannel(to: endpoint, on: eventLoop).map { ($0, encryption.adoptPlaintext($0)) }
+            }
+        }
+    }
+
+    private func openChannel(to endpoint: Endpoint, on eventLoop: any EventLoop) -> EventLoopFuture<any Channel> {
         let bootstrap = ClientBootstrap(group: eventLoop)
             .connectTimeout(TimeAmount(configuration.connectTimeout))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)

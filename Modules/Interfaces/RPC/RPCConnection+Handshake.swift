@@ -34,7 +34,7 @@ extension RPCConnection {
         _ hello: Hello, _ acceptor: RPCAcceptor, _ counts: ConnectionCounts, _ handshake: ConnectionPlace
     ) {
         guard let context else { return }
-        var reply = acceptor.hello.reply(to: hello)
+        var reply = acceptor.logIn?(hello, context.channel).map { .refused($0) } ?? acceptor.hello.reply(to: hello)
         if case .accepted = reply {
             if let refusal = acceptor.admit(hello) {
                 reply = .refused(refusal)

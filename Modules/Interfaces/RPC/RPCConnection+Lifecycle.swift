@@ -17,7 +17,9 @@ extension RPCConnection {
         schedule(after: configuration.handshakeTimeout) { $0.abort(.handshakeTimeout) }
         if case .initiator(let hello, _) = side {
             var bytes = ByteBuffer()
-            bytes.writeFrame(FrameHeader(kind: .hello, requestID: 0)) { hello.encode(into: &$0) }
+            bytes.writeFrame(FrameHeader(kind: .hello, requestID: 0)) {
+                hello.adding(furtherFeatures).encode(into: &$0)
+            }
             context.writeAndFlush(NIOAny(bytes), promise: nil)
         }
     }

@@ -39,6 +39,8 @@ public final class RPCConnection {
     let observer: RPCObserver?
     /// See ``PeerDialer/admit``.
     var admitAcceptor: (@Sendable (ProtocolFeatures) -> HandshakeRefusal?)?
+    /// What an initiator announces besides the features of its hello, and does not expect back.
+    var furtherFeatures: ProtocolFeatures = []
     var phase = Phase.connecting
     var closeReason: ConnectionCloseReason?
     var delegate: (any RPCConnectionDelegate)?
@@ -76,6 +78,9 @@ public final class RPCConnection {
 
     /// Whether the handshake is done and the connection has not ended.
     public var isOpen: Bool { phase == .open }
+
+    /// The channel, from the handshake until the connection has ended.
+    package var channel: (any Channel)? { context?.channel }
 
     /// The number of bytes that are queued here, for the next flush or until the channel takes more.
     public var queuedByteCount: Int { outbound.byteCount }

@@ -1,3 +1,4 @@
+import ClusterSecrets
 import Coordinator
 public import CoreMetrics
 public import RPC
@@ -8,8 +9,10 @@ public struct ClientConfiguration: Sendable {
     /// The cluster's name, at most 64 bytes of UTF-8, or empty to accept any cluster. With a name, a node of another
     /// cluster counts as unreachable.
     public var clusterName = ""
-    /// The credential that authorizes this client, at most 256 bytes, as the cluster's configuration defines it.
+    /// The token of this client, as `toystore token create` prints it, for a cluster with a secret. It needs ``tls``.
     public var credential = ByteBuffer()
+    /// Whom the client trusts over TLS, or `nil` to connect in plaintext. It needs the package's trait `TLS`.
+    public var tls: ClientTLS?
     /// The time limit of a request that does not set its own, from the call to the response, with all of its attempts.
     public var timeout = RequestOptions.standardTimeout
     /// How long to wait for a response after the deadline: 250 ms. The node's own timeout says more than silence does.
@@ -50,6 +53,9 @@ public struct ClientConfiguration: Sendable {
 
     /// Throws `invalid` if a value is out of its range.
     func check() throws(ClientFailure) {
+        guard tls != nil || !credential.readableBytesView.starts(with: TokenText.prefix.utf8) else {
+            throw .invalid("a token is never sent in plaintext: set the client's tls too")
+        }
         guard requestLimit > 0 else { throw .invalid("the client's request limit must be at least 1") }
         guard (.milliseconds(4)...RequestOptions.timeoutLimit).contains(silenceLimit) else {
             throw .invalid("the client's silence limit must be from 4 ms to a minute")

@@ -1,6 +1,7 @@
 public import Coordinator
 public import RPC
 public import StateMachines
+import WireFormat
 
 /// Why a request failed.
 public enum ClientFailure: Error, Equatable, Sendable {
@@ -22,6 +23,19 @@ public enum ClientFailure: Error, Equatable, Sendable {
     case closed
     /// The request has an invalid value. Nothing was sent.
     case invalid(String)
+
+    /// Whether the cluster has denied the request: the token is missing or not valid, or does not allow the request, or
+    /// the cluster requires TLS. The case is then `failed` or `unreachable`.
+    public var isDenied: Bool {
+        switch self {
+        case .failed(let failure):
+            failure.isDenied
+        case .unreachable(let nodes):
+            nodes.contains { if case .refusedByRemote(let refusal) = $0.reason { refusal.isDenial } else { false } }
+        case .noAnswer, .malformedAnswer, .busy, .tooLarge, .cancelled, .closed, .invalid:
+            false
+        }
+    }
 
     /// Whether a write may have taken effect.
     public var outcome: RequestFailure.Outcome {

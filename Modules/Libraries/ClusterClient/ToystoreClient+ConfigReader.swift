@@ -24,14 +24,16 @@ extension ClientConfiguration {
     /// Reads the settings that swift-configuration has, and takes the defaults for the others. It needs the
     /// package's trait `ConfigReader`.
     ///
-    /// The keys are `clusterName`, `credential`, `requestLimit`, `waitingLimit`, `routesToOwners`, `hedgesReads`,
-    /// `writeRetries`, `readsBeforePlainWrites`, `timeoutMilliseconds`, `refreshIntervalMilliseconds` and
-    /// `silenceLimitMilliseconds`. Throws `invalid` if `writeRetries` is not the name of a ``WriteRetries``.
+    /// The keys are `clusterName`, `credential`, `tlsCAFile`, `requestLimit`, `waitingLimit`, `routesToOwners`,
+    /// `hedgesReads`, `writeRetries`, `readsBeforePlainWrites`, `timeoutMilliseconds`, `refreshIntervalMilliseconds`
+    /// and `silenceLimitMilliseconds`. Throws `invalid` if `writeRetries` is not the name of a ``WriteRetries``, or if
+    /// the file cannot be used (``ClientTLS/trusting(file:)``).
     public init(configReader reader: ConfigReader) throws(ClientFailure) {
         func duration(_ key: ConfigKey) -> Duration? { reader.int(forKey: key).map { .milliseconds($0) } }
         self.init()
         clusterName = reader.string(forKey: "clusterName", default: clusterName)
         credential = ByteBuffer(string: reader.string(forKey: "credential", isSecret: true, default: ""))
+        tls = try reader.string(forKey: "tlsCAFile").map(ClientTLS.trusting(file:))
         requestLimit = reader.int(forKey: "requestLimit", default: requestLimit)
         waitingLimit = reader.int(forKey: "waitingLimit", default: waitingLimit)
         routesToOwners = reader.bool(forKey: "routesToOwners", default: routesToOwners)

@@ -53,10 +53,12 @@ public final class ToystoreClient: Sendable {
         guard !nodes.isEmpty else { throw .invalid("a client needs at least one node to connect to") }
         try configuration.check()
         do throws(DecodingFailure) {
-            dialer = PeerDialer(
+            var dialer = PeerDialer(
                 as: try Hello(
                     role: .client, clusterName: configuration.clusterName, credential: configuration.credential),
                 configuration: configuration.connection, observer: { $0.log(to: logger) })
+            dialer.encryption = configuration.tls?.encryption
+            self.dialer = dialer
         } catch {
             throw .invalid(error.description)
         }

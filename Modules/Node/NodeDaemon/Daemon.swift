@@ -7,6 +7,7 @@ public import NodeSettings
 import RequestTracing
 import ServiceLifecycle
 import StateMachines
+import Synchronization
 import TraceExport
 import UnixSignals
 
@@ -16,7 +17,7 @@ import UnixSignals
 /// Redis protocol. Once it serves its share of the data, it prints one line `ready …` on standard output. At SIGTERM or
 /// SIGINT, these two stop first; then the node finishes the requests in flight and closes its storage. SIGHUP, SIGUSR1
 /// and SIGUSR2 ask other programs to open their log files again. The node has no such file, so it logs these signals
-/// and goes on.
+/// and goes on; at SIGHUP, it also reads its secret and certificates again.
 public struct Daemon: Sendable {
     private let configuration: DaemonConfiguration
     private let log: NodeLog
@@ -48,14 +49,18 @@ public struct Daemon: Sendable {
         if let exporter = tracing.exporter {
             await group.addServiceUnlessShutdown(.init(service: exporter, serviceName: "OTLP"))
         }
+        let process = NodeProcess(configuration: configuration, log: log, group: group, interruption: interruption)
         await group.addServiceUnlessShutdown(
             .init(
-                service: NodeProcess(configuration: configuration, log: log, group: group, interruption: interruption),
-                successTerminationBehavior: .gracefullyShutdownGroup, serviceName: "node"))
+                service: process, successTerminationBehavior: .gracefullyShutdownGroup, serviceName: "node"))
         let signals = await UnixSignalsSequence(trapping: .sighup, .sigusr1, .sigusr2)
         let listening = Task {
             for await signal in signals {
-                logger.notice("\(signal) received: the node has no log file to reopen, and continues")
+                if signal == .sighup, process.running.server.withLock({ $0?.reloadCredentials() }) == true {
+                    logger.notice("\(signal) received: the node reads its secret and certificates again")
+                } else {
+                    logger.notice("\(signal) received: the node has no log file to reopen, and continues")
+                }
             }
         }
         defer { listening.cancel() }
@@ -70,6 +75,12 @@ private struct NodeProcess: Service {
     let group: ServiceGroup
     let interruption: StartInterruption
     let events = EventFeed()
+    let running = Running()
+
+    /// The node, once it has started.
+    final class Running: Sendable {
+        let server = Mutex<NodeServer?>(nil)
+    }
 
     func run() async throws {
         // A signal stops a node that waits for its seeds at once.
@@ -82,6 +93,7 @@ private struct NodeProcess: Service {
         }
         interruption.end()
         guard let server = started else { return }
+        running.server.withLock { $0 = server }
         server.onStopRequest {
             Task { await group.triggerGracefulShutdown() }
         }

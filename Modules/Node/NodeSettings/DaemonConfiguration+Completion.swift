@@ -1,3 +1,4 @@
+import ClusterSecrets
 import Coordinator
 import NodeRuntime
 import Ring
@@ -14,7 +15,9 @@ extension DaemonConfiguration {
         server.advertisedHost = server.reachableHost
         server.name = server.nodeName(atPort: server.port)
         server.dataDirectory = server.directory
+        server.certificateNames = allowedHosts + [advertisedRedisEndpoint?.host].compactMap(\.self)
 
+        try checkSecurity(given)
         try checkAddress(given)
         try checkPorts(given)
         try check(server.read, of: "read", given)
@@ -31,6 +34,35 @@ extension DaemonConfiguration {
                     + "use at most \(Endpoint.portLimit - distance), or set \(key)", at: "port")
         }
         return port
+    }
+
+    private mutating func checkSecurity(_ given: GivenSettings) throws(ConfigurationFailure) {
+        // The command line reads this variable too, so it may be set in the shell that starts a node.
+        if server.certificateFile == nil, given.all("tls-ca").allSatisfy(\.origin.isVariable) {
+            server.certificateAuthorityFile = nil
+        }
+        do {
+            _ = try BuiltInCryptography.get()
+        } catch {
+            let files = [
+                "secret-file": server.secretFile, "tls-cert": server.certificateFile,
+                "tls-key": server.certificateKeyFile, "tls-ca": server.certificateAuthorityFile,
+            ]
+            if let key = files.filter({ $0.value != nil }).keys.min(), let origin = given.all(key).first?.origin {
+                throw ConfigurationFailure(origin: origin, problem: .unavailable("\(error)"))
+            }
+        }
+        if let flaw = server.flawOfCertificateFiles { throw given.conflict(flaw, at: "tls-cert", "tls-key", "tls-ca") }
+    }
+
+    /// Throws if the secret's file cannot be used. A supervisor should not restart the node for that.
+    package func checkSecretFile() throws(ConfigurationFailure) {
+        guard let path = server.secretFile else { return }
+        do {
+            _ = try ClusterSecret.all(in: SmallFile(reading: path))
+        } catch {
+            throw ConfigurationFailure(origin: .flag("secret-file"), problem: .malformed("\(error)"))
+        }
     }
 
     private func checkAddress(_ given: GivenSettings) throws(ConfigurationFailure) {

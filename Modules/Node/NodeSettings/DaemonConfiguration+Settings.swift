@@ -197,18 +197,23 @@ extension DaemonConfiguration: Configurable {
     package enum SecuritySettings: SettingSection {
         package static let title = "Security"
         package static let settings: [Setting<DaemonConfiguration>] = [
-            Setting(unavailable: "tls-cert", because: "this build does not support TLS", "The node's certificate."),
             Setting(
-                unavailable: "tls-key", because: "this build does not support TLS",
-                "The private key of the certificate."),
+                "secret-file", \.server.secretFile, .path(.file), default: "none",
+                "The cluster's secret, from toystore secret FILE. It turns on TLS, sealed gossip and tokens."),
             Setting(
-                unavailable: "tls-ca", because: "this build does not support TLS",
-                "The certificate authority of the other nodes."),
+                "tls-cert", \.server.certificateFile, .path(.file), default: "derived from the secret",
+                "A certificate of your own for clients, with its chain, in PEM."),
             Setting(
-                unavailable: "gossip-key", because: "this build does not encrypt gossip",
+                "tls-key", \.server.certificateKeyFile, .path(.file), default: "none",
+                "The private key of that certificate."),
+            Setting(
+                "tls-ca", \.server.certificateAuthorityFile, .path(.file), default: "none",
+                "The CA of that certificate. The node does not use one that it has not signed."),
+            Setting(
+                unavailable: "gossip-key", because: "gossip is sealed with the secret of --secret-file",
                 "The keys that encrypt gossip."),
             Setting(
-                unavailable: "auth", because: "this build does not authenticate clients",
+                unavailable: "auth", because: "clients log in with tokens, once the nodes have a --secret-file",
                 "The credentials of the clients that may connect."),
         ]
     }

@@ -8,6 +8,10 @@ public enum SettingOrigin: Hashable, Sendable {
     case line(path: String, number: Int, key: String?)
     /// A file as a whole.
     case file(String)
+
+    var isVariable: Bool {
+        if case .variable = self { true } else { false }
+    }
 }
 
 extension SettingOrigin: CustomStringConvertible {

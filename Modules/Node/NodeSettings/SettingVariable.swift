@@ -2,12 +2,12 @@
 enum SettingVariable {
     /// The prefix of all variables.
     static let prefix = "TOYSTORE_"
-    /// The only variable with this prefix that is not a setting: the node that the command line `toystore` contacts.
-    private static let commandLine = "TOYSTORE_NODE"
+    /// The variables with this prefix that are not settings, but only for the command line `toystore`.
+    private static let commandLine = ["TOYSTORE_NODE", "TOYSTORE_TOKEN"]
 
     /// Returns whether a variable is meant to be a setting.
     static func isSetting(_ variable: String) -> Bool {
-        variable.hasPrefix(prefix) && variable != commandLine
+        variable.hasPrefix(prefix) && !commandLine.contains(variable)
     }
 
     /// If Kubernetes has set a variable, returns the part of its name that stands for a service, such as

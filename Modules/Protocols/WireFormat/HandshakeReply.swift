@@ -113,6 +113,18 @@ extension Hello {
     }
 }
 
+extension HandshakeRefusal {
+    private static let denialPrefix: String = "denied: "
+
+    /// Returns the refusal of an initiator that may not connect, for a reason that `unauthorized` does not tell.
+    package static func denied(_ reason: String) -> HandshakeRefusal { .other(denialPrefix + reason) }
+
+    /// Whether the initiator may not connect as it has: without TLS, or with this credential.
+    package var isDenial: Bool {
+        if case .other(let text) = self { text.hasPrefix(Self.denialPrefix) } else { self == .unauthorized }
+    }
+}
+
 extension HandshakeRefusal: CustomStringConvertible {
     /// A description for a log or a user.
     public var description: String {

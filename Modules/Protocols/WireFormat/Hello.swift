@@ -27,6 +27,8 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     /// This end is a node that reads objects with a register: the capability `atomicOperations`, before any record of
     /// the node is known.
     package static let registers = ProtocolFeatures(rawValue: 4)
+    /// The initiator has a secret, and is in plaintext only because the acceptor did not answer TLS a moment ago.
+    package static let prefersTLS = ProtocolFeatures(rawValue: 8)
 }
 
 /// The first frame on a connection, in which the initiator introduces itself.
@@ -46,7 +48,7 @@ public struct Hello: Hashable, Sendable {
     /// The role of this end.
     public let role: ConnectionRole
     /// The features that this end supports.
-    public let features: ProtocolFeatures
+    public private(set) var features: ProtocolFeatures
     /// The node's identity; zero for a client.
     public let nodeID: NodeID
     /// The cluster that this end belongs to, or wants to connect to.
@@ -88,6 +90,13 @@ public struct Hello: Hashable, Sendable {
         self.nodeID = nodeID
         self.clusterName = clusterName
         self.credential = credential
+    }
+
+    /// Returns the hello with further features.
+    package func adding(_ further: ProtocolFeatures) -> Hello {
+        var hello = self
+        hello.features.formUnion(further)
+        return hello
     }
 
     /// Writes the hello, at most 356 bytes.

@@ -6,7 +6,7 @@ public enum MetricCatalogue {
         ("Requests", requests), ("Atomic operations", atomicOperations), ("Connections", connections),
         ("Node and membership", membership), ("Gossip", gossip), ("Hints and transfers", transfers),
         ("Repair", repair), ("Reaping and quarantine", reaping), ("Storage", storage), ("Damage", damage),
-        ("Process", process),
+        ("Security", security), ("Process", process),
     ]
 
     /// All metrics, in the order of the sections.

@@ -22,6 +22,26 @@ package struct NodeReadings: Sendable {
         var labels: [String] { [name, id.description] }
     }
 
+    /// The state of a node with a secret.
+    package struct Security: Sendable {
+        let servesPlaintext: Bool
+        let secretCount: Int
+        /// When the operator's own certificate expires, in seconds since 1970.
+        let certificateExpiry: Int64?
+        let hasUnusableFile: Bool
+        let refusedLogins: Int
+        let deniedOperations: Int
+
+        package init(
+            servesPlaintext: Bool, secretCount: Int, certificateExpiry: Int64?, hasUnusableFile: Bool,
+            refusedLogins: Int, deniedOperations: Int
+        ) {
+            (self.servesPlaintext, self.secretCount) = (servesPlaintext, secretCount)
+            (self.certificateExpiry, self.hasUnusableFile) = (certificateExpiry, hasUnusableFile)
+            (self.refusedLogins, self.deniedOperations) = (refusedLogins, deniedOperations)
+        }
+    }
+
     /// What only the driver of a node knows.
     package struct Runtime: Sendable {
         /// The name of the cluster.
@@ -44,6 +64,8 @@ package struct NodeReadings: Sendable {
         package var writeQueue = StoreAdmission()
         /// The number of reads that wait for the disk.
         package var waitingReads = 0
+        /// `nil` if the node has no secret.
+        package var security: Security?
 
         /// Creates the readings of a node that does nothing.
         package init() {}

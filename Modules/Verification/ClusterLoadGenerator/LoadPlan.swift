@@ -58,6 +58,10 @@ package struct LoadPlan: Sendable {
     package var drain: Duration = .seconds(8)
     /// The seed for the choice of keys and operations: the same seed gives the same sequence on each loop.
     package var seed: UInt64 = 1
+    /// Sets up TLS on the connections; `nil` for plaintext.
+    package var encryption: (any ChannelEncryption)?
+    /// The token with which they log in, if any.
+    package var token: ByteBuffer = ByteBuffer()
 
     /// Creates a plan with the defaults.
     package init(targets: [Endpoint]) {

@@ -44,10 +44,12 @@ package final class LoadRun: Sendable {
         }
         let run = LoadRun(plan, group: group, workers: workers)
         do {
-            let dialer = PeerDialer(
-                as: try Hello(role: .client, clusterName: ""), observer: { $0.log(to: logger) })
+            var dialer = PeerDialer(
+                as: try Hello(role: .client, clusterName: "", credential: plan.token), observer: { $0.log(to: logger) })
+            dialer.encryption = plan.encryption
             for worker in workers {
-                try await worker.eventLoop.flatSubmit { worker.value.connect(with: dialer, logger: logger) }.get()
+                try await worker.eventLoop.flatSubmit { [dialer] in worker.value.connect(with: dialer, logger: logger) }
+                    .get()
             }
         } catch {
             await run.close()

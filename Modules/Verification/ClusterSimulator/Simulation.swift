@@ -16,7 +16,7 @@ import WireFormat
 ///
 /// With anti-entropy, the owners must agree before the keys are read, and again after copies were made to differ.
 /// Last, all tombstones must be reaped. A run that damages a disk is followed by a ``DamageDrill``, which damages
-/// several, and one in four by a ``BackupDrill``.
+/// several. One that draws its own faults is followed by a ``SecurityDrill``, and one in four by a ``BackupDrill``.
 ///
 /// A run is deterministic: the same options give the same result and trace hash, in every build and process.
 public final class Simulation {
@@ -257,6 +257,10 @@ public final class Simulation {
         guard options.isReaping else { return nil }
         let damagesDisks = injector.options[.rot] > 0 || injector.options[.unreadable] > 0
         if damagesDisks, let violation = DamageDrill(seed: options.seed, tracer: options.tracer).run() {
+            return violation
+        }
+        let drillsSecurity = !options.areFaultsFixed
+        if drillsSecurity, let violation = SecurityDrill(seed: options.seed, tracer: options.tracer).run() {
             return violation
         }
         let drillsBackups = !options.areFaultsFixed && options.seed % 4 == 3

@@ -10,9 +10,11 @@ expect.set_options(timeout=TIMEOUT_MILLISECONDS)
 
 
 @contextmanager
-def chromium():
+def chromium(home=None):
+    """Yields a browser. It trusts the authorities that are imported in the folder `home`."""
+    environment = {"HOME": str(home)} if home else None
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path="/usr/bin/chromium-headless-shell")
+        browser = playwright.chromium.launch(executable_path="/usr/bin/chromium-headless-shell", env=environment)
         try:
             yield browser
         finally:

@@ -29,10 +29,11 @@ def follow(document, programs, folder, is_transcript):
     steps = commands(document.read_text())
     if not steps:
         raise Mistake(1, "there are no commands")
+    is_installed = not any("tools/run" in command.text for command in steps)
     for command in steps:
         for name in command.machines:
             if name not in machines:
-                machines[name] = Server(name, folder, programs) if name else Workstation(folder, programs)
+                machines[name] = Server(name, folder, programs) if name else Workstation(folder, programs, is_installed)
             status, output = outcome(command, machines[name], 15 if is_transcript else PATIENCE_SECONDS)
             if status is None:
                 raise Mistake(command.line, f"{name}$ {command.text}\ndoes not end. So far, it has printed:\n{output}")

@@ -53,14 +53,14 @@ class Machine:
 
 
 class Workstation(Machine):
-    """The reader's own machine, in a clone whose programs are built already."""
+    """The reader's own machine, in a clone whose programs are built already. They may be installed too."""
 
-    def __init__(self, folder, programs):
+    def __init__(self, folder, programs, is_installed):
         home = folder / "clone"
         (home / ".build").mkdir(parents=True)
         (home / ".build/release").symlink_to(programs)
         (home / "tools").symlink_to(ROOT / "tools")
-        super().__init__(home, HERE / "bin")
+        super().__init__(home, f"{HERE / 'bin'}:{programs}" if is_installed else HERE / "bin")
         self._prepare("ip link set lo up")
 
 
@@ -69,7 +69,7 @@ class Server(Machine):
 
     def __init__(self, name, folder, programs):
         home = folder / name
-        home.mkdir()
+        home.mkdir(exist_ok=True)  # scp may have brought a file already
         super().__init__(home, f"{HERE / 'bin'}:{programs}", ["unshare", "--net", "--mount"])
         self._prepare(
             "mkdir -p .etc/systemd/system .var/{lib,log} && cp -a /etc/{alternatives,ld.so.cache,passwd} .etc && "

@@ -131,3 +131,46 @@ tests:
             exp_annotations:
               summary: For an hour, reads have returned siblings with the same bytes.
               description: Clients may repeat writes, and do not resolve siblings. Write with the context of a read.
+  - name: a certificate raises a warning 14 days before its expiry, and that ends when it is replaced
+    interval: 1m
+    input_series:
+      # It expires after 14 days and one hour.
+      - {series: 'toystore_certificate_expiry_timestamp_seconds{job="j",instance="n1"}', values: 1213200x200 9000000x10}
+    alert_rule_test:
+      - {eval_time: 2h, alertname: ToystoreCertificateExpiresSoon, exp_alerts: []}
+      - {eval_time: 3h, alertname: ToystoreCertificateExpires, exp_alerts: []}
+      - eval_time: 3h
+        alertname: ToystoreCertificateExpiresSoon
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j, instance: n1}
+            exp_annotations:
+              summary: The certificate of n1 expires in 13d 22h 0m 0s.
+              description: Replace the files of --tls-cert and --tls-key. The node needs no restart.
+      - {eval_time: 205m, alertname: ToystoreCertificateExpiresSoon, exp_alerts: []}
+  - name: the expiry of a certificate is critical, also when the node can no longer be scraped, until it is replaced
+    interval: 1m
+    input_series:
+      - {series: 'toystore_certificate_expiry_timestamp_seconds{job="j",instance="n1"}', values: 7200x120 stale}
+      - {series: 'toystore_certificate_expiry_timestamp_seconds{job="j",instance="n2"}', values: 7200x100 9000000x100}
+    alert_rule_test:
+      - {eval_time: 90m, alertname: ToystoreCertificateExpiresSoon, exp_alerts: []}
+      - eval_time: 3h
+        alertname: ToystoreCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: critical, job: j, instance: n1}
+            exp_annotations:
+              summary: The certificate of n1 expires within two days, or has expired.
+              description: Clients refuse an expired certificate. Replace the files of --tls-cert and --tls-key.
+  - name: a file that cannot be reloaded raises an alert if that lasts
+    interval: 1m
+    input_series:
+      - {series: 'toystore_credential_file_unusable{job="j",instance="n1"}', values: 0 1x10}
+      - {series: 'toystore_credential_file_unusable{job="j",instance="brief"}', values: 0x5 1 1 0x5}
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: ToystoreCredentialFileIsUnusable
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j, instance: n1}
+            exp_annotations:
+              summary: n1 cannot use its changed secret or certificate, and keeps the last good one.
+              description: toystore security has the reason. Correct the file before the node restarts.

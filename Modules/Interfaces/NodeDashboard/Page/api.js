@@ -6,16 +6,48 @@ import { fromBase64, percentEncoded, toBase64, toBytes } from "./bytes.js";
 export class RequestError extends Error {
   constructor(problem) {
     const doubt = problem.outcome === "unknown" ? " It may have taken effect nevertheless." : "";
-    super(`The request has failed: ${problem.detail}.${doubt}`);
+    super(`${isOfKind(problem, "denied") ? "Not allowed" : "The request has failed"}: ${problem.detail}.${doubt}`);
     this.problem = problem;
   }
 }
 
-async function request(method, path, body) {
-  const headers = { "Content-Type": "application/json" };
+export const isOfKind = (problem, kind) => problem?.type === `urn:toystore:${kind}`;
+
+/** The name of the token in the tab's storage. It has the path, because a proxy may serve several clusters. */
+const tokenName = `token ${location.pathname}`;
+
+/** The token of this tab, or null. Unlike a cookie, the browser does not add it to the requests of other pages. */
+export function token() {
+  try {
+    return sessionStorage.getItem(tokenName);
+  } catch {
+    // A browser that blocks storage can still use a node without a secret.
+    return null;
+  }
+}
+
+/** Keeps a token if the node accepts it, and throws if it does not. */
+export async function logIn(candidate) {
+  await exchange("GET", "v1/ring", { bearer: candidate });
+  sessionStorage.setItem(tokenName, candidate);
+}
+
+export const logOut = () => sessionStorage.removeItem(tokenName);
+
+const refusal = Promise.withResolvers();
+
+/** Resolves to the node's problem when it first answers that it needs a valid token. */
+export const loginNeeded = refusal.promise;
+
+// Without a token, the field is left to the browser, which may have a login for a proxy.
+const authorization = (bearer) => (bearer ? { Authorization: `Bearer ${bearer}` } : {});
+
+async function exchange(method, path, { body, bearer, signal }) {
+  const headers = { "Content-Type": "application/json", ...authorization(bearer) };
   let response, answer;
   try {
-    response = await fetch(path, { method, headers, body: JSON.stringify(body), signal: AbortSignal.timeout(30_000) });
+    signal ??= AbortSignal.timeout(30_000);
+    response = await fetch(path, { method, headers, body: JSON.stringify(body), signal });
     answer = await response.json();
   } catch {
     const isProxy = response?.ok === false;
@@ -26,6 +58,16 @@ async function request(method, path, body) {
   return answer;
 }
 
+async function request(method, path, body, signal) {
+  try {
+    return await exchange(method, path, { body, bearer: token(), signal });
+  } catch (error) {
+    if (isOfKind(error.problem, "unauthorized")) refusal.resolve(error.problem);
+    throw error;
+  }
+}
+
+export const description = () => request("GET", "openapi.json");
 export const ring = () => request("GET", "v1/ring");
 export const repair = (action) => request("POST", `v1/repair?action=${action}`);
 export const plan = (changes) => request("POST", "v1/cluster/plan", { changes });
@@ -75,20 +117,51 @@ export const remove = (key, condition) => operate(key, { op: "delete", ...condit
 
 const silenceLimit = 10_000;
 const hiddenLimit = 60_000;
+/** The time until a stream that has ended is opened again, and between two requests for the status. */
+const interval = 2_000;
+const topics = ["membership", "reachability", "transfer", "repair"];
+
+/** Yields the name and the data of each server-sent event. A node writes one line of data, and ends lines with LF. */
+async function* serverSentEvents(body) {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = "";
+  for (let piece; !(piece = await reader.read()).done;) {
+    const blocks = (rest + piece.value).split("\n\n");
+    rest = blocks.pop();
+    for (const block of blocks) {
+      const [, name, data] = block.match(/^event: (\S+)\ndata: (.*)$/s) ?? [];
+      if (name) yield [name, JSON.parse(data)];
+    }
+  }
+}
 
 /**
- * Follows the node's events, and calls `opened()`, `status(status)`, `event(event)` and `lost()`.
+ * Follows the node's events, and calls `opened()`, `status(status)`, `event(event)` and `lost()`. It uses `fetch`,
+ * because an `EventSource` cannot send a token.
+ *
+ * The node logs each refusal, so none is provoked twice. If the token may not see events, it calls `limited()`, and
+ * from then on asks for the status, which then lacks `repair`. If the node has begun to require TLS, it calls
+ * `refused(problem)` and ends. It also ends when a login is needed.
  *
  * A browser has only six connections to a node for all tabs, so a tab that stays hidden gives up its own.
  */
 export function follow(handlers) {
-  let source, watchdog, pause;
+  let connection, watchdog, retry, pause;
+  let isLimited = false;
+  // An error of a view must reach the console, and must not count as one of the connection.
+  const tell = (name, value) => queueMicrotask(() => handlers[name](value));
   const close = () => {
-    source?.close();
-    source = null;
+    connection?.abort();
+    connection = null;
     clearTimeout(watchdog);
+    clearTimeout(retry);
   };
-  // A stream may also go silent, or fail in a way after which the browser does not connect again.
+  const end = () => {
+    close();
+    clearTimeout(pause);
+    document.removeEventListener("visibilitychange", watchVisibility);
+  };
+  // A stream may also go silent. This timer also paces the attempts after an answer that is an error.
   const expectStatus = () => {
     clearTimeout(watchdog);
     watchdog = setTimeout(() => {
@@ -96,23 +169,50 @@ export function follow(handlers) {
       open();
     }, silenceLimit);
   };
-  const open = () => {
-    close();
-    source = new EventSource("v1/events?status=true");
-    source.addEventListener("open", handlers.opened);
-    source.addEventListener("error", handlers.lost);
-    source.addEventListener("status", ({ data }) => {
+  const poll = async (signal) => {
+    const cluster = await request("GET", "v1/cluster", undefined, signal);
+    tell("status", { time: new Date().toISOString(), cluster, repair: null });
+  };
+  const stream = async (signal) => {
+    const headers = { Accept: "text/event-stream", ...authorization(token()) };
+    const response = await fetch("v1/events?status=true", { headers, signal, cache: "no-store" });
+    if (!response.ok) throw new RequestError(await response.json().catch(() => ({ status: response.status })));
+    tell("opened");
+    for await (const [name, data] of serverSentEvents(response.body)) {
+      signal.throwIfAborted();
+      if (topics.includes(name)) tell("event", data);
+      if (name !== "status") continue;
       expectStatus();
-      handlers.status(JSON.parse(data));
-    });
-    for (const topic of ["membership", "reachability", "transfer", "repair"]) {
-      source.addEventListener(topic, ({ data }) => handlers.event(JSON.parse(data)));
+      tell("status", data);
     }
+    tell("lost");
+  };
+  const open = async () => {
+    close();
+    const { signal } = (connection = new AbortController());
     expectStatus();
+    try {
+      await (isLimited ? poll(signal) : stream(signal));
+    } catch ({ problem }) {
+      if (signal.aborted) return;
+      if (isOfKind(problem, "unauthorized")) return refusal.resolve(problem);
+      if (isOfKind(problem, "denied") && !isLimited) {
+        isLimited = true;
+        handlers.limited();
+        return open();
+      }
+      handlers.lost();
+      if (isOfKind(problem, "tls-required")) {
+        end();
+        handlers.refused(problem);
+      }
+      if (problem?.status) return;
+    }
+    if (!signal.aborted) retry = setTimeout(open, interval);
   };
   const watchVisibility = () => {
     clearTimeout(pause);
-    if (!source) open();
+    if (!connection) open();
     if (!document.hidden) return;
     pause = setTimeout(() => {
       close();
@@ -121,4 +221,5 @@ export function follow(handlers) {
   };
   document.addEventListener("visibilitychange", watchVisibility);
   watchVisibility();
+  loginNeeded.then(end);
 }

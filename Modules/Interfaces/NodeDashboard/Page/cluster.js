@@ -9,7 +9,7 @@ export const byName = new Intl.Collator("en", { numeric: true }).compare;
 export const sum = (items, value) => items.reduce((total, item) => total + (value(item) ?? 0), 0);
 
 export class Cluster {
-  /** The documents of /v1/cluster, /v1/repair and /v1/ring. */
+  /** The documents of /v1/cluster, /v1/repair and /v1/ring. Only an administrator gets `repair`. */
   status = null;
   repair = null;
   ring = null;

@@ -1,10 +1,10 @@
-// Connects the views to the node's stream of events, and switches between them.
+// Connects the views to the node's stream of events, and switches between them and the login.
 
 import * as api from "./api.js";
 import { ChangesView } from "./changes.js";
 import { renderCharts } from "./charts.js";
 import { Cluster } from "./cluster.js";
-import { byId, dot, html, render } from "./dom.js";
+import { attempt, byId, dot, html, onSubmit, render, report } from "./dom.js";
 import * as format from "./format.js";
 import { setUpKeys } from "./keys.js";
 import { setUpListing } from "./listing.js";
@@ -64,8 +64,65 @@ function showView() {
   scheduleRender();
 }
 
+function showRefusal({ detail }) {
+  byId("refusal").hidden = false;
+  render(byId("refusal"), html("li", { class: "bad" }, `This page cannot read keys or change anything: ${detail}.`));
+}
+
+/** Replaces what only an administrator may see or do with a sentence that says so. */
+function showLimits() {
+  for (const element of document.querySelectorAll("[data-for]")) element.hidden = element.dataset.for !== "others";
+}
+
+/** Forgets the token. The page is loaded again, so that nothing remains of what the token has read. */
+function logOut(reason) {
+  api.logOut();
+  history.replaceState({ reason }, "");
+  location.reload();
+}
+
+function showLogin() {
+  document.title = "Log in · Toystore";
+  document.body.classList.add("logged-out");
+  byId("login").hidden = false;
+  byId("token").focus();
+  if (history.state?.reason) report(byId("login-outcome"), `You were logged out: ${history.state.reason}.`, "bad");
+  history.replaceState(null, "");
+}
+
+async function logIn() {
+  const token = byId("token").value.trim();
+  byId("token").select();
+  // The browser would refuse to send other characters.
+  if (!/^[!-~]+$/.test(token)) throw new Error("That is not a token. Paste only what toystore token create has printed.");
+  await api.logIn(token).catch((error) => {
+    if (api.isOfKind(error.problem, "unauthorized")) throw new Error(`Refused: ${error.problem.detail}.`);
+    throw error.problem ? error : new Error("The token cannot be kept: allow this site to store data in the browser.");
+  });
+  location.reload();
+}
+
+/** Saves the description of the API, because a link cannot send the token. */
+async function saveDescription() {
+  const text = JSON.stringify(await api.description(), null, 2);
+  const href = URL.createObjectURL(new Blob([text], { type: "application/json" }));
+  html("a", { href, download: "openapi.json" }).click();
+  URL.revokeObjectURL(href);
+}
+
+onSubmit(byId("login"), () => attempt(byId("login-outcome"), logIn));
+byId("log-out").hidden = !api.token();
+byId("log-out").addEventListener("click", () => logOut());
+byId("description").addEventListener("click", (event) => {
+  if (!api.token()) return;
+  event.preventDefault();
+  attempt(byId("description-outcome"), saveDescription);
+});
+api.loginNeeded.then(({ detail }) => (api.token() ? logOut(detail) : showLogin()));
+
 addEventListener("hashchange", showView);
 addEventListener("keydown", (event) => {
+  if (!byId("login").hidden) return;
   if (event.key !== "/" || event.ctrlKey || event.metaKey || event.target.matches("input, textarea, select")) return;
   event.preventDefault();
   location.hash = byId("keys-link").hash;
@@ -88,12 +145,11 @@ setUpListing();
 setUpMaintenance();
 showView();
 api.checkAccess().catch(({ problem }) => {
-  if (problem.status !== 403) return;
-  const sentence = `This page cannot read keys or change anything: ${problem.detail}.`;
-  byId("refusal").hidden = false;
-  render(byId("refusal"), html("li", { class: "bad" }, sentence));
+  if (problem.status === 403) showRefusal(problem);
 });
 api.follow({
+  limited: showLimits,
+  refused: showRefusal,
   opened() {
     // Every stream begins with the recent events.
     cluster.events = [];

@@ -19,6 +19,7 @@ export function setUpMaintenance() {
 
 export function renderMaintenance(cluster) {
   render(byId("transfers"), transfers(cluster), hints(cluster));
+  if (!cluster.repair) return;
   render(byId("repair"), repair(cluster.repair));
   render(byId("tombstones"), tombstones(cluster.repair));
 }

@@ -95,7 +95,7 @@ export class RingPicture {
 
   #divergence() {
     const count = this.#slices.length;
-    const marks = this.#cluster.repair.partitions.map(({ partition }) =>
+    const marks = (this.#cluster.repair?.partitions ?? []).map(({ partition }) =>
       arc(radius.zones, partition / count, partition / count + Math.max(1 / count, 0.002)));
     return svg("path", { class: "arcs warning", d: marks.join(""), "stroke-width": 8 });
   }

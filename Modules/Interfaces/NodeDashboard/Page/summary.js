@@ -63,12 +63,19 @@ function figures(cluster) {
   const keys = (total("keys") * status.partitions) / reported;
   const zones = cluster.zones.length > 1 ? `up, in ${cluster.zones.length} zones` : "can be reached";
   const disk = total("diskBytes") > 0 ? `${format.bytes(total("diskBytes"))} on disk` : "in all copies";
-  const age = repair.asOfSeconds === undefined ? "not all compared" : `${format.duration(repair.asOfSeconds)} ago`;
   return [
     ["Members", `${reachable} of ${members.length}`, zones, reachable < members.length && "bad"],
     ["Keys, estimated", format.roughly(keys), `${format.roughly(total("keys"))} copies reported`],
     ["Data", format.bytes(total("bytes")), disk],
     ["Hints", format.roughly(hints), "to deliver", hints > 0 && "warning"],
+    ...repairFigures(repair),
+  ];
+}
+
+function repairFigures(repair) {
+  if (!repair) return ["Divergent keys", "Tombstones"].map((title) => [title, "–", "for administrators"]);
+  const age = repair.asOfSeconds === undefined ? "not all compared" : `${format.duration(repair.asOfSeconds)} ago`;
+  return [
     ["Divergent keys", format.roughly(repair.divergentKeys), age, repair.divergentKeys > 0 && "warning"],
     ["Tombstones", format.roughly(repair.tombstones), "to reap"],
   ];

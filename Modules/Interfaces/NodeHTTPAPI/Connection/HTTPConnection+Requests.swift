@@ -48,6 +48,7 @@ extension HTTPConnection {
         currentRequest.isHead = head.method == .HEAD
         currentRequest.isOld = head.isOld
         currentRequest.closes = !head.isKeptAlive || head.offer == .unclear || isStopping || account.isRestricted
+        visitor?.noteDiscardedInput()
         do throws(Problem) {
             try head.check()
             let isOpen = head.target.path == "/healthz" || head.target.path == "/readyz"
@@ -57,6 +58,7 @@ extension HTTPConnection {
                 answer(try Reply(optionsFor: head))
                 return
             }
+            if let visitor, !isOpen { try HTTPLogin.check(head, of: visitor) }
             let request = try ParsedRequest(head, limits: api.configuration)
             beginSpan(of: request, head)
             guard isOpen || !account.isRestricted, !request.mayAnswerMuch || api.answers.haveRoom else {

@@ -12,7 +12,8 @@ extension HTTPConnection {
         guard let eventLoop = context?.eventLoop else { return }
         enter(.serving)
         do {
-            try dispatch(parsed, body: body, in: RequestContext(via: .http, arrival: since), on: eventLoop)
+            let client = RequestContext(via: .http, by: visitor?.caller, arrival: since)
+            try dispatch(parsed, body: body, in: client, on: eventLoop)
         } catch {
             respond(with: Reply(Problem(error, isWrite: parsed.isWrite)))
         }

@@ -2,6 +2,7 @@ import ConnectionAdmission
 import NIOCore
 import NIOHTTP1
 import NodeCore
+import NodeGate
 import StateMachines
 
 /// One client connection, on its event loop: reads a request, has it served, writes the response, then reads the next.
@@ -42,6 +43,8 @@ final class HTTPConnection: ChannelDuplexHandler {
     let api: HTTPAPI
     let decoder: RequestDecoder
     var account: ClientAccount
+    /// `nil` if the node has no secret.
+    let visitor: (any Visitor)?
 
     var context: ChannelHandlerContext?
     var phase = Phase.between
@@ -74,10 +77,11 @@ final class HTTPConnection: ChannelDuplexHandler {
     var since = NIODeadline.uptimeNanoseconds(0)
     var timer: Scheduled<Void>?
 
-    init(api: HTTPAPI, decoder: RequestDecoder, account: ClientAccount) {
+    init(api: HTTPAPI, decoder: RequestDecoder, account: ClientAccount, visitor: (any Visitor)? = nil) {
         self.api = api
         self.decoder = decoder
         self.account = account
+        self.visitor = visitor
     }
 
     /// Accepts no further request, and ends the connection after the current one.
@@ -165,6 +169,7 @@ final class HTTPConnection: ChannelDuplexHandler {
             currentRequest.isWhole = true
             settle()
         case (.body(let bytes), .lingering(let bytesLeft, let outputIsClosed)):
+            visitor?.noteDiscardedInput()
             phase = .lingering(bytesLeft: bytesLeft - bytes.readableBytes, outputIsClosed: outputIsClosed)
             if bytesLeft <= bytes.readableBytes {
                 close(.finished)
@@ -175,7 +180,7 @@ final class HTTPConnection: ChannelDuplexHandler {
             inputClosed()
         case (.head, _), (.body, _), (.end, _):
             // The rest of a body that is not needed, or input after the last request.
-            break
+            visitor?.noteDiscardedInput()
         }
     }
 }

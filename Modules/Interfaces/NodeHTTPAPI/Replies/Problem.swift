@@ -131,9 +131,15 @@ extension Problem {
 
     /// Creates the problem for an operation that has not passed the gate.
     init(_ refusal: GateRefusal, isWrite: Bool) {
+        self.init(refusal.failure, isWrite: isWrite)
+    }
+
+    /// Creates the problem for a client that is not let in.
+    init(_ refusal: LoginRefusal) {
         switch refusal {
-        case .stopping: self = Problem(refusal.failure, isWrite: isWrite)
-        case .denied(let reason): self = Problem(.forbidden, "denied", reason).notApplied(isWrite)
+        case .plaintext: self.init(.forbidden, "tls-required", "\(refusal): use https://")
+        case .missing: self.init(.unauthorized, "unauthorized", "\(refusal): send Authorization: Bearer TOKEN")
+        case .unknown, .otherName, .revoked, .expired: self.init(.unauthorized, "unauthorized", "\(refusal)")
         }
     }
 
@@ -166,7 +172,7 @@ extension Problem {
         case .preconditionFailed:
             self.init(.preconditionFailed, "precondition-failed", detail)
         case .invalid:
-            self.init(.badRequest, "invalid", detail)
+            self = failure.denial.map { Problem(.forbidden, "denied", $0) } ?? Problem(.badRequest, "invalid", detail)
         case .storage:
             self.init(.serviceUnavailable, "storage", detail)
         }

@@ -6,6 +6,7 @@ import StateMachines
 enum ReplyField: String {
     case acceptEncoding = "Accept-Encoding"
     case allow = "Allow"
+    case authenticate = "WWW-Authenticate"
     case cacheControl = "Cache-Control"
     case connection = "Connection"
     case contentLength = "Content-Length"
@@ -97,6 +98,9 @@ struct Reply {
         }
         if problem.status == .unsupportedMediaType, problem.parameter == "Content-Encoding" {
             fields[.acceptEncoding] = "identity"
+        }
+        if problem.status == .unauthorized {
+            fields[.authenticate] = HTTPLogin.challenge
         }
         if let isAtomic = problem.isAtomic {
             fields[.atomic] = String(isAtomic)

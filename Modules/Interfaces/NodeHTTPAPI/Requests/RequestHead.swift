@@ -10,6 +10,7 @@ struct RequestHead {
     let isOld: Bool
 
     private(set) var accept: String?
+    private(set) var authorization: String?
     private(set) var connection: String?
     private(set) var contentEncoding: String?
     private(set) var contentLength: String?
@@ -63,6 +64,7 @@ struct RequestHead {
         case 11: take("traceparent", &traceParent)
         case 12: take("content-type", &contentType)
         case 13:
+            take("authorization", &authorization)
             take("content-range", &contentRange)
             take("if-none-match", &ifNoneMatch)
         case 14: take("content-length", &contentLength)

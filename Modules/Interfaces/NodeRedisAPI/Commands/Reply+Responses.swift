@@ -17,6 +17,7 @@ extension Reply {
         self =
             switch failure {
             case .busy: .error("TRYAGAIN \(failure)")
+            case .invalid where failure.isDenied: .error("NOPERM \(failure.denial ?? "")")
             case .unavailable(_, _, _, .notApplied): .error("CLUSTERDOWN \(failure)")
             default: .error("ERR \(failure)")
             }
@@ -32,7 +33,7 @@ extension Reply {
             case .unavailable, .timeout: .error("CLUSTERDOWN not applied: \(failure)")
             case .tooLarge(let limit):
                 .error("ERR string exceeds maximum allowed size (\(limit) bytes, --max-value-size)")
-            case .invalid(let reason): .error("ERR \(reason)")
+            case .invalid: Reply(failure)
             default: .error("ERR not applied: \(failure)")
             }
     }

@@ -14,9 +14,11 @@ struct Session {
     }
     var transaction = Transaction()
     private var router: KeyRouter
+    private(set) var login: RedisLogin
     private(set) var hasQuit = false
 
-    init(of client: Client, at api: RedisAPI) {
+    init(of client: Client, at api: RedisAPI, visitor: (any Visitor)?) {
+        login = RedisLogin(of: visitor, at: api.gate)
         self.api = api
         self.client = client
         router = KeyRouter(
@@ -25,6 +27,19 @@ struct Session {
 
     /// Returns what has to be done for a command. The first argument is its name.
     mutating func interpret(_ arguments: [ByteBuffer]) -> Command {
+        guard login.caller != nil else { return command(of: arguments) }
+        do throws(CommandError) {
+            try login.admit(commandNamed: arguments[0])
+            let command = command(of: arguments)
+            try login.check(command)
+            return command
+        } catch {
+            if login.isShutOut { hasQuit = true }
+            return .reply(.error(error.text))
+        }
+    }
+
+    private mutating func command(of arguments: [ByteBuffer]) -> Command {
         router.isWatching = transaction.isWatching
         let keyword = arguments[0].keyword
         guard let known = KnownCommand.named(keyword) else {
@@ -86,10 +101,10 @@ struct Session {
 
         case .ping: .reply(try ping(arguments))
         case .echo: .reply(.bulk(arguments[1]))
-        case .hello: .reply(try client.hello(arguments))
-        case .auth: .reply(try Client.authenticate(arguments.dropFirst()))
+        case .hello: .reply(try hello(arguments))
+        case .auth: .reply(try login.authenticate(arguments.dropFirst()))
         case .select: .reply(try client.select(arguments[1]))
-        case .client: .reply(try client.manage(arguments, among: api.clients))
+        case .client: .reply(try manageClient(arguments))
         case .quit: .reply(quit())
         case .reset: .reply(reset())
         }
@@ -195,6 +210,18 @@ struct Session {
         return try router.read(.size(ofKey: arguments[2].readableBytes), of: arguments[2])
     }
 
+    private mutating func hello(_ arguments: [ByteBuffer]) throws(CommandError) -> Reply {
+        var greeted: Client = client
+        let reply: Reply = try greeted.hello(arguments, at: &login)
+        client = greeted
+        return reply
+    }
+
+    private mutating func manageClient(_ arguments: [ByteBuffer]) throws(CommandError) -> Reply {
+        if arguments[1].keyword == "list" { try login.check(ClientOperation(.connections)) }
+        return try client.manage(arguments, among: api.clients)
+    }
+
     private func ping(_ arguments: [ByteBuffer]) throws(CommandError) -> Reply {
         guard arguments.count <= 2 else { throw .argumentCount(of: "ping") }
         return arguments.count == 2 ? .bulk(arguments[1]) : .status("PONG")
@@ -207,6 +234,7 @@ struct Session {
 
     private mutating func reset() -> Reply {
         client.reset()
+        login.logOut()
         transaction = Transaction()
         return .status("RESET")
     }

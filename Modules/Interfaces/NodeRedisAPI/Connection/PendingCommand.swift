@@ -1,4 +1,5 @@
 import Coordinator
+import NodeGate
 import RedisCommands
 
 /// A command from when it is parsed until its reply is written.
@@ -21,6 +22,8 @@ final class PendingCommand {
     private(set) var isBarrier = false
     /// The span, if the command is traced and has not been answered.
     var span: CommandSpan?
+    /// The login at this point of the pipeline; `nil` if the node has no secret.
+    var caller: Requester?
 
     var operations: [KeyOperation] = []
     private var combination = Command.Combination.any

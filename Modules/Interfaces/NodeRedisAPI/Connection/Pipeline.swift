@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import NIOCore
+import NodeGate
 import RedisCommands
 
 /// The commands of one connection that have no reply on the wire yet. It decides what may begin, and does no I/O.
@@ -16,6 +17,7 @@ struct Pipeline {
 
         /// The request that the node has to serve for the operation.
         var request: Request { command.operations[index].request }
+        var caller: Requester? { command.caller }
 
         /// Runs `body` in the context of the command's span, if it has one.
         func inSpan(_ body: () -> Void) {
@@ -49,6 +51,9 @@ struct Pipeline {
     var lookups = (hits: 0, misses: 0)
 
     var isEmpty: Bool { commands.isEmpty }
+
+    /// The caller of the query that runs.
+    var callerOfQuery: Requester? { commands.first?.caller }
 
     /// Whether the connection has to end in place of the next reply.
     var isCutShort: Bool { commands.first?.endsConnection == true }

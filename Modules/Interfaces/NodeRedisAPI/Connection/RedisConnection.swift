@@ -48,14 +48,14 @@ final class RedisConnection: ChannelDuplexHandler {
     var burst = 0
     private var isPaused = false
 
-    init(api: RedisAPI, account: ClientAccount, channel: any Channel) {
+    init(api: RedisAPI, account: ClientAccount, channel: any Channel, visitor: (any Visitor)?) {
         self.api = api
         self.account = account
         parser = CommandParser(
             argumentLimit: api.configuration.argumentLimit, byteLimit: api.configuration.commandByteLimit)
         let id = api.acceptedConnections.add(1, ordering: .relaxed).newValue
         let client = Client(id: id, from: Endpoint(channel.remoteAddress), to: Endpoint(channel.localAddress))
-        session = Session(of: client, at: api)
+        session = Session(of: client, at: api, visitor: visitor)
     }
 
     /// Calls ``advance()`` once, after the other work of this turn of the event loop.
@@ -136,6 +136,7 @@ final class RedisConnection: ChannelDuplexHandler {
             // EXEC takes over the commands of its transaction.
             let size = byteCount - parser.byteCount + max(queued - session.transaction.byteCount, 0)
             let pending = PendingCommand(command, version: session.client.version, byteCount: size)
+            pending.caller = session.login.caller
             if let tracer = api.tracer { pending.span = CommandSpan(of: command, named: arguments[0], by: tracer) }
             pipeline.append(pending)
             if session.hasQuit { phase = .draining }

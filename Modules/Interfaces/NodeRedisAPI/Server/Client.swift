@@ -35,7 +35,7 @@ struct Client: Sendable {
     }
 
     /// `HELLO [version [AUTH user password] [SETNAME name]]`
-    mutating func hello(_ arguments: [ByteBuffer]) throws(CommandError) -> Reply {
+    mutating func hello(_ arguments: [ByteBuffer], at login: inout RedisLogin) throws(CommandError) -> Reply {
         var rest = arguments.dropFirst()
         var (newVersion, newName) = (version, name)
         if let argument = rest.popFirst() {
@@ -49,7 +49,7 @@ struct Client: Sendable {
         }
         while let option = rest.popFirst() {
             if option.keyword == "auth", rest.count >= 2 {
-                _ = try Self.authenticate(rest.prefix(2))
+                try login.authenticate(rest.prefix(2))
                 rest = rest.dropFirst(2)
             } else if option.keyword == "setname", let name = rest.popFirst() {
                 newName = try Self.name(name)
@@ -57,26 +57,13 @@ struct Client: Sendable {
                 throw CommandError("Syntax error in HELLO option '\(option.excerpt)'")
             }
         }
+        try login.checkHello()
         (version, name) = (newVersion, newName)
         return .fields([
             "server": .string("redis"), "version": .string(ServerInfo.redisVersion),
             "proto": .integer(version.rawValue), "id": .integer(id), "mode": .string("standalone"),
             "role": .string("master"), "modules": .array([]),
         ])
-    }
-
-    /// Answers like a Redis server without passwords, because a node does not authenticate clients.
-    static func authenticate(_ credentials: ArraySlice<ByteBuffer>) throws(CommandError) -> Reply {
-        guard credentials.count <= 2 else { throw .syntax }
-        guard credentials.count == 2 else {
-            throw CommandError(
-                "AUTH <password> called without any password configured for the default user. "
-                    + "Are you sure your configuration is correct?")
-        }
-        guard credentials.first == ByteBuffer(string: "default") else {
-            throw CommandError("invalid username-password pair or user is disabled.", code: "WRONGPASS")
-        }
-        return .ok
     }
 
     mutating func select(_ argument: ByteBuffer) throws(CommandError) -> Reply {

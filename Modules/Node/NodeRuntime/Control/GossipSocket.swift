@@ -2,22 +2,25 @@ import Glibc
 import Gossip
 import NIOCore
 import NIOPosix
+import NodeSecurity
 import RPC
 import StateMachines
 
 /// The UDP socket of the gossip. It has the same port number as the listener for peers and clients.
 final class GossipSocket: Sendable {
     private let channel: any Channel
+    private let seal: GossipSeal?
     private let observers: NodeObservers
 
-    private init(channel: any Channel, observers: NodeObservers) {
+    private init(channel: any Channel, seal: GossipSeal?, observers: NodeObservers) {
+        self.seal = seal
         self.channel = channel
         self.observers = observers
     }
 
     /// Binds the socket. `receive` is called on the event loop with each valid datagram.
     static func bind(
-        host: String, port: Int, eventLoop: any EventLoop, observers: NodeObservers,
+        host: String, port: Int, eventLoop: any EventLoop, seal: GossipSeal? = nil, observers: NodeObservers,
         receive: @escaping @Sendable (GossipDatagram, GossipAddress) -> Void
     ) async throws -> GossipSocket {
         let channel = try await DatagramBootstrap(group: eventLoop)
@@ -25,11 +28,11 @@ final class GossipSocket: Sendable {
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(
-                        DatagramHandler(observers: observers, receive: receive))
+                        DatagramHandler(seal: seal, observers: observers, receive: receive))
                 }
             }
             .bind(host: host, port: port).get()
-        return GossipSocket(channel: channel, observers: observers)
+        return GossipSocket(channel: channel, seal: seal, observers: observers)
     }
 
     /// Sends a datagram, which may be lost. Call it on the socket's event loop.
@@ -40,6 +43,10 @@ final class GossipSocket: Sendable {
         guard let remote = try? SocketAddress(ipAddress: address.host, port: Int(address.port)) else { return }
         var bytes = channel.allocator.buffer(capacity: GossipDatagram.byteLimit)
         datagram.encode(into: &bytes)
+        for bytes in seal?.seal(bytes) ?? [bytes] { send(bytes, to: remote) }
+    }
+
+    private func send(_ bytes: ByteBuffer, to remote: SocketAddress) {
         do {
             try channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) { socket in
                 try bytes.withUnsafeReadableBytes { bytes in
@@ -65,10 +72,15 @@ final class GossipSocket: Sendable {
 private final class DatagramHandler: ChannelInboundHandler {
     typealias InboundIn = AddressedEnvelope<ByteBuffer>
 
+    private let seal: GossipSeal?
     private let observers: NodeObservers
     private let receive: @Sendable (GossipDatagram, GossipAddress) -> Void
 
-    init(observers: NodeObservers, receive: @escaping @Sendable (GossipDatagram, GossipAddress) -> Void) {
+    init(
+        seal: GossipSeal?, observers: NodeObservers,
+        receive: @escaping @Sendable (GossipDatagram, GossipAddress) -> Void
+    ) {
+        self.seal = seal
         self.observers = observers
         self.receive = receive
     }
@@ -78,7 +90,7 @@ private final class DatagramHandler: ChannelInboundHandler {
         guard let sender = Endpoint(envelope.remoteAddress),
             let address = GossipAddress(host: sender.host, port: UInt16(truncatingIfNeeded: sender.port))
         else { return }
-        var bytes = envelope.data
+        guard var bytes = seal == nil ? envelope.data : seal?.open(envelope.data, from: "\(sender)") else { return }
         do throws(DecodingFailure) {
             receive(try GossipDatagram(decoding: &bytes), address)
         } catch {

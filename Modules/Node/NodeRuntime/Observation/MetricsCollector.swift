@@ -1,7 +1,9 @@
+import AccessControl
 import ConnectionAdmission
 import NIOCore
 import NodeCore
 import NodeMetrics
+import NodeSecurity
 import Storage
 import Synchronization
 import WireFormat
@@ -13,6 +15,7 @@ struct MetricsCollector: Sendable {
 
     let service: LocalNodeService
     let clients: ConnectionBudget
+    let security: NodeGuard?
 
     private var recorder: MetricsRecorder { service.control.metrics }
 
@@ -57,6 +60,12 @@ struct MetricsCollector: Sendable {
         runtime.unprovenReaps = storage.reader.unprovenReaps
         runtime.isWritable = failure == nil
         (runtime.writeQueue, runtime.waitingReads) = storage.backlog
+        runtime.security = security.map(\.readings).map {
+            NodeReadings.Security(
+                servesPlaintext: $0.servesPlaintext, secretCount: $0.own.secrets.count,
+                certificateExpiry: $0.own.certificateExpiry, hasUnusableFile: !$0.own.fileProblem.isEmpty,
+                refusedLogins: $0.refusedLogins, deniedOperations: $0.deniedOperations)
+        }
         return NodeReadings(
             of: control.machine, statistics: control.ownStatistics(for: StatisticsRequest(wantsRepair: true)),
             runtime: runtime, at: Clock.now())

@@ -14,6 +14,7 @@ final class ConnectionRouter: Sendable {
         var control: ControlRunner
         var service: RPCService
         var observers: NodeObservers
+        var admitsClients: Bool
     }
 
     private let runningNode = Mutex<RunningNode?>(nil)
@@ -25,7 +26,8 @@ final class ConnectionRouter: Sendable {
 
     /// Returns why a connection is rejected, or `nil` to admit it.
     func refusal(of hello: Hello) -> HandshakeRefusal? {
-        if let control = runningNode.withLock({ $0?.control }) {
+        if let control = runningNode.withLock({ hello.role == .peer || $0?.admitsClients == true ? $0?.control : nil })
+        {
             // Any other node may be a former member, which has to learn of that, and to hand over its copies.
             let isMember = control.publishedView.withLock { $0.ring.index(of: hello.nodeID) != nil }
             guard hello.role == .peer, isMember || hello.features.contains(.inquiry) else { return nil }
@@ -36,10 +38,19 @@ final class ConnectionRouter: Sendable {
     }
 
     /// Passes the connections from now on to these parts of the node.
-    func start(shards: [ShardRunner], control: ControlRunner, service: RPCService, observers: NodeObservers) {
+    func start(
+        shards: [ShardRunner], control: ControlRunner, service: RPCService, observers: NodeObservers,
+        admitsClients: Bool
+    ) {
         runningNode.withLock {
-            $0 = RunningNode(shards: shards, control: control, service: service, observers: observers)
+            $0 = RunningNode(
+                shards: shards, control: control, service: service, observers: observers, admitsClients: admitsClients)
         }
+    }
+
+    /// Admits clients too. A node with a secret first hears from the members which tokens are valid.
+    func admitClients() {
+        runningNode.withLock { $0?.admitsClients = true }
     }
 
     /// Returns the delegate for a connection that was admitted.

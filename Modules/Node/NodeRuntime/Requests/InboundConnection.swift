@@ -1,8 +1,10 @@
+import AccessControl
 import Backup
 import Coordinator
 import Gossip
 import NodeCore
 import NodeGate
+import NodeSecurity
 import RPC
 import ReplicaHandoff
 import StateMachines
@@ -32,6 +34,10 @@ final class InboundConnection: RPCConnectionDelegate {
     private let readsExtensions: Bool
     private let readsRegisters: Bool
     private let node: NodeID
+    /// The login, and whether it has proved to be a member; `nil` if the node has no secret.
+    private let login: (caller: Requester, isMember: Bool)?
+
+    private var client: RequestContext { RequestContext(via: .rpc, by: login?.caller) }
 
     init(
         _ connection: RPCConnection, shard: ShardRunner, control: ControlRunner, service: RPCService,
@@ -46,6 +52,7 @@ final class InboundConnection: RPCConnectionDelegate {
         readsExtensions = connection.remote?.readsExtensions ?? false
         readsRegisters = connection.remote?.features.contains(.registers) ?? false
         node = connection.remote?.nodeID ?? .zero
+        login = service.security == nil ? nil : connection.channel.flatMap(NodeGuard.login)
     }
 
     /// Appends the response that `body` writes, with extension fields if the remote end can read them. Returns whether
@@ -132,6 +139,7 @@ final class InboundConnection: RPCConnectionDelegate {
     private func handle(_ frame: Frame) throws(DecodingFailure) {
         var payload = frame.payload
         let (caller, control) = (ControlCaller(connection: id, requestID: frame.requestID), control)
+        guard frame.kind != .security, frame.kind != .ledger else { return try handleSecurity(frame, for: caller) }
         switch try RequestRoute(to: frame.kind, ofPeer: isPeer) {
         case .shard where frame.kind == .consensus:
             shard.handle(atomic: try AtomicEvent(question: frame, over: id))
@@ -153,7 +161,7 @@ final class InboundConnection: RPCConnectionDelegate {
         case .status:
             let request = try ClusterRequest(decoding: &payload)
             do {
-                try service.answer(request, ofPeer: isPeer) { json in
+                try service.answer(request, ofPeer: isPeer, in: client) { json in
                     control.answer(caller, kind: .query) { buffer, _ in buffer.writeImmutableBuffer(json) }
                 }
             } catch {
@@ -162,7 +170,7 @@ final class InboundConnection: RPCConnectionDelegate {
         case .backup:
             let request = try BackupRequest(decoding: &payload)
             do {
-                try service.serve(request) { response in
+                try service.serve(request, in: client) { response in
                     control.answer(caller, kind: .backup) { buffer, _ in response.encode(into: &buffer) }
                 }
             } catch {
@@ -171,10 +179,30 @@ final class InboundConnection: RPCConnectionDelegate {
         }
     }
 
+    private func handleSecurity(_ frame: Frame, for caller: ControlCaller) throws(DecodingFailure) {
+        var payload = frame.payload
+        guard frame.kind == .ledger else {
+            let command = try SecurityCommand(decoding: &payload)
+            do {
+                return try service.run(command, in: client) { [control] answer in
+                    control.answer(caller, kind: .security) { buffer, _ in answer.encode(into: &buffer) }
+                }
+            } catch {
+                return fail(frame, error.failure)
+            }
+        }
+        guard login?.isMember == true else { throw .invalid("message kind") }
+        let ledger = try AccessLedger(decoding: &payload)
+        try payload.decodeExtensions("ledger")
+        service.security?.answer(ledger) { [control] reply in
+            control.answer(caller, kind: .ledger) { buffer, _ in reply.encode(into: &buffer) }
+        }
+    }
+
     /// Returns whether an operation passes the gate. If not, it responds to the request.
     private func admit(_ operation: ClientOperation, of frame: Frame) -> Bool {
         do {
-            try service.gate.admit(operation, in: RequestContext(via: .rpc))
+            try service.gate.admit(operation, in: client)
             return true
         } catch {
             fail(frame, error.failure)

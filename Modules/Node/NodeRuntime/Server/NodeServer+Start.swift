@@ -8,6 +8,7 @@ import NIOPosix
 import NodeCore
 import NodeGate
 import NodeMetrics
+import NodeSecurity
 import PosixDisk
 import RPC
 import ReplicaHandoff
@@ -40,7 +41,7 @@ extension NodeServer {
             let metrics = MetricsRecorder(shards: threads, factory: configuration.metricsFactory)
             var observers = NodeObservers(log: ObservationLogger(logger: logger), metrics: metrics)
             configuration.observers.forEach { observers.subscribe($0) }
-            return try await start(configuration, group: group, observers: observers, metrics: metrics)
+            return try await start(configuration, group: group, observers: observers, metrics: metrics, logger: logger)
         } catch {
             try? await group.shutdownGracefully()
             throw error
@@ -49,7 +50,7 @@ extension NodeServer {
 
     private static func start(
         _ configuration: ServerConfiguration, group: MultiThreadedEventLoopGroup, observers: NodeObservers,
-        metrics: MetricsRecorder
+        metrics: MetricsRecorder, logger: Logger
     ) async throws(StartFailure) -> NodeServer {
         let bindHost = try await OwnAddress.bound(to: configuration.host)
         let ports = 0...Endpoint.portLimit
@@ -71,6 +72,9 @@ extension NodeServer {
         if let refusal = NodeStart(configuration, directory: path, contents: contents).refusalOfDirectory {
             throw StartFailure(refusal)
         }
+        let security = try SecurityStart(configuration: configuration, bindHost: bindHost, logger: logger)
+            .run(in: directory, with: contents)
+        security?.watch(on: group.next())
         var system = SystemRandomNumberGenerator()
         var generator = SeededGenerator(seed: system.next())
         let node = contents.node ?? NodeID(high: system.next(), low: system.next())
@@ -80,19 +84,24 @@ extension NodeServer {
         // written.
         let responder = StartupResponder(configuration: contents.ring)
         let router = ConnectionRouter(responder: responder)
-        let acceptor = RPCAcceptor(
+        var acceptor = RPCAcceptor(
             hello: hello, admit: { router.refusal(of: $0) }, makeDelegate: { router.delegate(of: $0) })
+        if let security { acceptor.logIn = { security.refusal(of: $0, on: $1) } }
         let clients = ConnectionBudget(limit: DescriptorLimit.clientLimit)
         var connections = configuration.connections
         connections.handshakingConnectionLimit = min(
             connections.handshakingConnectionLimit, DescriptorLimit.current / 8)
-        let dialer = PeerDialer(as: hello, configuration: connections, observer: observers.rpc)
+        var dialer = PeerDialer(as: hello, configuration: connections, observer: observers.rpc)
+        dialer.encryption = security?.encryption
         let listener: RPCListener
         do throws(ListenFailure) {
             listener = try await RPCListener.bind(
                 to: Endpoint(host: bindHost, port: configuration.port), acceptor: acceptor, group: group,
                 clients: clients, configuration: connections, observer: observers.rpc,
-                prepareChannel: { [prepare = configuration.prepareChannel] in try prepare($0, .rpc) })
+                prepareChannel: { [prepare = configuration.prepareChannel] channel in
+                    try prepare(channel, .rpc)
+                    _ = try security?.receive(channel, via: .rpc)
+                })
         } catch {
             throw .port("\(error)")
         }
@@ -115,7 +124,8 @@ extension NodeServer {
             let (home, unconfirmedSeeds) = try await runner.run()
             return try await startRunners(
                 home, dialer: dialer, bindHost: bindHost, host: host, port: port, directory: directory,
-                listener: listener, clients: clients, router: router,
+                listener: listener, clients: clients, router: router, security: security,
+                isFounder: !contents.isOfMember && home.record?.state == .up,
                 watch: SeedWatch(of: unconfirmedSeeds, by: inquiries, home, directory, observers: observers),
                 nameWatch: nameWatch, configuration, group: group, generator: &generator, observers: observers,
                 metrics: metrics)
@@ -144,7 +154,8 @@ extension NodeServer {
     /// Opens the storage, and starts the state machines on their event loops.
     private static func startRunners(
         _ home: NodeHome, dialer: PeerDialer, bindHost: String, host: String, port: Int, directory: DataDirectory,
-        listener: RPCListener, clients: ConnectionBudget, router: ConnectionRouter, watch: SeedWatch,
+        listener: RPCListener, clients: ConnectionBudget, router: ConnectionRouter, security: NodeGuard?,
+        isFounder: Bool, watch: SeedWatch,
         nameWatch: Task<Void, Never>?, _ configuration: ServerConfiguration,
         group: MultiThreadedEventLoopGroup,
         generator: inout SeededGenerator, observers: NodeObservers, metrics: MetricsRecorder
@@ -182,7 +193,7 @@ extension NodeServer {
             control: control, backups: backups)
         let (write, timeout) = (shardConfiguration.write, shardConfiguration.timeout)
         let gate = Gate(
-            before: service, policy: configuration.policy,
+            before: service, policy: configuration.policy(guardedBy: security), reception: security,
             writeTerms: {
                 // All partitions have the same number of owners.
                 let owners = control.publishedView.withLock { $0.ring.replicas(of: PartitionID(index: 0)).ownerCount }
@@ -192,7 +203,7 @@ extension NodeServer {
         let datagrams: GossipSocket
         do {
             datagrams = try await GossipSocket.bind(
-                host: bindHost, port: port, eventLoop: loops[0], observers: observers
+                host: bindHost, port: port, eventLoop: loops[0], seal: security?.gossip, observers: observers
             ) { datagram, address in control.receive(.datagram(datagram, from: address)) }
         } catch {
             await storage.close()
@@ -208,11 +219,19 @@ extension NodeServer {
             storage.tick()
             backups.tick()
         }
-        MetricsCollector(service: service, clients: clients).start()
+        MetricsCollector(service: service, clients: clients, security: security).start()
+        security?.start(
+            home.node, isFounder: isFounder, dialer: dialer, on: loops[0],
+            members: { [own = home.record] in control.publishedView.withLock { $0.ring.members }.secured(with: own) },
+            time: { storage.time.milliseconds() })
         router.start(
-            shards: shards, control: control, service: RPCService(of: service, behind: gate), observers: observers)
+            shards: shards, control: control, service: RPCService(of: service, behind: gate, security: security),
+            observers: observers, admitsClients: security == nil)
+        await security?.catchUp()
+        router.admitClients()
         return NodeServer(
-            service: service, gate: gate, name: home.record?.name ?? "", endpoint: Endpoint(host: host, port: port),
+            service: service, gate: gate, security: security, name: home.record?.name ?? "",
+            endpoint: Endpoint(host: host, port: port),
             group: group, listener: listener, clients: clients, datagrams: datagrams, shards: shards, control: control,
             storage: storage, directory: directory, observers: observers,
             directReader: DirectReader(

@@ -6,6 +6,7 @@ import NIOPosix
 public import NodeCore
 import NodeGate
 public import NodeMetrics
+import NodeSecurity
 import PosixDisk
 import RPC
 public import RequestTracing
@@ -49,6 +50,7 @@ public final class NodeServer: Sendable {
     package let gate: Gate
 
     let server: LocalNodeService
+    private let security: NodeGuard?
     private let gatedService: GatedService
     private let directReader: DirectReader
     private let listener: RPCListener
@@ -73,13 +75,15 @@ public final class NodeServer: Sendable {
     }
 
     init(
-        service: LocalNodeService, gate: Gate, name: String, endpoint: Endpoint, group: MultiThreadedEventLoopGroup,
+        service: LocalNodeService, gate: Gate, security: NodeGuard?, name: String, endpoint: Endpoint,
+        group: MultiThreadedEventLoopGroup,
         listener: RPCListener, clients: ConnectionBudget, datagrams: GossipSocket, shards: [ShardRunner],
         control: ControlRunner, storage: StorageRunner, directory: DataDirectory, observers: NodeObservers,
         directReader: DirectReader, watches: [Task<Void, Never>]
     ) {
         server = service
         self.gate = gate
+        self.security = security
         gatedService = GatedService(gate)
         self.directReader = directReader
         self.name = name
@@ -132,6 +136,12 @@ public final class NodeServer: Sendable {
         server.stopAction.withLock { $0 = stop }
     }
 
+    /// Reads the secret and the certificates again now, and not within a second. Returns whether the node has any.
+    package func reloadCredentials() -> Bool {
+        security?.reload()
+        return security != nil
+    }
+
     /// Returns the common wall-clock time of the members, by which values expire, in milliseconds since 1970.
     public func clusterTime() -> UInt64 {
         storage.time.milliseconds()
@@ -154,7 +164,7 @@ public final class NodeServer: Sendable {
 
     /// Returns the current metrics, without asking other nodes. After the node has stopped, it has no gauges.
     public func metrics() async -> MetricsSnapshot {
-        await MetricsCollector(service: server, clients: clients).snapshot()
+        await MetricsCollector(service: server, clients: clients, security: security).snapshot()
     }
 
     /// Stops the node: closes its port, waits up to `grace` for the requests in flight, rejects further ones, closes
@@ -173,6 +183,7 @@ public final class NodeServer: Sendable {
         // Not earlier: clients pay for a refusal from their retry budget, which would not last for the grace period.
         gate.close()
         await server.close()
+        await security?.stop()
         await datagrams.close()
         await control.stop()
         await listener.closeWithConnections(grace: min(grace, .seconds(1)))

@@ -126,6 +126,17 @@ public struct ServerConfiguration: Sendable {
     /// The backend of swift-metrics that gets the node's metrics, or `nil` for the one that the program has
     /// bootstrapped before the start, if any.
     public var metricsFactory: (any MetricsFactory)?
+    /// The file with the cluster's secret, from `toystore secret`, or `nil` to serve everybody in plaintext. It needs
+    /// the package's trait `TLS`. The node follows changes of this file, and of those of a certificate.
+    public var secretFile: String?
+    /// The certificate that clients see, with its chain, in PEM; `nil` for one that the secret derives.
+    public var certificateFile: String?
+    /// The private key of that certificate, in PEM.
+    public var certificateKeyFile: String?
+    /// The authorities of which one must have signed that certificate, in PEM; `nil` not to check this.
+    public var certificateAuthorityFile: String?
+    /// Further host names and addresses for the certificates that the secret derives.
+    public var certificateNames: [String] = []
     /// Adds handlers in front of the protocol to each inbound connection, at all TCP ports of the process.
     package var prepareChannel: ChannelPreparation = { _, _ in }
     /// Decides which operations of clients pass the node's gate; `nil` to admit all.

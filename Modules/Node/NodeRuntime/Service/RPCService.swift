@@ -1,9 +1,11 @@
+import AccessControl
 import Backup
 import Coordinator
 import Foundation
 import NIOCore
 import NodeCore
 import NodeGate
+import NodeSecurity
 import Ring
 import WireFormat
 
@@ -12,17 +14,20 @@ struct RPCService: Sendable {
     let gate: Gate
     /// Performs the operations that only RPC has.
     private let node: LocalNodeService
+    /// `nil` if the node has no secret.
+    let security: NodeGuard?
 
-    init(of node: LocalNodeService, behind gate: Gate) {
+    init(of node: LocalNodeService, behind gate: Gate, security: NodeGuard?) {
+        self.security = security
         self.gate = gate
         self.node = node
     }
 
     /// Answers a request about the cluster, on any thread.
     func answer(
-        _ request: ClusterRequest, ofPeer isPeer: Bool, completion: @escaping @Sendable (ByteBuffer) -> Void
+        _ request: ClusterRequest, ofPeer isPeer: Bool, in client: RequestContext,
+        completion: @escaping @Sendable (ByteBuffer) -> Void
     ) throws(GateRefusal) {
-        let client = RequestContext(via: .rpc)
         @Sendable func encode(_ value: any Encodable & Sendable) {
             let encoder = JSONEncoder()
             encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
@@ -73,14 +78,25 @@ struct RPCService: Sendable {
     }
 
     /// Serves a request of a backup or a restore, and calls `completion` on any thread.
-    func serve(_ request: BackupRequest, completion: @escaping @Sendable (BackupResponse) -> Void) throws(GateRefusal) {
+    func serve(
+        _ request: BackupRequest, in client: RequestContext, completion: @escaping @Sendable (BackupResponse) -> Void
+    ) throws(GateRefusal) {
         let operation: ClientOperation =
             switch request.operation {
             case .describe: ClientOperation(.status)
             case .snapshot: ClientOperation(.backup, of: .all)
             case .contexts, .merge, .quarantine: ClientOperation(.restore, of: .all)
             }
-        try gate.admit(operation, in: RequestContext(via: .rpc))
+        try gate.admit(operation, in: client)
         node.backups.serve(request, completion: completion)
+    }
+
+    /// Runs an administrator's command about tokens or TLS. Its caller gets no answer if the node stops first.
+    func run(
+        _ command: SecurityCommand, in client: RequestContext, completion: @escaping @Sendable (SecurityAnswer) -> Void
+    ) throws(GateRefusal) {
+        try gate.admit(ClientOperation(.security), in: client)
+        guard let security else { throw .unsupported(SecurityCommand.withoutSecret) }
+        security.run(command, in: client) { $0.map(completion) }
     }
 }

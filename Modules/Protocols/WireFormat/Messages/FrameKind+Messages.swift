@@ -21,6 +21,10 @@ extension FrameKind {
     public static let formation = FrameKind(rawValue: 23)
     /// An `Exchange` of an atomic operation between nodes; answered by an `ExchangeAnswer`.
     package static let consensus = FrameKind(rawValue: 24)
+    /// An administrator's `SecurityCommand`; answered by a `SecurityAnswer`. The module `AccessControl` has both.
+    package static let security = FrameKind(rawValue: 25)
+    /// An `AccessLedger` between members, only over TLS; answered by a `LedgerReply`.
+    package static let ledger = FrameKind(rawValue: 26)
     /// A `BackupRequest` of the command line; answered by a `BackupResponse`. The module `Backup` has both.
     public static let backup = FrameKind(rawValue: 30)
 }

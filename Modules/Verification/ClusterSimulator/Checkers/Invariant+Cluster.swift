@@ -10,7 +10,8 @@ extension Invariant {
         .evictionsAreSafe, .digestsAreRight, .repairConverges, .gaugeIsExact, .reapedStaysGone,
         .onlyTombstonesAreReaped, .tombstonesAreReaped, .quarantineHasACause, .quarantineKeepsValues,
         .listingsAreComplete, .handoversAreComplete, .damageIsNotAbsence, .intactIsServed, .damageHealsOrIsNamed,
-        .backupsKeepWrites, .restoresReviveNothing, .votesAreUnique, .ballotsOutliveReaping,
+        .backupsKeepWrites, .restoresReviveNothing, .votesAreUnique, .ballotsOutliveReaping, .accessIsOnAMajority,
+        .tokensAreKept, .revocationsHold, .plaintextStaysOff, .nobodyIsLockedOut, .ledgersComeToRest,
     ]
 
     /// All rules that the simulator checks.
@@ -114,5 +115,19 @@ extension Invariant {
         "votesAreUnique", "no place in the order of a key's votes has two writes, and no dot in a vote has two values")
     package static let ballotsOutliveReaping = Invariant(
         "ballotsOutliveReaping", "the ballots that follow the reaping of a key are not below that of its record")
+    package static let accessIsOnAMajority: Invariant = Invariant(
+        "accessIsOnAMajority",
+        "a token, a revocation or the requirement of TLS is on a majority of the disks when it is acknowledged")
+    package static let tokensAreKept: Invariant = Invariant(
+        "tokensAreKept", "in the end an acknowledged token is valid at every member, unless an operator has revoked it")
+    package static let revocationsHold: Invariant = Invariant(
+        "revocationsHold",
+        "in the end an acknowledged revocation holds at every member, and a running node never takes one back")
+    package static let plaintextStaysOff: Invariant = Invariant(
+        "plaintextStaysOff", "once no member allows plaintext, no node allows it again, not even a new one")
+    package static let nobodyIsLockedOut: Invariant = Invariant(
+        "nobodyIsLockedOut", "during the switch to TLS and a rotation of the secret, any two members can connect")
+    package static let ledgersComeToRest: Invariant = Invariant(
+        "ledgersComeToRest", "in the end all members have the same ledger on disk, and stop sending it")
     package static let starts = Invariant("starts", "a node starts on a disk that works")
 }

@@ -104,6 +104,10 @@ extension PlantedBug {
         case .reapingConfirmsOnce: .lateVote
         case .hidingVoteIsReaped: .hiddenValue
         case .backupAcceptsMinority, .oldBackupIsMerged, .restoreSkipsHolders: .backup
+        case .tokenOutlivesRevocation, .minorityConfirmsLedger, .ledgerIsConfirmedBeforeStored,
+            .requirementOverlooksSilentMember, .newNodeAllowsPlaintext, .rotationOverlooksSilentMember,
+            .formerMemberStopsAsking, .revokedCallerGoesOn:
+            .security
         default: nil
         }
     }

@@ -42,10 +42,13 @@ package enum Script: String, CaseIterable, Sendable {
     case hiddenValue
     /// A backup and a restore under faults (``BackupDrill``).
     case backup
+    /// The switch to TLS, rotations of the secret, and tokens under faults (``SecurityDrill``).
+    case security
 
     /// Returns the first rule that is broken, if any.
     package func run(seed: UInt64) -> Violation? {
         guard self != .backup else { return BackupDrill(seed: seed).run() }
+        guard self != .security else { return SecurityDrill(seed: seed).run() }
         let cluster = ScriptedCluster(options: options, seed: seed)
         do throws(Violation) {
             try cluster.start(nodes: nodeCount)
@@ -95,7 +98,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .restoredPromise: try atomic.restorePromise()
         case .lateVote: try atomic.delayVote()
         case .hiddenValue: try atomic.uncoverValue()
-        case .backup: break
+        case .backup, .security: break
         }
     }
 

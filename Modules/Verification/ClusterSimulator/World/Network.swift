@@ -64,7 +64,22 @@ final class Network {
         if conditions.replay > 0, world.generator.next() < conditions.replay {
             let event = NodeEvent.datagram(bytes, from: host.address)
             world.after(world.generator.logUniform(1_000_000_000...60_000_000_000), .replay(event, port: address.port))
+            misdirect(bytes, from: host, to: index)
         }
+    }
+
+    /// Replays a datagram as an eavesdropper can: a seal covers neither its source address nor its recipient.
+    /// The copy may overtake the original.
+    private func misdirect(_ bytes: ByteBuffer, from host: SimulatedHost, to index: Int) {
+        // A generator of its own leaves the other draws of the run as they are.
+        var copy = world.generator
+        var generator = SeededGenerator(seed: ~copy.next())
+        func anyHost() -> SimulatedHost { world.hosts[Int(generator.below(UInt64(world.hosts.count)))] }
+        let stranger = GossipAddress(host: host.address.host, port: .max)
+        let source = [host.address, anyHost().address, stranger][Int(generator.below(3))] ?? host.address
+        let recipient = generator.chance(1, in: 2) ? world.hosts[index] : anyHost()
+        let event = ClusterEvent.replay(.datagram(bytes, from: source), port: recipient.address.port)
+        world.after(generator.logUniform(10_000...60_000_000_000), event)
     }
 
     /// Delivers an old datagram again, to the host that has the address now.

@@ -31,11 +31,10 @@ struct HostDirectory: Sendable {
             throw HostFailure("\(path) cannot be read")
         }
         let sizes = names.sorted().compactMap { name -> (name: String, count: Int64)? in
-            var status = stat()
-            guard lstat("\(path)/\(name)", &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_size > 0 else {
-                return nil
-            }
-            return (name, Int64(status.st_size))
+            guard let attributes = try? FileManager.default.attributesOfItem(atPath: "\(path)/\(name)"),
+                attributes[.type] as? FileAttributeType == .typeRegular, let size = attributes[.size] as? UInt, size > 0
+            else { return nil }
+            return (name, Int64(size))
         }
         guard !sizes.isEmpty else { return [] }
         var flipped: [String] = []

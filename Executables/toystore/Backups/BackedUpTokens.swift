@@ -1,0 +1,45 @@
+import AccessControl
+import ClusterClient
+import NodeSecurity
+import PosixDisk
+import Storage
+
+/// The tokens and revocations in the directory of a backup. They only travel over TLS.
+struct BackedUpTokens {
+    private let file: AccessFile
+
+    init(in directory: String, isReadOnly: Bool) {
+        file = AccessFile(in: directory, on: PosixFileSystem(opensReadOnly: isReadOnly))
+    }
+
+    /// Returns what the backup has, or `nil` if it was made without TLS.
+    func read() throws(CommandFailure) -> AccessLedger? {
+        do {
+            return try file.read()?.ledger
+        } catch {
+            throw CommandFailure(
+                .no,
+                "the tokens of the backup, in its file \(StoredAccess.fileName), are damaged or of a later release. The next "
+                    + "backup replaces them, and toystore restore --no-tokens does without them.")
+        }
+    }
+
+    /// Adds those of the cluster. The earlier ones stay, because the members that answer now may not know all of them.
+    func save(from links: MemberLinks) async throws {
+        guard links.contact.configuration.tls != nil else { return }
+        let ledger = try await links.contact.send(.report).ledger.withoutPlaintext
+        try file.replace(with: StoredAccess(ledger.merging((try? read()) ?? AccessLedger())))
+    }
+
+    /// Brings the tokens and revocations of a backup into a cluster, and says so.
+    static func restore(_ ledger: AccessLedger, through links: MemberLinks, on console: Console) async throws {
+        guard ledger != AccessLedger() else { return }
+        guard links.contact.configuration.tls != nil else {
+            return console.remark("the tokens of the backup were not restored, since that needs a login over TLS\n")
+        }
+        let answer = try await links.contact.send(.restore(ledger))
+        try answer.check(to: "restore the tokens, although the data is restored", doubt: "Run the command again.")
+        let names = ledger.tokens.filter { answer.ledger[$0.id] != nil }.map(\.name)
+        if !names.isEmpty { console.remark("these tokens of the backup are valid: \(names.joined(separator: ", "))\n") }
+    }
+}

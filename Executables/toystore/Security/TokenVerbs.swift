@@ -1,0 +1,139 @@
+import AccessControl
+import ArgumentParser
+import Backup
+import ClusterSecrets
+import StateMachines
+
+/// The commands for tokens.
+struct Tokens: ParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "token", abstract: "Create, list and revoke the tokens of clients.",
+        subcommands: [Create.self, List.self, Revoke.self])
+
+    /// Creates a token. Its text is drawn here, and only its hash leaves this process.
+    struct Create: Verb {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Create a token, and print it once.",
+            usage: "toystore token create <name> [--read <prefix>] … [--write <prefix>] … [--admin] [<options>]",
+            discussion: """
+                The prefix '' stands for all keys. A write that is atomic, has a condition or returns a value needs --read \
+                too, as most of Redis's do. Every token may see the status and the metrics, even one without a prefix.
+                """)
+
+        @Argument(help: "The name, for the audit log and for the revocation.") var name: String
+        @Option(help: ArgumentHelp("Allow reading the keys that begin so; may be repeated.", valueName: "prefix"))
+        var read: [String] = []
+        @Option(help: ArgumentHelp("Allow writing and deleting them; may be repeated.", valueName: "prefix"))
+        var write: [String] = []
+        @Flag(help: "Allow everything: all keys, backups, members and tokens.") var admin: Bool = false
+        @Option(
+            help: ArgumentHelp("How long the token is valid: 12h, 90d. (default: for ever)", valueName: "duration"),
+            transform: Parse.lifetime)
+        var expires: Duration?
+        @Option(help: ArgumentHelp("The prefixes are those of keys in this database of Redis.", valueName: "number"))
+        var redisDb: Int = 0
+        @Option(help: "How the prefixes are written.") var keyEncoding: KeyEncoding = .text
+
+        @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
+
+        func validate() throws {
+            try Tokens.validate(name)
+            guard !admin || read.isEmpty && write.isEmpty && redisDb == 0 else {
+                throw ValidationError("--admin allows all keys, so it takes no --read, --write or --redis-db.")
+            }
+            guard (0...15).contains(redisDb) else { throw ValidationError("--redis-db must be 0 to 15.") }
+        }
+
+        func run(on console: Console) async throws(CommandFailure) {
+            let grants = Grants(read: try prefixes(read), write: try prefixes(write), isAdministrator: admin)
+            let text = TokenText.random()
+            let id = try CommandFailure.converting(BuiltInCryptography.get).identity(ofToken: ByteBuffer(string: text))
+            let purpose = "create the token \(name)"
+            // The time of the cluster, since that of this host may be wrong.
+            let now = try await cluster.withMembers(on: console, to: purpose) { $0.cluster.time }
+            let token = AccessToken(
+                id: id, name: name, grants: grants, created: now,
+                expires: expires.map { now + UInt64($0 / .milliseconds(1)) } ?? .max)
+            let answer = try await cluster.send(.create(token), to: purpose, on: console)
+            try answer.check(to: purpose, doubt: "No token was created.")
+            try console.write(
+                cluster.json ? TokenReport(token, text: text).json : text + "\n",
+                effect: " The token exists: end it with toystore token revoke \(name).")
+            if !answer.lagging.isEmpty { console.remark(answer.laggingLine) }
+        }
+
+        private func prefixes(_ texts: [String]) throws(CommandFailure) -> [ByteBuffer] {
+            let database: [UInt8] = redisDb == 0 ? [] : [0xFF] + "db\(redisDb)/".utf8
+            let prefixes = try texts.map { (text) throws(CommandFailure) in
+                ByteBuffer(bytes: database + (try keyEncoding.decode(text).bytes.readableBytesView))
+            }
+            guard prefixes.count <= Grants.prefixLimit,
+                prefixes.allSatisfy({ $0.readableBytes <= Grants.prefixByteLimit })
+            else {
+                throw CommandFailure(
+                    .usage,
+                    "--read and --write each take up to \(Grants.prefixLimit) prefixes of up to "
+                        + "\(Grants.prefixByteLimit) bytes.")
+            }
+            return prefixes
+        }
+    }
+
+    /// Lists the tokens.
+    struct List: Verb {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "List the tokens and what they allow.", usage: "toystore token list [<options>]")
+
+        @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
+
+        func run(on console: Console) async throws(CommandFailure) {
+            let answer = try await cluster.send(.report, to: "list the tokens", on: console)
+            try answer.check(to: "list the tokens", doubt: "")
+            let tokens = answer.ledger.tokens.map { TokenReport($0) }
+            try console.write(
+                cluster.json ? ["tokens": tokens].json : TokenReport.text(of: tokens, for: console.screen))
+            if !answer.survey.hasMajority {
+                console.remark("only a minority of the members has answered, so the list may be outdated\n")
+            }
+        }
+    }
+
+    /// Revokes a token.
+    struct Revoke: Verb {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Revoke a token for good, and end its connections.",
+            usage: "toystore token revoke <name> [<options>]",
+            discussion: "A member that cannot be reached accepts the token until it hears from another one.")
+
+        @Argument(help: "The name of the token.") var name: String
+
+        @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
+
+        private struct Report: Encodable {
+            let revoked: String
+            let unconfirmedBy: [String]
+        }
+
+        func validate() throws { try Tokens.validate(name) }
+
+        func run(on console: Console) async throws(CommandFailure) {
+            let purpose = "revoke the token \(name)"
+            let answer = try await cluster.send(.revoke(name: name), to: purpose, on: console)
+            try answer.check(
+                to: purpose,
+                doubt:
+                    "The members that were reached refuse it now, and tell the others: check toystore token list later."
+            )
+            let report = Report(revoked: name, unconfirmedBy: answer.lagging)
+            try console.write(
+                cluster.json ? report.json : "revoked \(name)\n" + answer.laggingLine, effect: " The token is revoked.")
+        }
+    }
+
+    private static func validate(_ name: String) throws {
+        // The message does not quote it, because it may be the token itself.
+        guard AccessToken.isName(name) else {
+            throw ValidationError("Give the name of a token: \(AccessToken.nameRule).")
+        }
+    }
+}

@@ -1,0 +1,40 @@
+import AccessControl
+import Synchronization
+
+/// A client that has connected to a node with a secret. Its operations share this object until it logs in again.
+package final class Requester: Sendable {
+    package let principal: RequestContext.Principal
+    /// The address and port of its connection.
+    package let address: String
+    private let seenKinds: Atomic<UInt64> = Atomic(0)
+
+    package init(_ principal: RequestContext.Principal, at address: String) {
+        self.principal = principal
+        self.address = address
+    }
+
+    /// Returns `true` for the first operation of each kind.
+    package func isFirst(_ kind: ClientOperation.Kind) -> Bool {
+        let bit: UInt64 = 1 << (ClientOperation.Kind.allCases.firstIndex(of: kind) ?? 0)
+        return seenKinds.bitwiseOr(bit, ordering: .relaxed).oldValue & bit == 0
+    }
+}
+
+/// A token at one node. All its connections share this object, so a revocation stops their next operation.
+package final class ActiveToken: Hashable, Sendable {
+    package let record: AccessToken
+    private let validity: Atomic<Bool> = Atomic(true)
+
+    package init(_ record: AccessToken) {
+        self.record = record
+    }
+
+    /// Whether the token is neither revoked nor expired.
+    package var isValid: Bool { validity.load(ordering: .relaxed) }
+
+    package func invalidate() { validity.store(false, ordering: .relaxed) }
+
+    package static func == (left: ActiveToken, right: ActiveToken) -> Bool { left === right }
+
+    package func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
+}

@@ -1,0 +1,61 @@
+#if TLS
+import AccessControl
+import Crypto
+import FoundationEssentials
+import NIOCore
+import NIOSSL
+import SwiftASN1
+import X509
+
+/// The cryptography of swift-nio-ssl, swift-certificates and swift-crypto.
+struct LibraryCryptography: Cryptography {
+    func fingerprint(of secret: ClusterSecret) -> String { secret.fingerprint }
+
+    func authority(of secret: ClusterSecret) throws(SecretFailure) -> String {
+        try preparing { try DerivedAuthority(secret).certificate().serializeAsPEM().pemString }
+    }
+
+    func identity(ofToken text: ByteBuffer) -> AccessTokenID {
+        var hash = SHA256()
+        text.withUnsafeReadableBytes { hash.update(bufferPointer: $0) }
+        return hash.finalize().withUnsafeBytes { AccessTokenID(hash: $0) }
+    }
+
+    func credentials(
+        from secrets: [ClusterSecret], seed: ClusterSecret, names: [String], own: OwnCertificate?
+    ) throws(SecretFailure) -> any NodeCredentials {
+        let own = try own.map(OwnIdentity.init)
+        return try preparing {
+            try IssuedCredentials(
+                DerivedIdentity(.member, of: secrets, seed: seed, names: names), of: secrets, own: own)
+        }
+    }
+
+    func connector(administering secrets: [ClusterSecret]) throws(SecretFailure) -> any TLSConnector {
+        try preparing {
+            let identity = try DerivedIdentity(.administrator, of: secrets, seed: ClusterSecret())
+            return try DerivedConnector(trusting: identity.authorities, as: identity)
+        }
+    }
+
+    func connector(trusting authorities: SmallFile?) throws(SecretFailure) -> any TLSConnector {
+        let certificates = try authorities?.certificates()
+        let derived = (certificates?.parsed ?? []).compactMap { certificate -> TrustedAuthority? in
+            let parts = certificate.subject.description.split(separator: DerivedAuthority.namePrefix)
+            return parts.count == 2 ? TrustedAuthority(fingerprint: String(parts[1]), key: certificate.publicKey) : nil
+        }
+        return try preparing {
+            guard derived.isEmpty else { return try DerivedConnector(trusting: derived) }
+            return try StandardConnector(trusting: certificates.map { .certificates($0) } ?? .default)
+        }
+    }
+
+    private func preparing<Value>(_ body: () throws -> Value) throws(SecretFailure) -> Value {
+        do {
+            return try body()
+        } catch {
+            throw SecretFailure("TLS cannot be prepared: \(error)")
+        }
+    }
+}
+#endif

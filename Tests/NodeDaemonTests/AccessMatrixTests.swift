@@ -1,0 +1,217 @@
+#if TLS
+import AccessControl
+import ClusterClient
+import ClusterSecrets
+import NIOCore
+import NodeCore
+import NodeGate
+import RPC
+import StateMachines
+import Testing
+import WireFormat
+
+@testable import Toystore
+
+/// Every visit at every port, in every role.
+@Suite(.timeLimit(.minutes(5))) struct AccessMatrixTests {
+    enum Role: String, CaseIterable {
+        case plaintext, withoutToken, unknownToken, revokedToken, expiredToken
+        /// A token without a prefix.
+        case monitor
+        case reader, writer
+        /// A token that reads and writes what begins with “k”.
+        case owner
+        /// A token that reads and writes what begins with “kk” or “z”.
+        case neighbour
+        case administrator
+
+        var isLoggedIn: Bool {
+            ![.plaintext, .withoutToken, .unknownToken, .revokedToken, .expiredToken].contains(self)
+        }
+
+        /// The rules, apart from the node's. A new kind of operation does not compile without one.
+        func allows(_ operation: ClientOperation) -> Bool {
+            let isOwn =
+                self == .owner
+                && [.key(ByteBuffer(string: "k")), .prefix(ByteBuffer(string: "k"))].contains(operation.keys)
+            return switch operation.kind {
+            case .readiness: true
+            case _ where self == .administrator: true
+            case .status, .ring, .metrics: isLoggedIn
+            case .get, .list, .locate, .explain: isOwn || self == .reader
+            case .put, .delete: isOwn || self == .writer && !operation.alsoReads
+            case .events, .plan, .commit, .stop, .repairStatus, .repairAction, .quarantineListing, .quarantineAction,
+                .backup, .restore, .connections, .security:
+                false
+            }
+        }
+
+        func logIn(at node: SecureNode) async throws -> ServedNode {
+            switch self {
+            case .plaintext: return node.served
+            case .withoutToken: return node.using(nil)
+            case .unknownToken: return node.using(TokenText.random())
+            case .revokedToken:
+                let client = try await node.token(rawValue, admin: true)
+                #expect(try await client.redis("GET k").hasPrefix("+OK"))
+                #expect(try await node.administrator.send(.revoke(name: rawValue)).outcome == .done)
+                return client
+            case .expiredToken: return try await node.token(rawValue, admin: true, expires: 1)
+            case .monitor: return try await node.token(rawValue)
+            case .reader: return try await node.token(rawValue, read: [""])
+            case .writer: return try await node.token(rawValue, write: [""])
+            case .owner: return try await node.token(rawValue, read: ["z", "k"], write: ["z", "k"])
+            case .neighbour: return try await node.token(rawValue, read: ["kk", "z"], write: ["kk", "z"])
+            case .administrator: return try await node.token(rawValue, admin: true)
+            }
+        }
+    }
+
+    private static let value = "confidential"
+
+    private static func isRefusal(_ answer: String) -> Bool {
+        let marks = [
+            "HTTP/1.1 401 ", "HTTP/1.1 403 ", #""status":403"#, "-NOAUTH ", "-NOPERM ", "denied: ", "requires TLS",
+        ]
+        // The description of the API quotes refusals.
+        return marks.contains { answer.contains($0) } && !answer.contains(#""openapi":"#)
+    }
+
+    @Test(arguments: Role.allCases)
+    func `a role is served exactly what its grants allow`(role: Role) async throws {
+        try await SecureNode.run { node in
+            let client = try await role.logIn(at: node)
+            for visit in Visit.all where visit.interface != .embedded {
+                try await client.embedded.put(Self.value, for: "k")
+                let answer: String
+                do {
+                    answer = try await visit.run(client)
+                } catch {
+                    answer = "\(error)"
+                }
+                let isOpen =
+                    ["GET /healthz", "GET /readyz"].contains(visit.name) || visit.name == "GET /" && role != .plaintext
+                let isAllowed =
+                    isOpen
+                    || role.isLoggedIn && !visit.name.contains("peer") && visit.operations.allSatisfy(role.allows)
+                let comment: Comment = "\(visit.interface) \(visit.name): \(answer.prefix(400))"
+                #expect(Self.isRefusal(answer) == !isAllowed, comment)
+                if !role.allows(Visit.operation(.get)) { #expect(!answer.contains(Self.value), comment) }
+                if !role.allows(Visit.operation(.put)) {
+                    #expect(try await client.embedded.get("k").values.map(\.text) == [Self.value], comment)
+                }
+            }
+        }
+    }
+
+    /// The commands come from the node, and each is tried with the key in every place.
+    @Test(arguments: [Role.neighbour, .reader, .writer])
+    func `no command of Redis reads or changes a key beyond the grants`(role: Role) async throws {
+        let shapes = [
+            "", "k", "*", "k 1", "k 1 1", "k 0 -1", "k 1 GET", "z k", "k z", "z 1 k 1", "USAGE k", "0", "0 MATCH k*",
+            #""return redis.call('GET', KEYS[1])" 1 k"#, #""return redis.call('GET', 'k')" 1 z"#,
+            #""return redis.call('SET', 'k', 1)" 1 z"#, #""return redis.call('GET', 'k')" 0"#,
+        ]
+        try await SecureNode.run { node in
+            let client = try await role.logIn(at: node)
+            let names = try await client.redis("COMMAND LIST").split(separator: "\r\n").filter {
+                $0.first?.isLetter == true
+            }
+            #expect(names.count > 100)
+            for name in names where !["quit", "reset", "auth", "hello", "select", "multi"].contains(name) {
+                try await client.embedded.put(Self.value, for: "k")
+                let commands = shapes.flatMap { ["\(name) \($0)", "MULTI", "\(name) \($0)", "EXEC"] }
+                let answer = try await client.redis(commands.joined(separator: "\r\n"))
+                if role != .reader { #expect(!answer.contains(Self.value), "\(name)") }
+                if role != .writer {
+                    #expect(try await client.embedded.get("k").values.map(\.text) == [Self.value], "\(name)")
+                }
+                if role != .reader, ["keys", "scan", "randomkey"].contains(name) {
+                    #expect(!answer.contains("$1\r\nk\r\n"), "\(name)")
+                }
+            }
+        }
+    }
+
+    @Test func `a command with several keys is not carried out in part`() async throws {
+        try await SecureNode.run { node in
+            let client = try await Role.neighbour.logIn(at: node)
+            #expect(
+                try await client.redis("MSET z 1 k 1\r\nEXISTS z").hasSuffix("may not write this key\r\n:0\r\n+OK\r\n"))
+        }
+    }
+
+    @Test func `a grant is for the stored key, so it does not cover another database`() async throws {
+        try await SecureNode.run { node in
+            let answer = try await Role.owner.logIn(at: node).redis("SELECT 1\r\nSET k 1\r\nGET k")
+            #expect(answer.ranges(of: "-NOPERM").count == 2, "\(answer)")
+        }
+    }
+
+    @Test func `each command of a pipeline has the login of its place`() async throws {
+        try await SecureNode.run { node in
+            let (owner, monitor) = (try await Role.owner.logIn(at: node), try await Role.monitor.logIn(at: node))
+            let commands = [
+                "SET k 1", "SET k 2", "AUTH \(owner.token ?? "")", "GET k", "SET k 3", "AUTH wrong", "GET k",
+                "AUTH monitor \(owner.token ?? "")", "HELLO 2 AUTH owner \(owner.token ?? "") X", "RESET", "GET k",
+            ]
+            let replies = try await monitor.redis(commands.joined(separator: "\r\n")).split(separator: "\r\n")
+            #expect(
+                replies.map { $0.prefix { $0 != " " } } == [
+                    "+OK", "-NOPERM", "-NOPERM", "+OK", "$-1", "+OK", "-WRONGPASS", "-NOAUTH", "-WRONGPASS", "-ERR",
+                    "+RESET",
+                    "-NOAUTH", "+OK",
+                ])
+        }
+    }
+
+    @Test func `a connection of HTTP does not keep the token of an earlier request`() async throws {
+        try await SecureNode.run { node in
+            let token = try #require(try await Role.administrator.logIn(at: node).token)
+            let start = "GET /v1/cluster HTTP/1.1\r\nHost: localhost\r\n"
+            let answer = try await node.using(nil).exchange(
+                "\(start)Authorization: Bearer \(token)\r\n\r\n\(start)Connection: close\r\n\r\n",
+                at: node.served.httpPort)
+            #expect(answer.hasPrefix("HTTP/1.1 200 ") && answer.contains("HTTP/1.1 401 "))
+        }
+    }
+
+    @Test func `neither the secret's client nor a token may send what only members send`() async throws {
+        try await SecureNode.run { node in
+            var withSecret = node.served
+            withSecret.tls = node.administrator.configuration.tls
+            for client in [withSecret, try await Role.administrator.logIn(at: node)] {
+                let refusal = await #expect(throws: RPCFailure.self) {
+                    try await client.rpc(.query, asPeer: true) { _ in }
+                }
+                #expect("\(refusal as Any)".contains("only a node with the secret can be a member"))
+                let known = [FrameKind.request, .query, .statistics, .backup, .security]
+                for kind in (16...40).map(FrameKind.init(rawValue:)) where !known.contains(kind) {
+                    let frame = try? await client.rpc(kind) { AccessLedger().encode(into: &$0) }
+                    #expect(frame?.flags.contains(.failure) != false, "\(kind)")
+                }
+            }
+        }
+    }
+
+    @Test func `a client with a token routes to the owners, and reports a denial`() async throws {
+        try await SecureNode.run(members: 2) { node in
+            var configuration = ClientConfiguration()
+            configuration.credential = ByteBuffer(string: try await Role.owner.logIn(at: node).token ?? "")
+            let nodes = [node.served.embedded.server.endpoint]
+            #expect(throws: ClientFailure.self) { try ToystoreClient(nodes: nodes, configuration: configuration) }
+            configuration.tls = node.authority
+            let client = try ToystoreClient(nodes: nodes, configuration: configuration)
+            for number in 0..<20 {
+                try await client.put("\(number)", for: "k\(number)")
+                #expect(try await client.get("k\(number)").values.map(\.text) == ["\(number)"])
+            }
+            let outside = await #expect(throws: ClientFailure.self) { try await client.get("a") }
+            #expect(outside?.isDenied == true && outside?.outcome == .notApplied)
+            #expect(try await node.administrator.send(.revoke(name: "owner")).lagging.isEmpty)
+            await #expect(throws: ClientFailure.self) { try await client.get("k1") }
+            await client.close()
+        }
+    }
+}
+#endif
