@@ -129,6 +129,16 @@ succeeds admin token revoke away
 restart 3 --secret-file secret
 says n3 '^ready ' 60
 prints 'was revoked' https 3 /v1/cluster -u ":$(<away)"
+# If the others are silent, it waits for them before it serves clients.
+kill_now "${pids[3]}"
+kill -STOP "${pids[1]}" "${pids[2]}"
+begun=$(date +%s%3N)
+restart 3 --secret-file secret
+eventually https 3 /healthz
+waited=$(($(date +%s%3N) - begun))
+kill -CONT "${pids[1]}" "${pids[2]}"
+((waited >= 2000)) || fail "a node serves after $waited ms, without having heard of revocations" n3.log
+eventually admin status --check
 
 new_port
 ports[4]=$port

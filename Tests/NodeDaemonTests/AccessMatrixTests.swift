@@ -2,9 +2,11 @@
 import AccessControl
 import ClusterClient
 import ClusterSecrets
+import FoundationEssentials
 import NIOCore
 import NodeCore
 import NodeGate
+import NodeRuntime
 import RPC
 import StateMachines
 import Testing
@@ -191,6 +193,23 @@ import WireFormat
                     #expect(frame?.flags.contains(.failure) != false, "\(kind)")
                 }
             }
+        }
+    }
+
+    @Test func `while plaintext is served, a peer without TLS cannot send tokens`() async throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "\(UUID())")
+        defer { try? FileManager.default.removeItem(at: folder) }
+        func onDisk(_ configuration: inout ServerConfiguration) {
+            (configuration.engine, configuration.dataDirectory) = (.log, folder.path())
+        }
+        try await ServedNode.run(configure: onDisk) { _ in }
+        try await SecureNode.run(configure: onDisk) { node in
+            let served = try await node.served.rpc(.statistics, asPeer: true) { StatisticsRequest().encode(into: &$0) }
+            #expect(!served.flags.contains(.failure))
+            let token = AccessToken(id: AccessTokenID(number: 1), name: "mine", grants: Grants(isAdministrator: true))
+            _ = try? await node.served.rpc(.ledger, asPeer: true) { AccessLedger(tokens: [token]).encode(into: &$0) }
+            let answer = try await node.administrator.send(.report)
+            #expect(answer.ledger == AccessLedger(plaintext: .allowed))
         }
     }
 

@@ -19,11 +19,18 @@ struct SecureNode {
     /// What a client with a token trusts.
     let authority: ClientTLS
 
-    static func run(members: Int = 1, _ body: (SecureNode) async throws -> Void) async throws {
+    static func run(
+        members: Int = 1, configure: (inout ServerConfiguration) -> Void = { _ in },
+        _ body: (SecureNode) async throws -> Void
+    ) async throws {
         let (secret, file) = (ClusterSecret(), FileManager.default.temporaryDirectory.appending(path: "\(UUID())"))
         try secret.line.write(to: file, atomically: false, encoding: .utf8)
         defer { try? FileManager.default.removeItem(at: file) }
-        try await ServedNode.run(members: members, configure: { $0.secretFile = file.path }) { served in
+        func secure(_ configuration: inout ServerConfiguration) {
+            configure(&configuration)
+            configuration.secretFile = file.path
+        }
+        try await ServedNode.run(members: members, configure: secure) { served in
             var configuration = ClientConfiguration()
             configuration.tls = try .administrator(secretFile: file.path)
             let client = try ToystoreClient(nodes: [served.embedded.server.endpoint], configuration: configuration)
