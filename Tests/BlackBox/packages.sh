@@ -105,8 +105,8 @@ said=$(with_copy "$root/.build/debug/placement" 2>"$folder/log")
 
 # -- Versions --
 
-# These belong to traits that are off, so the build has not fetched them.
-manifest=$(grep -vE '\.package\(url: .*/(swift-configuration|hummingbird)"' Package.swift)
+# These belong to traits that are off in the package above, so the copy does not have them.
+manifest=$(grep -vE '\.package\(url: .*/(swift-(configuration|nio-ssl|certificates|crypto|asn1)|hummingbird)"' Package.swift)
 # Copies of the repositories that the build has fetched; each package that we depend on gets one newer version.
 requirements=$(sed -n 's#^ *\.package(url: "https://github.com/\([^"]*\)", [^"]*"\([0-9]*\)\..*#\1 \2#p' <<<"$manifest")
 declare -A owners=()
@@ -141,7 +141,7 @@ import PackageDescription
 let package = Package(
     name: "newer",
     dependencies: [
-        .package(path: "$root", traits: ["TLS"]),
+        .package(path: "$root"),
 $(sed -n 's#^\( *\.package(url: "[^"]*", \)[a-zA-Z]*: "\([0-9]*\)\.[0-9.]*"\(.*\)#\1exact: "\2.999.0"\3#p' <<<"$manifest")
     ],
     targets: [.target(name: "Newer", dependencies: [.product(name: "Toystore", package: "$package")])])
