@@ -49,12 +49,13 @@ extension FuzzTarget {
     }
 }
 
-/// Traps unless the condition holds. Unlike `precondition`, it prints its message in an optimized build.
+/// Traps unless the condition holds, so that libFuzzer saves the input. Unlike `precondition`, it prints its message in
+/// an optimized build.
 func require(_ condition: Bool, _ message: @autoclosure () -> String) {
     if !condition { fatalError(message()) }
 }
 
-/// Returns the result of a step that does not depend on the input, and traps if it fails.
+/// Returns the result of a step that does not depend on the input, and traps if it fails: the harness is wrong.
 func succeeding<Value>(_ step: String, _ body: () throws -> Value) -> Value {
     do { return try body() } catch { fatalError("\(step) has failed: \(error)") }
 }

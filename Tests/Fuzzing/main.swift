@@ -21,6 +21,7 @@ extension FuzzTarget {
     ]
 
     static let chosen: FuzzTarget? = ProcessInfo.processInfo.environment["FUZZ_TARGET"].map { name in
+        // Only `tools/fuzz --replay` gets here with another name: that of a file which was renamed.
         guard let make = all.first(where: { $0.key == name })?.value else { fatalError("\(name) is not a target") }
         return succeeding("seeding \(name)", make)
     }

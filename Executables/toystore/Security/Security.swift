@@ -36,8 +36,10 @@ struct Security: Verb {
         if answer.outcome == .refused, answer.survey.silences.isEmpty, let latest = uses.map(\.secondsAgo).min() {
             let seconds = PlaintextUser.quietSeconds - latest + 1
             console.remark("plaintext was used just now: looking again in \(seconds) s\n")
-            try? await Task.sleep(for: .seconds(seconds))
-            answer = try await cluster.send(.require(isForced: force), to: purpose, on: console)
+            // The sleep only throws if the command is cancelled. The first refusal then stands.
+            if (try? await Task.sleep(for: .seconds(seconds))) != nil {
+                answer = try await cluster.send(.require(isForced: force), to: purpose, on: console)
+            }
         }
         let report = SecurityReport(answer, now: Int64(Date.now.timeIntervalSince1970))
         try console.write(cluster.json ? report.json : report.text(for: console.screen) + answer.laggingLine)

@@ -60,6 +60,7 @@ public struct ClientTLS: Sendable {
 }
 
 extension ConnectionCloseReason {
+    /// Marks a `transport` reason, because a new case would break programs that switch over this enum.
     fileprivate static let prefixOfTLS: String = "TLS has failed: "
 
     /// Whether a client's handshake of TLS has failed.
