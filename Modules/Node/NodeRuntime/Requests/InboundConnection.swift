@@ -125,7 +125,7 @@ final class InboundConnection: RPCConnectionDelegate {
     }
 
     func connectionReadComplete(_ connection: RPCConnection) {
-        shard.finishBatch()
+        shard.finishBatchSoon()
     }
 
     func connectionClosed(_ connection: RPCConnection, reason: ConnectionCloseReason) {

@@ -61,7 +61,7 @@ extension ShardRunner {
             for (call, result) in results {
                 self.handleNow(.prepared(call, result))
             }
-            self.finishBatch()
+            self.finishBatchSoon()
         }
     }
 
@@ -71,24 +71,25 @@ extension ShardRunner {
             for call in calls {
                 self.handleNow(.committed(call, failure))
             }
-            self.finishBatch()
+            self.finishBatchSoon()
         }
     }
 
     /// Calls `completion` as soon as no request is in flight.
     func whenIdle(_ completion: @escaping @Sendable () -> Void) {
         eventLoop.execute {
-            if self.machine.workCount == 0 {
-                completion()
-            } else {
-                self.idleCallback = completion
-            }
+            self.idleCallback = completion
+            self.finishBatch()
         }
     }
 
     /// Returns the number of requests in progress that can leave a copy or a hint in this node's store.
     func writeCount() -> EventLoopFuture<Int> {
-        eventLoop.submit { self.machine.writeCount }
+        eventLoop.submit {
+            // The store has to have the hints of the requests that are over.
+            self.finishBatch()
+            return self.machine.writeCount
+        }
     }
 
     /// Sends a response over an inbound connection.
@@ -124,6 +125,7 @@ extension ShardRunner {
         // Requests that were accepted earlier are already queued on the event loop, before the following closure.
         inbox.withLock { $0.isOpen = false }
         return eventLoop.submit {
+            self.finishBatch()
             for slot in self.localCallers.ids {
                 self.localCallers.remove(slot)?(.failed(.timeout(required: 1, available: 0, outcome: .unknown)))
             }
@@ -150,7 +152,7 @@ extension ShardRunner {
             handle(.request(request, from: .client(slot.rawValue)), via: call.interface)
         }
         spareCalls.removeAll(keepingCapacity: true)
-        finishBatch()
+        finishBatchSoon()
     }
 }
 

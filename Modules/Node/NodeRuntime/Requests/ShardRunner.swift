@@ -13,9 +13,9 @@ import WireFormat
 /// Drives one request shard on an event loop: the inbound connections of that loop, connections to the other nodes, and
 /// a timer.
 ///
-/// Events are handled in batches, such as everything that one read from a socket delivers. Each event is passed to the
-/// state machine in turn. At the end of the batch, the store gets all operations at once, and each connection with new
-/// data is flushed once.
+/// Events are handled in batches: everything that one turn of the event loop delivers, from all sockets and from the
+/// store. Each event is passed to the state machine in turn. At the end of the batch, the store gets all operations at
+/// once, and each connection with new data is flushed once.
 // Unchecked, because everything except `eventLoop`, `inbox` and `workCount` is only used on that event loop.
 // The methods in ShardRunner+AnyThread.swift switch to it first.
 final class ShardRunner: @unchecked Sendable {
@@ -60,6 +60,7 @@ final class ShardRunner: @unchecked Sendable {
 
     /// The index of the shard, which is the upper byte of its connection IDs.
     private let index: UInt32
+    private var isFinishScheduled = false
 
     init(
         index: Int, machine: consuming RequestShard, eventLoop: any EventLoop, storage: StorageRunner,
@@ -112,6 +113,16 @@ final class ShardRunner: @unchecked Sendable {
         activeTracing?.note(event)
         machine.receive(event, at: now, into: &effects)
         carryOutEffects()
+    }
+
+    /// Ends the batch after the other events of this turn of the event loop.
+    func finishBatchSoon() {
+        guard !isFinishScheduled else { return }
+        isFinishScheduled = true
+        eventLoop.execute {
+            self.isFinishScheduled = false
+            self.finishBatch()
+        }
     }
 
     /// Ends a batch of events: submits its operations to the store, and flushes every connection with new data.
@@ -172,7 +183,7 @@ extension ShardRunner: PeerConnectionsDelegate {
     }
 
     func peersReadComplete(_ peers: PeerConnections, from peer: NodeID) {
-        finishBatch()
+        finishBatchSoon()
     }
 
     func peers(_ peers: PeerConnections, reached peer: NodeID) {
