@@ -55,15 +55,15 @@ extension PeerDialer {
         let opening = openChannel(to: endpoint, on: eventLoop)
         guard let encryption else { return opening.map { ($0, []) } }
         return opening.flatMap { channel in
-            let isEncrypted = eventLoop.makePromise(of: Bool.self)
+            let handshake = eventLoop.makePromise(of: ChannelEncryption.PlaintextFallback?.self)
             let timer = eventLoop.scheduleTask(in: TimeAmount(configuration.handshakeTimeout)) {
-                isEncrypted.fail(ConnectionCloseReason.handshakeTimeout)
+                handshake.fail(ConnectionCloseReason.handshakeTimeout)
                 channel.close(promise: nil)
             }
-            encryption.encrypt(channel, to: endpoint.host).always { _ in timer.cancel() }.cascade(to: isEncrypted)
-            return isEncrypted.futureResult.flatMap { isEncrypted in
-                guard !isEncrypted else { return eventLoop.makeSucceededFuture((channel, [])) }
-                return openChannel(to: endpoint, on: eventLoop).map { ($0, encryption.adoptPlaintext($0)) }
+            encryption.encrypt(channel, to: endpoint.host).always { _ in timer.cancel() }.cascade(to: handshake)
+            return handshake.futureResult.flatMap { fallback in
+                guard let fallback else { return eventLoop.makeSucceededFuture((channel, [])) }
+                return openChannel(to: endpoint, on: eventLoop).map { ($0, fallback($0)) }
             }
         }
     }

@@ -49,13 +49,11 @@ public struct ClientTLS: Sendable {
     private struct Encryption: ChannelEncryption {
         let connector: any TLSConnector
 
-        func encrypt(_ channel: any Channel, to host: String) -> EventLoopFuture<Bool> {
-            connector.connect(on: channel, to: host).map { _ in true }.flatMapErrorThrowing {
+        func encrypt(_ channel: any Channel, to host: String) -> EventLoopFuture<PlaintextFallback?> {
+            connector.connect(on: channel, to: host).map { _ in nil }.flatMapErrorThrowing {
                 throw ConnectionCloseReason.transport(ConnectionCloseReason.prefixOfTLS + "\($0)")
             }
         }
-
-        func adoptPlaintext(_ channel: any Channel) -> ProtocolFeatures { [] }
     }
 }
 

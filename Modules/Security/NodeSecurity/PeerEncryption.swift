@@ -12,19 +12,19 @@ struct PeerEncryption: ChannelEncryption {
     /// Whether plaintext is never a way out.
     var insists: Bool = false
 
-    func encrypt(_ channel: any Channel, to host: String) -> EventLoopFuture<Bool> {
-        files.credentials.connect(on: channel, to: host).map { key in
+    func encrypt(_ channel: any Channel, to host: String) -> EventLoopFuture<PlaintextFallback?> {
+        files.credentials.connect(on: channel, to: host).map { key -> PlaintextFallback? in
             guests.add(channel, via: .rpc).begin(.encrypted(key))
-            return true
+            return nil
         }.flatMapErrorThrowing { error in
             guard error as? HandshakeFailure == .notSpoken, !insists, guests.logins.servesPlaintext else {
                 throw ConnectionCloseReason.transport("\(error)")
             }
-            return false
+            return { adoptPlaintext($0) }
         }
     }
 
-    func adoptPlaintext(_ channel: any Channel) -> ProtocolFeatures {
+    private func adoptPlaintext(_ channel: any Channel) -> ProtocolFeatures {
         let guest = guests.add(channel, via: .rpc)
         guest.begin(.plaintext)
         if (try? guest.enterInPlaintext(isClient: false)) == nil { channel.close(promise: nil) }
