@@ -48,8 +48,9 @@ extension FuzzTarget {
                         FileName.isCheckpoint(name) ? input.withCheckpointChecksums() : input.withFinalChecksum()
                     // A start reads a segment whole, and fills up one that is shorter than the manifest says.
                     var bytes: ByteBuffer = changed[FileName.manifest] ?? ByteBuffer()
-                    if (try? Manifest(decoding: &bytes))?.segments.contains(where: { $0.end > 1 << 20 }) == true {
-                        return
+                    if let manifest = try? Manifest(decoding: &bytes) {
+                        let ends: [UInt64] = manifest.segments.map(\.end) + [manifest.checkpoint?.offset ?? 0]
+                        guard ends.allSatisfy({ $0 <= 1 << 20 }) else { return }
                     }
                     SampleStore.use(changed)
                 }

@@ -72,7 +72,10 @@ extension HandoffRequest: Message {
 }
 extension PushPullReply: Message {}
 extension ClusterRequest: Message {}
-extension Result: Message where Success == KeyPage, Failure == RequestFailure {}
+extension Result: Message where Success == KeyPage, Failure == RequestFailure {
+    /// A failure is always written with its extension fields, and is also read without them.
+    var isCanonical: Bool { (try? get()) != nil }
+}
 extension FormationNote: Message {}
 
 extension Message {
