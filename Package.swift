@@ -149,6 +149,8 @@ let package = Package(
         tests("ClusterAdministration"),
         module("AccessControl", in: "Security", ["PlantedBugs", "StateMachines"]),
         tests("AccessControl", ["StateMachines"]),
+        module("LoadControl", in: "Protocols", ["PlantedBugs", "StateMachines", deque, heap]),
+        tests("LoadControl", ["StateMachines"]),
         // Layer 3
         module("Histories", in: "Verification", ["StateMachines", "Hashing", "Causality", "Coordinator"]),
         tests("Histories", ["StateMachines", "Causality", "Coordinator"]),
@@ -222,7 +224,10 @@ let package = Package(
         tests("ClusterSecrets", [nioSSL, "AccessControl", nioCore, nioEmbedded]),
         module(
             "NodeGate", in: "Interfaces",
-            ["AccessControl", "Causality", "Coordinator", "NodeCore", "AsyncNodeService", nioCore]),
+            [
+                "StateMachines", "AccessControl", "LoadControl", "Causality", "Coordinator", "NodeCore",
+                "AsyncNodeService", nioCore, tracing,
+            ]),
         module("ConnectionAdmission", in: "Interfaces", ["StateMachines", nioCore, nioPosix, serviceLifecycle]),
         tests("ConnectionAdmission", ["StateMachines", nioCore, nioEmbedded]),
         module(
@@ -306,7 +311,7 @@ let package = Package(
                 "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore", "Backup",
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
-                "NodeSecurity",
+                "NodeSecurity", "LoadControl", "CSystemMemory",
             ]),
         tests(
             "NodeRuntime",
@@ -345,7 +350,7 @@ let package = Package(
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "Consensus", "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
                 "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "Backup", "ProcessOutput", deque,
-                "AccessControl",
+                "AccessControl", "LoadControl",
             ]),
         tests(
             "ClusterSimulator",
@@ -368,7 +373,8 @@ let package = Package(
         tests(
             "NodeDaemon",
             [
-                "StateMachines", "Causality", "Coordinator", "Ring", "WireFormat", "NodeCore", "Backup", "NodeGate",
+                "StateMachines", "Causality", "Coordinator", "Ring", "WireFormat", "NodeCore", "Backup", "LoadControl",
+                "NodeGate",
                 "AsyncNodeService", "ConnectionAdmission", "RPC", "ClusterClient", "NodeHTTPAPI", "NodeRedisAPI",
                 "NodeRuntime", "NodeSettings", "Toystore", "AccessControl", "ClusterSecrets", nioCore, nioPosix,
                 logging,

@@ -31,6 +31,39 @@ import VirtualDisk
         #expect(maintenance.failing == nil)
     }
 
+    @Test func `short of memory, a store refuses clients' new keys first, and then those of replicas`() throws {
+        let node = try StoreFixture(on: VirtualFileSystem())
+        func isStored(_ operation: StoreOperation) -> Bool {
+            node.store.prepare(operation, wall: 1) != .refused(.storage(.outOfMemory))
+        }
+        func write(_ key: UInt64, _ content: Sibling.Content = .value(ByteBuffer(integer: 1), contentType: ""))
+            -> StoreOperation
+        {
+            .write(ClientWrite(token: key, key: ByteBuffer(integer: key), content: content, seeing: .everythingHere))
+        }
+        guard case .written(let object, _) = node.store.prepare(write(0), wall: 1) else { throw CancellationError() }
+        func vote(on key: UInt64, isOfClient: Bool) -> Bool {
+            let result = node.store.changeRegister(
+                token: key, key: ByteBuffer(integer: key), merging: object, generation: .first, isOfClient: isOfClient,
+                wall: 1
+            ) { _, _ in }
+            return (try? result.get()) != nil
+        }
+        try node.store.commit()
+        for (base, pressure) in [(10 as UInt64, MemoryPressure.high), (20, .critical)] {
+            node.store.memoryPressure = pressure
+            #expect(!isStored(write(base)) && !vote(on: base, isOfClient: true))
+            #expect(isStored(write(0)) && isStored(write(0, .tombstone)))
+            #expect(
+                isStored(.merge(token: base + 1, key: ByteBuffer(integer: base + 1), object: object))
+                    == (pressure == .high))
+            #expect(vote(on: base + 2, isOfClient: false) == (pressure == .high))
+            let hint = node.store.prepare(.hint(recipient: .zero, token: 0, key: ByteBuffer(integer: base)), wall: 1)
+            #expect((hint == .accepted) == (pressure == .high))
+            try node.store.commit()
+        }
+    }
+
     @Test func `damage concerns the partitions of the listed records, or all if some are not listed`() {
         let tokens = [UInt64(3) << 59, UInt64(7) << 59]
         for (records, count) in [(2, 2), (3, 32)] {

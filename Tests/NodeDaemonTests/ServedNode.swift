@@ -95,7 +95,7 @@ struct ServedNode {
     func exchange(_ text: String, at port: Int) async throws -> String {
         let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
             .connect(host: "127.0.0.1", port: port).flatMap { [tls] channel in
-                (tls?.encryption.encrypt(channel, to: "127.0.0.1") ?? channel.eventLoop.makeSucceededFuture(false))
+                (tls?.encryption.encrypt(channel, to: "127.0.0.1") ?? channel.eventLoop.makeSucceededFuture(nil))
                     .flatMapThrowing { _ in
                         try NIOAsyncChannel<ByteBuffer, ByteBuffer>(wrappingChannelSynchronously: channel)
                     }

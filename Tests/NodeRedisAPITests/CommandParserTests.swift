@@ -25,6 +25,22 @@ import Testing
         }
     }
 
+    @Test func `a command that is skipped leaves the next one whole, however the input is divided`() throws {
+        let rest = Array("cdef\r\n$3\r\n*1\r\r\n$0\r\n\r\n*1\r\n$4\r\nPING\r\n".utf8)
+        for size in 1...rest.count {
+            var parser = CommandParser(argumentLimit: 8, byteLimit: 100)
+            parser.append(ByteBuffer(string: "*4\r\n$3\r\nSET\r\n$6\r\nab"))
+            #expect(try parser.next() == nil && parser.awaitedLength == 6)
+            parser.skipCommand()
+            var commands: [[ByteBuffer]] = []
+            for start in stride(from: 0, to: rest.count, by: size) {
+                parser.append(ByteBuffer(bytes: rest[start...].prefix(size)))
+                while let command = try parser.next() { commands.append(command) }
+            }
+            #expect(commands == [[ByteBuffer(string: "PING")]] && parser.byteCount == 0)
+        }
+    }
+
     @Test(arguments: [
         ("*x\r\n", "invalid multibulk length"), ("*1\rx", "invalid multibulk length"),
         ("*9\r\n", "invalid multibulk length: a command has at most 8 arguments"),

@@ -1,5 +1,7 @@
 import Gossip
+import NodeCore
 import StateMachines
+import Storage
 import Testing
 
 @testable import NodeRuntime
@@ -20,7 +22,7 @@ import Testing
 
     @Test func `the cores are limited by the affinity, and by the quotas of the cgroup and its ancestors`() {
         func cores(_ base: [String: String], _ files: [String: String] = [:]) -> Int {
-            UsableCores { files[$0] ?? base[$0] }.count(atMost: 48)
+            UsableCores(files: SystemFiles { files[$0] ?? base[$0] }).count(atMost: 48)
         }
         #expect(cores([:]) == 48 && cores(Self.unified) == 48 && cores(Self.container) == 48)
         #expect(cores(Self.unified, ["/proc/self/status": "Cpus_allowed:\t00000001,0000000a\n"]) == 3)
@@ -30,6 +32,33 @@ import Testing
         #expect(cores(Self.unified, ["/cg/user.slice/cpu.max": "1000 100000\n", "/cg/cpu.max": "5 0"]) == 48)
         #expect(cores(Self.container, ["/cg/cpu/cpu.cfs_quota_us": "300000\n"]) == 3)
         #expect(cores(Self.container, ["/cg/cpu/b/cpu.cfs_quota_us": "500000\n"]) == 5)
+    }
+
+    @Test func `memory is limited by the setting, the cgroups, the resource limits and the machine`() {
+        func memory(given: Int? = nil, _ more: [String: String] = [:]) -> ProcessMemory {
+            let files = Self.unified.merging(more) { $1 }.merging([
+                "/proc/meminfo": "MemTotal:        4194304 kB\n", "/cg/system.slice/memory.max": "max\n",
+                // In pages of 4 KiB: 2 GiB are mapped, 100 MiB anonymous and resident, and 400 MiB data.
+                "/proc/self/statm": "524288 125600 100000 5 0 102400 0\n",
+            ]) { first, _ in first }
+            return ProcessMemory(given: given, files: SystemFiles { files[$0] })
+        }
+        func limits(data: String = "unlimited", mappings: String = "unlimited") -> [String: String] {
+            [
+                "/proc/self/limits":
+                    "Max data size   \(data)   unlimited   bytes\nMax address space  \(mappings)  1  bytes\n"
+            ]
+        }
+        #expect(memory(limits()).limit?.byteCount == 4 << 30 && memory(limits()).pressure(after: .critical) == .none)
+        #expect(memory(["/cg/memory.high": "1000000\n"]).limit?.byteCount == 1_000_000)
+        #expect(memory(given: 1 << 30, ["/cg/system.slice/memory.max": "5000\n"]).limit?.byteCount == 5000)
+        #expect(
+            [134, 133, 115, 114].map { memory(given: $0 << 20).pressure(after: .none) } == [
+                .none, .high, .high, .critical,
+            ])
+        #expect([137, 136].map { memory(given: $0 << 20).pressure(after: .high) } == [.none, .high])
+        #expect(memory(limits(data: "\(500 << 20)")).pressure(after: .none) == .high)
+        #expect(memory(limits(mappings: "\(2100 << 20)")).pressure(after: .none) == .critical)
     }
 
     @Test func `of the addresses of its name, a node advertises one on which it listens`() {

@@ -84,6 +84,7 @@ import Testing
             ]),
         Limit("allow-host", accepted: ["a.example", "b"], rejected: hosts),
         Limit("event-loops", accepted: ["1", "64"], rejected: ["0", "65", "auto"]),
+        Limit("memory-limit", accepted: ["32MiB", "1024GiB"], rejected: ["0", "31MiB", "much"]),
         Limit(
             "log-level", accepted: ["trace", "debug", "info", "notice", "warning", "error", "critical"],
             rejected: ["", "warn", "INFO", "fatal"]),

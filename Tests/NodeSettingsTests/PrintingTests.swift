@@ -50,6 +50,7 @@ import Testing
                 allow-origin: []
                 allow-host: []
                 # event-loops: the cores that the process may use
+                # memory-limit: that of the cgroup, of ulimit, or of the machine
                 log-level: info
                 log-format: text
                 trace: requested
@@ -108,6 +109,7 @@ import Testing
                 allow-host:
                   - a.example
                 event-loops: 3
+                memory-limit: "2GiB"
                 log-level: debug
                 log-format: json
                 trace: "0.25"

@@ -114,6 +114,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
         },
         Sample("allow-host", "a.example", "b") { $0.allowedHosts == ["a.example"] },
         Sample("event-loops", "3", "64") { $0.server.eventLoops == 3 },
+        Sample("memory-limit", "2GiB", "64MiB") { $0.server.memoryLimit == 2 << 30 },
         Sample("log-level", "debug", "error") { $0.logLevel == .debug },
         Sample("log-format", "json", "text") { $0.logFormat == .json },
         Sample("trace", "0.25", "off") { $0.server.tracing.sampling == .fraction(0.25) },

@@ -17,6 +17,22 @@ import WireFormat
         #expect(decoder.pendingByteCount == 0)
     }
 
+    @Test(arguments: 14...16, 0...5)
+    func `a frame that is skipped leaves the next one whole`(arrived: Int, arrivingBeforeSkip: Int) throws {
+        var stream = encoded { buffer in for _ in 0..<2 { Self.frame.encode(into: &buffer) } }
+        var decoder = FrameDecoder()
+        decoder.append(stream.readSlice(length: arrived) ?? ByteBuffer())
+        #expect(try decoder.next() == nil && decoder.incomplete?.header == Self.frame.header)
+        decoder.append(stream.readSlice(length: arrivingBeforeSkip) ?? ByteBuffer())
+        decoder.skipIncomplete()
+        var frames: [Frame] = []
+        while let byte = stream.readSlice(length: 1) {
+            decoder.append(byte)
+            while let frame = try decoder.next() { frames.append(frame) }
+        }
+        #expect(frames == [Self.frame] && decoder.incomplete == nil)
+    }
+
     @Test func `a payload written in place gives the same bytes`() {
         var buffer = ByteBuffer(string: "before")
         let count = buffer.writeFrame(Self.frame.header) { $0.writeString("abc") }
@@ -84,7 +100,7 @@ import WireFormat
         ("00000000", .invalid("frame length")),
         ("ffffffff", .tooLarge("frame length", limit: FrameHeader.defaultLengthLimit)),
         ("0000000a 00 00 0000000000000000", .invalid("frame kind")),
-        ("0000000a 10 04 0000000000000000", .invalid("frame flags")),
+        ("0000000a 10 08 0000000000000000", .invalid("frame flags")),
         // The header of an incomplete frame.
         ("0000ffff 10 80 0000000000000000", .invalid("frame flags")),
         ("47455420 2f 20 485454502f312e31", .tooLarge("frame length", limit: FrameHeader.defaultLengthLimit)),
@@ -128,7 +144,7 @@ import WireFormat
         return Frame(
             header: FrameHeader(
                 kind: FrameKind(rawValue: UInt8(1 + generator.below(255))),
-                flags: FrameFlags(rawValue: UInt8(generator.below(4))), requestID: generator.next()),
+                flags: FrameFlags(rawValue: UInt8(generator.below(8))), requestID: generator.next()),
             payload: ByteBuffer(bytes: (0..<size).map { _ in UInt8(truncatingIfNeeded: generator.next()) }))
     }
 }

@@ -132,6 +132,8 @@ let goldenHelp = """
       --config <file>         A YAML file of settings. Its keys are the options without the dashes.
       --event-loops <number>  The number of threads that serve requests. (default: the cores that the
                               process may use)
+      --memory-limit <size>   The memory that the node may use. Near it, new keys are refused.
+                              (default: that of the cgroup, of ulimit, or of the machine)
       --log-level <trace|debug|info|notice|warning|error|critical>
                               The lowest level of messages that are logged. (default: info)
       --log-format <text|json>

@@ -40,6 +40,9 @@ void toystore_return_blocks(int byteCount) {
     // That also fixes this one at 128 KiB, so that the heap would shrink and grow again for each batch of a transfer.
     mallopt(M_TRIM_THRESHOLD, 8 * byteCount);
 }
+
+void toystore_trim_heap(void) { malloc_trim(0); }
 #else
 void toystore_return_blocks(int byteCount) { (void)byteCount; }
+void toystore_trim_heap(void) {}
 #endif

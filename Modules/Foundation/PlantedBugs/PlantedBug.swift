@@ -294,6 +294,16 @@
     case formerMemberStopsAsking
     /// A command goes on although its survey has shown that the token of its caller is revoked.
     case revokedCallerGoesOn
+    /// Every request of a client begins at once, however many are in service.
+    case windowAdmitsEverything
+    /// The limit on the work in service does not grow, even if requests only wait for distant replicas.
+    case windowNeverGrows
+    /// A node goes on admitting requests for a hot key, although its coordinator has too much work.
+    case congestionOfPeersIsIgnored
+    /// A client that pauses waits behind those that do not.
+    case pausesDoNotCount
+    /// Connections take turns whatever their tokens, so a token with more connections gets more.
+    case tokensShareOneTurn
 
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between

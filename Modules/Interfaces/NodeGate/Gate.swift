@@ -1,12 +1,14 @@
 import AsyncNodeService
 import Coordinator
+import NIOCore
 import NodeCore
 import Synchronization
+import Tracing
 
 /// The one entrance of a node: every operation of a client passes it once, at every interface, before it has any
 /// effect. The interfaces hold the gate, and cannot reach the node behind it.
 ///
-/// Thread-safe. It decides on the caller's thread, without a lock or an allocation.
+/// Thread-safe. It decides on the caller's thread. A request for a key may then have to wait in the node's ``Traffic``.
 package final class Gate: Sendable {
     /// Returns why an operation is refused, or `nil` to admit it. It is called on any thread, mostly on event loops, so
     /// it must return at once.
@@ -17,14 +19,20 @@ package final class Gate: Sendable {
     package let writeTerms: (@Sendable () -> WriteTerms)?
     /// What the interfaces give their new connections to; `nil` if the node has no secret.
     package let reception: (any Reception)?
+    /// `nil` for a service of another program, whose requests never wait here.
+    package let traffic: Traffic?
+    /// The line of all requests without a connection.
+    private let ownLine: WaitingLine?
     private let policy: Policy?
     private let isClosed = Atomic(false)
 
     /// Creates a gate in front of a node. Without a policy, it admits everything until it is closed.
     package init(
         before node: any NodeService, policy: Policy? = nil, reception: (any Reception)? = nil,
-        writeTerms: (@Sendable () -> WriteTerms)? = nil
+        traffic: Traffic? = nil, writeTerms: (@Sendable () -> WriteTerms)? = nil
     ) {
+        self.traffic = traffic
+        ownLine = traffic.map { WaitingLine(into: $0, on: nil) }
         self.node = node
         self.writeTerms = writeTerms
         self.policy = policy
@@ -42,6 +50,12 @@ package final class Gate: Sendable {
     /// Refuses all operations on data from now on, because the node could not finish them. It still tells its state.
     package func close() {
         isClosed.store(true, ordering: .relaxed)
+        traffic?.close()
+    }
+
+    /// Returns the line for a new connection, or `nil` if requests never wait here.
+    package func openLine(on eventLoop: any EventLoop) -> WaitingLine? {
+        traffic.map { WaitingLine(into: $0, on: eventLoop) }
     }
 
     /// Admits an operation that the caller then performs itself, because `NodeService` does not have it.
@@ -53,7 +67,8 @@ package final class Gate: Sendable {
     /// Admits a request for one key.
     package func admit(_ request: Request, in context: RequestContext) throws(GateRefusal) -> AdmittedRequest {
         try admit(ClientOperation(request), in: context)
-        return AdmittedRequest(request: try understandable(request), interface: context.interface, node: node)
+        return AdmittedRequest(
+            request: try understandable(request), context: context, line: context.line ?? ownLine, node: node)
     }
 
     /// Returns a request that the service understands. For one of another program, an atomic operation gives way to a
@@ -102,12 +117,34 @@ package final class Gate: Sendable {
 package struct AdmittedRequest: Sendable {
     /// The request.
     package let request: Request
-    fileprivate let interface: ClientInterface
+    fileprivate let context: RequestContext
+    fileprivate let line: WaitingLine?
     fileprivate let node: any NodeService
 
-    /// Passes the request to the node, which calls `completion` once, on any thread.
+    /// Passes the request to the node when it has room. Calls `completion` once, on any thread.
     package func serve(completion: @escaping @Sendable (Response) -> Void) {
-        node.serve(request, via: interface, completion: completion)
+        guard let line else { return node.serve(request, via: context.interface, completion: completion) }
+        let passage = line.enter(request, in: context) {
+            { [trace = ServiceContext.current] passage, request in
+                ServiceContext.$current.withValue(trace) { serve(request, by: passage, completion: completion) }
+            }
+        }
+        if let passage { serve(request, by: passage, completion: completion) }
+    }
+
+    private func serve(
+        _ request: Request, by passage: WaitingLine.Passage<WaitingLine.Pass>,
+        completion: @escaping @Sendable (Response) -> Void
+    ) {
+        switch passage {
+        case .refused(let failure):
+            completion(.failed(failure))
+        case .open(let pass):
+            node.serve(request, via: context.interface) { response in
+                pass.finish(with: response)
+                completion(response)
+            }
+        }
     }
 }
 

@@ -23,9 +23,15 @@ package struct RequestContext: Sendable {
     package let interface: ClientInterface
     /// When the request was complete, and no earlier one of its own connection held it back any more.
     package let arrival: NIODeadline
+    /// The way of its connection into the node; `nil` if the request has no connection.
+    package let line: WaitingLine?
 
     /// Creates the context of a request, which by default arrives now.
-    package init(via interface: ClientInterface, by caller: Requester? = nil, arrival: NIODeadline = .now()) {
+    package init(
+        via interface: ClientInterface, by caller: Requester? = nil, in line: WaitingLine? = nil,
+        arrival: NIODeadline = .now()
+    ) {
+        self.line = line
         self.caller = caller
         self.interface = interface
         self.arrival = arrival

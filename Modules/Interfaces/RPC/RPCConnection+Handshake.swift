@@ -109,7 +109,7 @@ extension RPCConnection {
     /// Checks the last keepalive interval. A frame only sets a flag, and does not read the clock.
     private func tick() {
         guard phase == .open else { return }
-        if heardSinceTick || drainedSinceTick() {
+        if heardSinceTick || isInputHeld || drainedSinceTick() {
             silentIntervals = 0
         } else {
             silentIntervals += 1
@@ -120,7 +120,8 @@ extension RPCConnection {
             abort(.unresponsive)
             return
         }
-        if silentIntervals > 0, outbound.byteCount < configuration.outboundByteLimit {
+        // While the input is held, the remote end's pings get no answers.
+        if silentIntervals > 0 || isInputHeld, outbound.byteCount < configuration.outboundByteLimit {
             pingID &+= 1
             outbound.append(FrameHeader(kind: .ping, requestID: pingID), payload: ByteBuffer(), copyFreeSize: .max)
             flush()
@@ -134,9 +135,9 @@ extension RPCConnection {
         return stall.observe(buffered: context.channel.bufferedByteCount, at: eventLoop.now)
     }
 
-    /// Whether this end has paused reading because the remote end does not take its bytes.
+    /// Whether this end has paused reading because the remote end does not take its bytes, or for its delegate.
     var readsPaused: Bool {
-        isInbound && phase == .open && !isWritable
+        phase == .open && (isInputHeld || isInbound && !isWritable)
     }
 }
 

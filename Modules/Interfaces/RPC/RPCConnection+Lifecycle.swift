@@ -29,8 +29,42 @@ extension RPCConnection {
         guard phase != .closed else { return }
         guard phase != .handshaking || !meetsOtherProtocol(in: bytes) else { return }
         decoder.append(bytes)
+        deliverFrames()
+    }
+
+    /// Delivers no further frames, and stops reading, until ``releaseInput()``.
+    package func holdInput() {
+        isInputHeld = true
+    }
+
+    /// Goes on with the input that was held, in a later turn of the event loop.
+    package func releaseInput() {
+        guard isInputHeld else { return }
+        isInputHeld = false
+        eventLoop.assumeIsolated().execute {
+            self.deliverFrames()
+            self.readComplete()
+            if !self.readsPaused { self.context?.read() }
+        }
+    }
+
+    /// Discards the frame that ``onIncompleteFrame`` was told of. It still counts as a request that needs a reply.
+    package func skipIncompleteFrame() {
+        decoder.skipIncomplete()
+        hasAnnouncedFrame = false
+        _ = place?.asked()
+    }
+
+    private func deliverFrames() {
         do throws(DecodingFailure) {
-            while phase != .closed, let frame = try decoder.next() {
+            while phase != .closed, !isInputHeld {
+                guard let frame = try decoder.next() else {
+                    guard !hasAnnouncedFrame, let (header, length) = decoder.incomplete else { return }
+                    hasAnnouncedFrame = true
+                    onIncompleteFrame?(header, length)
+                    continue
+                }
+                hasAnnouncedFrame = false
                 if phase == .open, frame.kind.isMessage {
                     guard frame.flags.contains(.reply) || place?.asked() != false else {
                         abort(.closedHere)
@@ -118,6 +152,7 @@ extension RPCConnection {
         phase = .closed
         place?.leave()
         place = nil
+        onIncompleteFrame = nil
         closeReason = reason
         timer?.cancel()
         timer = nil

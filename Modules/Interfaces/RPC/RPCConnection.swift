@@ -58,6 +58,12 @@ public final class RPCConnection {
     var place: ClientPlace?
     /// Whether a full channel still drains.
     var stall = StallWatch()
+    /// Whether the delegate takes no further frames for now (``holdInput()``).
+    var isInputHeld: Bool = false
+    /// Whether ``onIncompleteFrame`` knows of the frame that is arriving.
+    var hasAnnouncedFrame: Bool = false
+    /// Is told once of each frame that does not arrive in one piece, with its length. It may hold the input.
+    package var onIncompleteFrame: ((FrameHeader, Int) -> Void)?
 
     init(
         _ side: Side, eventLoop: any EventLoop, delegate: (any RPCConnectionDelegate)?,

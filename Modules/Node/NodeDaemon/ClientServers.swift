@@ -19,6 +19,8 @@ struct ClientServers {
         var settings = HTTPAPIConfiguration()
         settings.allowedHosts =
             [configuration.server.host, configuration.server.reachableHost] + configuration.allowedHosts
+        settings.bodyByteLimit = configuration.server.bufferBytes(atMost: settings.bodyByteLimit)
+        settings.batchByteLimit = min(settings.batchByteLimit, settings.bodyByteLimit)
         settings.allowedOrigins = configuration.allowedOrigins
         settings.wallClock = { [node] in node.clusterTime() }
         settings.metrics = { [node] in await node.metrics() }
@@ -34,6 +36,8 @@ struct ClientServers {
     func redis(at endpoint: Endpoint, onListening: @escaping @Sendable (Int) -> Void) -> RedisApplication {
         var settings = RedisAPIConfiguration()
         settings.advertised = configuration.advertisedRedisEndpoint
+        settings.inputByteLimit = configuration.server.bufferBytes(atMost: settings.inputByteLimit)
+        settings.commandByteLimit = min(settings.commandByteLimit, settings.inputByteLimit)
         settings.isStrict = configuration.isRedisStrict
         settings.runsTransactionsPerKey = configuration.redisMulti == .perKey
         settings.flushesAll = configuration.redisFlush == .all

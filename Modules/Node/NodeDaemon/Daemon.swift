@@ -46,6 +46,7 @@ public struct Daemon: Sendable {
         let tracing = DaemonTracing(configuration, logger: logger)
         var configuration = configuration
         configuration.server.tracing.tracer = tracing.tracer
+        configuration.server.ownsProcess = true
         if let exporter = tracing.exporter {
             await group.addServiceUnlessShutdown(.init(service: exporter, serviceName: "OTLP"))
         }

@@ -179,6 +179,10 @@ extension DaemonConfiguration: Configurable {
             Setting(
                 "event-loops", \.server.eventLoops, .number(in: 1...ServerConfiguration.eventLoopLimit),
                 default: "the cores that the process may use", "The number of threads that serve requests."),
+            Setting(
+                "memory-limit", \.server.memoryLimit, .byteCount(in: 32 << 20...1 << 50),
+                default: "that of the cgroup, of ulimit, or of the machine",
+                "The memory that the node may use. Near it, new keys are refused."),
             Setting("log-level", \.logLevel, .choice, "The lowest level of messages that are logged."),
             Setting("log-format", \.logFormat, .choice, "The format of the log, and of the line “ready”."),
             Setting(

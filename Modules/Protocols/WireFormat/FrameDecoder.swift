@@ -16,6 +16,8 @@ public struct FrameDecoder: Sendable {
     /// The beginning of a frame that has not completely arrived.
     @usableFromInline var partial = ByteBuffer()
     @usableFromInline var failure: DecodingFailure?
+    /// The bytes of a skipped frame that are still to come.
+    @usableFromInline var skippedByteCount: Int = 0
 
     /// Creates a decoder for the beginning of a stream.
     public init(lengthLimit: Int = FrameHeader.defaultLengthLimit) {
@@ -26,9 +28,31 @@ public struct FrameDecoder: Sendable {
     /// The number of buffered bytes of a frame that has not completely arrived.
     public var pendingByteCount: Int { input.readableBytes + partial.readableBytes }
 
+    /// The header and the length of the frame that has not completely arrived, after ``next()`` has returned `nil`.
+    package var incomplete: (header: FrameHeader, length: Int)? {
+        partial.peekFrameHeader().map { length, kind, flags, requestID in
+            let (kind, flags) = (FrameKind(rawValue: kind), FrameFlags(rawValue: flags))
+            return (FrameHeader(kind: kind, flags: flags, requestID: requestID), Int(length))
+        }
+    }
+
+    /// Discards the ``incomplete`` frame, and the rest of it when that arrives.
+    package mutating func skipIncomplete() {
+        guard let length = incomplete?.length else { return }
+        skippedByteCount = FrameHeader.lengthByteCount + length - partial.readableBytes
+        let rest: ByteBuffer = input
+        (partial, input) = (ByteBuffer(), ByteBuffer())
+        append(rest)
+    }
+
     /// Adds received bytes. Call ``next()`` until it returns `nil` before you add more.
     @inlinable
     public mutating func append(_ bytes: consuming ByteBuffer) {
+        if skippedByteCount > 0 {
+            let count: Int = min(skippedByteCount, bytes.readableBytes)
+            bytes.moveReaderIndex(forwardBy: count)
+            skippedByteCount -= count
+        }
         if input.readableBytes == 0 {
             input = bytes
         } else {

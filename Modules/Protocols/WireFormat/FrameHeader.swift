@@ -46,8 +46,10 @@ public struct FrameFlags: OptionSet, Hashable, Sendable {
     public static let reply = FrameFlags(rawValue: 1)
     /// The request failed; the payload of the reply is a typed error.
     public static let failure = FrameFlags(rawValue: 2)
+    /// The node that replies has too much work. Only for a remote end with the feature of the same name.
+    package static let congestion: FrameFlags = FrameFlags(rawValue: 4)
     /// All bits that are defined in this version.
-    public static let defined: FrameFlags = [.reply, .failure]
+    public static let defined: FrameFlags = [.reply, .failure, .congestion]
 }
 
 /// The part of a frame between its length and its payload.

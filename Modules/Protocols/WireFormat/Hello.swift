@@ -29,6 +29,8 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     package static let registers = ProtocolFeatures(rawValue: 4)
     /// The initiator has a secret, and is in plaintext only because the acceptor did not answer TLS a moment ago.
     package static let prefersTLS = ProtocolFeatures(rawValue: 8)
+    /// This end reads the flag of the same name in replies.
+    package static let congestion: ProtocolFeatures = ProtocolFeatures(rawValue: 16)
 }
 
 /// The first frame on a connection, in which the initiator introduces itself.

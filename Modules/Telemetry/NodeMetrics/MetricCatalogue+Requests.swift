@@ -22,6 +22,18 @@ extension MetricCatalogue {
         .gauge("toystore_requests_in_flight", "Requests in progress, including those of other nodes.") {
             $0.runtime.requestsInFlight
         },
+        .gauge("toystore_requests_waiting", "Requests of clients that wait until the node has room for them.") {
+            $0.runtime.admission.waiting
+        },
+        .counter("toystore_request_wait_seconds_total", "The time that requests have waited for room, together.") {
+            Double($0.runtime.admission.waitedNanoseconds) / 1e9
+        },
+        .gauge("toystore_request_window", "Small requests that may be in service at once. It shrinks under overload.") {
+            $0.runtime.admission.limit
+        },
+        .gauge("toystore_memory_limit_bytes", "The lowest limit on the node's memory. Near it, new keys are refused.") {
+            $0.runtime.memoryLimit
+        },
         .counter("toystore_hedged_reads_total", "Reads that were slow, and asked further replicas.", of: .hedgedRead),
         .counter(
             "toystore_read_repairs_total", "Stale copies that reads have seen, and sent the newer version to.",

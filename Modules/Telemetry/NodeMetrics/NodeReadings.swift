@@ -50,6 +50,10 @@ package struct NodeReadings: Sendable {
         package var isReady = false
         /// The number of requests in the tables of all shards.
         package var requestsInFlight = 0
+        /// The requests that wait at the gate, the limit on those in service, and the time that all have waited.
+        package var admission: (waiting: Int, limit: Int, waitedNanoseconds: Int64) = (0, 0, 0)
+        /// The lowest limit on the node's memory, in bytes.
+        package var memoryLimit: Int?
         /// The number of connected clients, and its limit.
         package var clients = (count: 0, limit: 0)
         /// The size of the responses that clients have not read yet.

@@ -16,7 +16,8 @@ import WireFormat
 ///
 /// With anti-entropy, the owners must agree before the keys are read, and again after copies were made to differ.
 /// Last, all tombstones must be reaped. A run that damages a disk is followed by a ``DamageDrill``, which damages
-/// several. One that draws its own faults is followed by a ``SecurityDrill``, and one in four by a ``BackupDrill``.
+/// several. One that draws its own faults is followed by a ``SecurityDrill``, one in four by a ``BackupDrill``, and one
+/// in seven by a ``LoadDrill``.
 ///
 /// A run is deterministic: the same options give the same result and trace hash, in every build and process.
 public final class Simulation {
@@ -263,6 +264,9 @@ public final class Simulation {
         if drillsSecurity, let violation = SecurityDrill(seed: options.seed, tracer: options.tracer).run() {
             return violation
         }
+        // The seed also chooses the kind of load, so this period has no factor in common with their number.
+        let drillsLoad: Bool = !options.areFaultsFixed && options.seed % 7 == 2
+        if drillsLoad, let violation = LoadDrill(seed: options.seed, tracer: options.tracer).run() { return violation }
         let drillsBackups = !options.areFaultsFixed && options.seed % 4 == 3
         return drillsBackups ? BackupDrill(seed: options.seed, tracer: options.tracer).run() : nil
     }

@@ -7,6 +7,9 @@
 /// mallopt, which Swift's Glibc module does not export). Does nothing with another C library.
 void toystore_return_blocks(int byteCount);
 
+/// Returns the allocator's free pages to the system (glibc's malloc_trim). Does nothing with another C library.
+void toystore_trim_heap(void);
+
 /// Changes the size of a region of memory and keeps its contents, like realloc. A new region is NULL with 0 bytes.
 /// Returns its address, or NULL if the region is unchanged for lack of memory. Unless a region is small, it has pages
 /// of its own: they move without being copied, and go back to the system when it shrinks.

@@ -21,6 +21,10 @@ struct CurrentRequest {
     var origin: String?
     /// Bytes that its body has taken from the budget for bodies.
     var heldBytes = 0
+    /// Whether its body is not read until the node has room for it.
+    var awaitsRoom: Bool = false
+    /// Whether the client waits for `100 Continue` before it sends the body.
+    var expectsContinue: Bool = false
     /// The span of a traced request, until its response.
     var span: RequestSpan?
     /// Whether the head and a part of the response have been sent.
@@ -80,13 +84,41 @@ extension HTTPConnection {
         }
         let limit = request.isBatch ? api.configuration.batchByteLimit : api.gate.valueByteLimit
         let length = try head.bodyLength(limit: limit)
-        if head.expectsContinue {
-            outbound.writeStaticString("HTTP/1.1 100 Continue\r\n\r\n")
-            isUnflushed = true
+        currentRequest.expectsContinue = head.expectsContinue
+        switch announce(bodyOf: length ?? 0, for: request) {
+        case .open: inviteBody()
+        case .refused(let failure): throw Problem(failure, isWrite: false)
+        case nil: currentRequest.awaitsRoom = true
         }
         // The length is only a claim: memory grows as bytes arrive.
         let body = length == 0 ? ByteBuffer() : ByteBuffer(capacity: min(length ?? 0, 64 << 10))
         enter(.receiving(Reception(request: request, body: body, length: length, limit: limit)))
+    }
+
+    /// Asks for room before a large body is read. Returns `nil` if it has to wait.
+    private func announce(bodyOf length: Int, for request: ParsedRequest) -> WaitingLine.Passage<Void>? {
+        guard length >= WaitingLine.largeBodyBytes, let line, let context else { return .open(()) }
+        let connection = NIOLoopBound(self, eventLoop: context.eventLoop)
+        let timeout: Int64? = if case .put(let write, _) = request { write.put.options.timeout } else { nil }
+        return line.announce(bodyOf: length, timeout: timeout, in: RequestContext(via: .http, by: visitor?.caller)) {
+            connection.value.goOnWithBody($0)
+        }
+    }
+
+    private func goOnWithBody(_ passage: WaitingLine.Passage<Void>) {
+        guard currentRequest.awaitsRoom, case .receiving(let reception) = phase else { return }
+        currentRequest.awaitsRoom = false
+        switch passage {
+        case .open: inviteBody()
+        case .refused(let failure): refuse(Problem(failure, isWrite: false), reception)
+        }
+        goOn()
+    }
+
+    private func inviteBody() {
+        guard currentRequest.expectsContinue else { return }
+        outbound.writeStaticString("HTTP/1.1 100 Continue\r\n\r\n")
+        isUnflushed = true
     }
 
     /// Handles a body that will not be used: one that may be long ends the connection, a short one is skipped.

@@ -46,6 +46,8 @@ final class HTTPConnection: ChannelDuplexHandler {
     /// `nil` if the node has no secret.
     let visitor: (any Visitor)?
 
+    /// Its way into the node; `nil` if requests never wait at the gate.
+    private(set) var line: WaitingLine?
     var context: ChannelHandlerContext?
     var phase = Phase.between
     /// The request that is being received or served, or the last one.
@@ -130,6 +132,11 @@ final class HTTPConnection: ChannelDuplexHandler {
         }
     }
 
+    private var wantsInput: Bool {
+        guard currentRequest.awaitsRoom, case .receiving = phase else { return backlog.isEmpty }
+        return false
+    }
+
     /// Processes queued input after a response.
     func goOn() {
         guard !isDraining else { return }
@@ -141,7 +148,7 @@ final class HTTPConnection: ChannelDuplexHandler {
         if !isReading {
             flush()
         }
-        if readWaits, backlog.isEmpty {
+        if readWaits, wantsInput {
             readWaits = false
             context?.read()
         }
@@ -190,6 +197,7 @@ final class HTTPConnection: ChannelDuplexHandler {
 extension HTTPConnection {
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
+        line = api.gate.openLine(on: context.eventLoop)
         since = context.eventLoop.now
         armTimer()
     }
@@ -256,7 +264,7 @@ extension HTTPConnection {
 
     /// Stops reading while requests are queued, so that a client that does not read its responses cannot send for ever.
     func read(context: ChannelHandlerContext) {
-        if backlog.isEmpty {
+        if wantsInput {
             context.read()
         } else {
             readWaits = true
@@ -273,6 +281,7 @@ extension HTTPConnection {
         abandonSpan()
         guard context != nil else { return }
         context = nil
+        line?.close()
         if case .receiving(let reception) = phase {
             api.bodies.giveBack(reception.heldBytes)
         }

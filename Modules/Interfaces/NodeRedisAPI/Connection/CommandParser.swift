@@ -33,6 +33,10 @@ struct CommandParser {
     /// The number of arguments that the current array has announced; 0 before its header.
     private var argumentCount = 0
     private var ranges: [Range<Int>] = []
+    /// The length of the argument for which ``next()`` has last needed more input; 0 if it has needed something else.
+    private(set) var awaitedLength: Int = 0
+    /// What is still to come of a command that is skipped: bytes of one argument, and further arguments.
+    private var skipped: (bytes: Int, arguments: Int) = (0, 0)
 
     /// Creates a parser for commands of at most `argumentLimit` arguments and `byteLimit` bytes.
     init(argumentLimit: Int, byteLimit: Int) {
@@ -57,8 +61,32 @@ struct CommandParser {
         finishCommand()
     }
 
+    /// Discards the command with the awaited argument, and the rest of it when that arrives.
+    mutating func skipCommand() {
+        skipped = (0, argumentCount - ranges.count)
+        awaitedLength = 0
+        finishCommand()
+    }
+
+    /// Discards what has arrived of a skipped command. Returns whether that has ended.
+    private mutating func skip() throws(Failure) -> Bool {
+        while skipped != (0, 0) {
+            if skipped.bytes == 0 {
+                guard let (length, start) = try argumentHeader() else { return false }
+                skipped = (start + length + 2, skipped.arguments - 1)
+            }
+            position = min(skipped.bytes, byteCount)
+            skipped.bytes -= position
+            finishCommand()
+            guard skipped.bytes == 0 else { return false }
+        }
+        return true
+    }
+
     /// Returns the arguments of the next command, of which the first is its name, or `nil` if more input is needed.
     mutating func next() throws(Failure) -> [ByteBuffer]? {
+        awaitedLength = 0
+        guard try skip() else { return nil }
         for _ in 0..<Self.emptyCommandLimit {
             guard let first = byte(at: 0) else { return nil }
             // A page can put commands into the handshake of TLS too, as a session ticket.
@@ -82,15 +110,12 @@ struct CommandParser {
             (argumentCount, position) = (max(count, 0), end)
         }
         while ranges.count < argumentCount {
-            guard let type = byte(at: position) else { return nil }
-            guard type == UInt8(ascii: "$") else { throw .malformed("expected '$', got '\(Unicode.Scalar(type))'") }
-            guard let (length, start) = try header(of: "bulk") else { return nil }
-            guard length >= 0 else { throw .malformed("invalid bulk length") }
-            guard length <= byteLimit - start - 2 else {
-                throw .malformed("invalid bulk length: a command has at most \(byteLimit) bytes")
-            }
+            guard let (length, start) = try argumentHeader() else { return nil }
             let end = start + length
-            guard end + 2 <= input.readableBytes else { return nil }
+            guard end + 2 <= input.readableBytes else {
+                awaitedLength = length
+                return nil
+            }
             guard endsLine(at: end) else { throw .malformed("expected CRLF after a bulk string") }
             ranges.append(start..<end)
             position = end + 2
@@ -99,6 +124,18 @@ struct CommandParser {
         var command = ByteBufferAllocator().buffer(capacity: position)
         input.withUnsafeReadableBytes { _ = command.writeBytes(UnsafeRawBufferPointer(rebasing: $0[..<position])) }
         return ranges.map { command.getSlice(at: $0.lowerBound, length: $0.count) ?? Self.noInput }
+    }
+
+    /// Returns the length and the offset of the argument at the current position.
+    private func argumentHeader() throws(Failure) -> (length: Int, start: Int)? {
+        guard let type = byte(at: position) else { return nil }
+        guard type == UInt8(ascii: "$") else { throw .malformed("expected '$', got '\(Unicode.Scalar(type))'") }
+        guard let (length, start) = try header(of: "bulk") else { return nil }
+        guard length >= 0 else { throw .malformed("invalid bulk length") }
+        guard length <= byteLimit - start - 2 else {
+            throw .malformed("invalid bulk length: a command has at most \(byteLimit) bytes")
+        }
+        return (length, start)
     }
 
     /// Returns the number in the line at the current position, and the offset after that line.

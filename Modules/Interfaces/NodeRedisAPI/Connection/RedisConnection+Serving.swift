@@ -37,7 +37,7 @@ extension RedisConnection {
     }
 
     private func ask(_ query: Command.Query, on eventLoop: any EventLoop) {
-        let client = RequestContext(via: .redis, by: pipeline.callerOfQuery)
+        let client = RequestContext(via: .redis, by: pipeline.callerOfQuery, in: line)
         switch query {
         case .list(let listing, let next):
             api.list(listing, in: client, completion: resumption(on: eventLoop, next))
@@ -86,7 +86,7 @@ extension RedisConnection {
         let call = Call(step: step, isProbe: isProbe, sent: api.wallClock())
         let bound = NIOLoopBound((connection: self, call: call), eventLoop: eventLoop)
         step.inSpan {
-            api.gate.serve(request, in: RequestContext(via: .redis, by: step.caller)) { response in
+            api.gate.serve(request, in: RequestContext(via: .redis, by: step.caller, in: line)) { response in
                 if eventLoop.inEventLoop {
                     let (connection, call) = bound.value
                     connection.receive(response, to: call)

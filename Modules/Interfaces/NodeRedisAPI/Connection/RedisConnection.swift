@@ -22,6 +22,11 @@ final class RedisConnection: ChannelDuplexHandler {
         case closing
     }
 
+    /// How far a large command is with its room in the node. It asks for that before it is read.
+    private enum LargeCommand {
+        case none, waiting, admitted
+    }
+
     /// The input that any connection may hold, in bytes. It is also how far it reads ahead of a full pipeline.
     static let inputAllowance = 64 << 10
     /// The work after which a connection pauses, unless its socket was read meanwhile: about a MiB of commands.
@@ -29,6 +34,8 @@ final class RedisConnection: ChannelDuplexHandler {
 
     let api: RedisAPI
     var account: ClientAccount
+    /// Its way into the node; `nil` if requests never wait at the gate.
+    private(set) var line: WaitingLine?
     /// `nil` once the channel is closed.
     private(set) var context: ChannelHandlerContext?
     private(set) var phase = Phase.open
@@ -47,6 +54,7 @@ final class RedisConnection: ChannelDuplexHandler {
     /// The work since the event loop last polled: one for each request, each command, and each 64 bytes of it.
     var burst = 0
     private var isPaused = false
+    private var largeCommand: LargeCommand = .none
 
     init(api: RedisAPI, account: ClientAccount, channel: any Channel, visitor: (any Visitor)?) {
         self.api = api
@@ -79,6 +87,9 @@ final class RedisConnection: ChannelDuplexHandler {
             }
             if burst >= Self.burstLimit {
                 pause(on: context.eventLoop)
+                break
+            } else if largeCommand == .waiting || line?.hasShare == true {
+                // It goes on when a request that waits has its response.
                 break
             } else if let work = pipeline.nextWork() {
                 burst += 1
@@ -129,8 +140,10 @@ final class RedisConnection: ChannelDuplexHandler {
             guard let arguments = try parser.next() else {
                 needsInput = true
                 if inputIsClosed { phase = .draining }
+                if parser.awaitedLength >= WaitingLine.largeBodyBytes { announceLargeCommand() }
                 return false
             }
+            largeCommand = .none
             burst += 1 + (byteCount - parser.byteCount) / 64
             let command = session.interpret(arguments)
             // EXEC takes over the commands of its transaction.
@@ -149,6 +162,28 @@ final class RedisConnection: ChannelDuplexHandler {
             }
             return false
         }
+    }
+
+    /// Asks for room for the command that is arriving, once. A stranger's is too large anyway.
+    private func announceLargeCommand() {
+        guard largeCommand == .none, session.login.caller?.principal != .stranger, let line, let context else { return }
+        largeCommand = .waiting
+        let decide: @Sendable (WaitingLine.Passage<Void>) -> Void = {
+            [bound = NIOLoopBound(self, eventLoop: context.eventLoop)] in bound.value.goOnWithLargeCommand($0)
+        }
+        let client = RequestContext(via: .redis, by: session.login.caller)
+        line.announce(bodyOf: parser.awaitedLength, in: client, later: decide).map(decide)
+    }
+
+    private func goOnWithLargeCommand(_ passage: WaitingLine.Passage<Void>) {
+        largeCommand = .admitted
+        if case .refused(let failure) = passage, phase == .open {
+            (largeCommand, needsInput) = (.none, false)
+            parser.skipCommand()
+            session.transaction.noteError()
+            pipeline.append(PendingCommand(.reply(Reply(failure)), version: session.client.version, byteCount: 0))
+        }
+        advanceSoon()
     }
 
     /// Ends the connection with an error, after the replies to the earlier commands.
@@ -192,7 +227,7 @@ final class RedisConnection: ChannelDuplexHandler {
     /// Whether to read from the socket. Many clients send a whole pipeline before they read its first reply, so a
     /// connection whose replies are stuck reads further ahead.
     private var wantsInput: Bool {
-        guard phase == .open, !needsInput else { return true }
+        guard phase == .open, !needsInput else { return phase != .open || largeCommand != .waiting }
         let isStuck = context?.channel.isWritable == false
         return parser.byteCount < (isStuck ? api.configuration.commandByteLimit : Self.inputAllowance)
     }
@@ -203,6 +238,7 @@ final class RedisConnection: ChannelDuplexHandler {
 extension RedisConnection {
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
+        line = api.gate.openLine(on: context.eventLoop)
         api.clients.insert(session.client)
         api.observer?(.opened)
         beginUsage()
@@ -256,6 +292,7 @@ extension RedisConnection {
         guard context.take() != nil else { return }
         api.clients.remove(session.client)
         pipeline.abandonSpans()
+        line?.close()
         endUsage()
     }
 }

@@ -39,6 +39,8 @@ public struct CallID: Hashable, Sendable {
             UInt64(slot.generation) << 32 | table.rawValue << 30 | UInt64(position) << 24 | UInt64(slot.index)
     }
 
+    /// Whether a client waits for this very node's answer. Of the replicas of a write, any may answer first.
+    package var holdsUpClient: Bool { table == .gets || table == .forwards }
     var table: Table? { Table(rawValue: (rawValue >> 30) & 3) }
     var position: Int { Int((rawValue >> 24) & 63) }
 

@@ -24,8 +24,8 @@ struct NodeCondition {
     func readiness(acceptsWrites: Bool, failure: StorageFailure?) -> Readiness {
         let isServing = isServing(acceptsWrites: acceptsWrites)
         let writeFailure = failure.map { "this node cannot accept writes: \($0); \($0.advice)" }
-        // With a full disk, a node that has its data still serves reads and deletes.
-        if let writeFailure, failure != .full || !isServing {
+        // With a full disk or memory, a node that has its data still serves reads and deletes.
+        if let writeFailure, failure != .full && failure != .outOfMemory || !isServing {
             return .notReady(writeFailure)
         }
         if isServing {
@@ -175,6 +175,7 @@ extension StorageFailure {
         switch self {
         case .full: "delete keys, or free space on the disk of the data directory; no restart is needed"
         case .readOnly, .outcomeUnknown: "check the disk and the system log, then restart the node"
+        case .outOfMemory: "delete keys, add members, or give the node more memory (--memory-limit)"
         case .inputOutput: "check the disk and the system log"
         default: "the node tries again with the next write"
         }

@@ -53,6 +53,12 @@ public struct StoreMaintenance {
         return nil
     }
 
+    /// Tells the store how short of memory the node is.
+    package mutating func note(_ pressure: MemoryPressure, into observations: inout Effects<StoreObservation>) {
+        store.memoryPressure = pressure
+        reportState(into: &observations)
+    }
+
     /// Performs the maintenance that cannot wait until the node is idle.
     public mutating func maintainBetweenWrites(at now: Instant, into observations: inout Effects<StoreObservation>) {
         checkpointIfDue(isIdle: false, at: now, into: &observations)
@@ -115,7 +121,8 @@ public struct StoreMaintenance {
         isIdle: Bool, at now: Instant, into observations: inout Effects<StoreObservation>
     ) {
         if operationsSinceCheckpointStep == nil {
-            guard failing == nil, policy.isCheckpointDue(records: engine.statistics.records, isIdle: isIdle, at: now)
+            guard failing == nil || failing == .outOfMemory,
+                policy.isCheckpointDue(records: engine.statistics.records, isIdle: isIdle, at: now)
             else { return }
             policy.checkpointed(at: now)
         }
@@ -161,7 +168,7 @@ public struct StoreMaintenance {
     /// Reports when the store begins or stops to reject writes. A failure that every attempt repeats is reported once.
     private mutating func reportState(into observations: inout Effects<StoreObservation>) {
         let before = failing
-        failing = store.failing ?? (store.isOutOfRoom ? .full : nil)
+        failing = store.failing ?? (store.isOutOfRoom ? .full : store.memoryPressure > .none ? .outOfMemory : nil)
         switch (before, failing) {
         case (nil, nil): break
         case (_?, nil): observations.emit(.acceptsWrites)

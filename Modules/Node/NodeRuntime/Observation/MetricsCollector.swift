@@ -1,7 +1,9 @@
 import AccessControl
 import ConnectionAdmission
+import LoadControl
 import NIOCore
 import NodeCore
+import NodeGate
 import NodeMetrics
 import NodeSecurity
 import Storage
@@ -54,6 +56,11 @@ struct MetricsCollector: Sendable {
             runtime.isReady = true
         }
         runtime.requestsInFlight = service.shards.reduce(0) { $0 + $1.workCount.load(ordering: .relaxed) }
+        if let traffic = storage.traffic {
+            let (waiting, limit): (Int, Int) = traffic.read { ($0.waitingCount, $0.limit) }
+            runtime.admission = (waiting, limit, traffic.waitedNanoseconds)
+        }
+        runtime.memoryLimit = storage.memoryLimit
         runtime.clients = (clients.count, clients.limit)
         runtime.unreadBytes = clients.unreadAnswers.byteCount
         runtime.storage = storage.statistics

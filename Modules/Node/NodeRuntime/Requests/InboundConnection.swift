@@ -2,6 +2,7 @@ import AccessControl
 import Backup
 import Coordinator
 import Gossip
+import NIOCore
 import NodeCore
 import NodeGate
 import NodeSecurity
@@ -28,15 +29,19 @@ final class InboundConnection: RPCConnectionDelegate {
     private var isUnflushed = false
     /// Whether a message was rejected before.
     private var hasRefused = false
+    private var awaitsRoomForBody: Bool = false
 
     /// Whether the remote end is a node.
     let isPeer: Bool
     private let readsExtensions: Bool
     private let readsRegisters: Bool
+    private let readsCongestion: Bool
     private let node: NodeID
     /// The login, and whether it has proved to be a member; `nil` if the node has no secret.
     private let login: (caller: Requester, isMember: Bool)?
 
+    /// The way of its requests for keys into the node.
+    private let line: WaitingLine?
     private var client: RequestContext { RequestContext(via: .rpc, by: login?.caller) }
 
     init(
@@ -51,14 +56,18 @@ final class InboundConnection: RPCConnectionDelegate {
         isPeer = connection.remote?.role == .peer
         readsExtensions = connection.remote?.readsExtensions ?? false
         readsRegisters = connection.remote?.features.contains(.registers) ?? false
+        readsCongestion = connection.remote?.features.contains(.congestion) ?? false
         node = connection.remote?.nodeID ?? .zero
         login = service.security == nil ? nil : connection.channel.flatMap(NodeGuard.login)
+        line = service.gate.openLine(on: connection.eventLoop)
     }
 
     /// Appends the response that `body` writes, with extension fields if the remote end can read them. Returns whether
     /// the caller must flush the connection; `false` if an earlier call has already returned `true`.
     func reply(kind: FrameKind, requestID: UInt64, _ body: (inout ByteBuffer, _ isExtended: Bool) -> Void) -> Bool {
-        let outcome = connection.send(kind: kind, flags: .reply, requestID: requestID) { body(&$0, readsExtensions) }
+        let flags: FrameFlags =
+            kind == .replica && readsCongestion && shard.isCongested ? [.reply, .congestion] : .reply
+        let outcome = connection.send(kind: kind, flags: flags, requestID: requestID) { body(&$0, readsExtensions) }
         if case .tooLarge(let limit) = outcome {
             observers.observe(.message(.responseTooLarge(kind, limit: limit)))
             return fail(kind: kind, requestID: requestID, .tooLarge(limit: limit))
@@ -92,6 +101,7 @@ final class InboundConnection: RPCConnectionDelegate {
 
     func connectionOpened(_ connection: RPCConnection) {
         id = shard.add(self)
+        connection.onIncompleteFrame = { self.announce($0, length: $1) }
         if isPeer {
             control.receive(.contacted(by: node))
         }
@@ -130,6 +140,7 @@ final class InboundConnection: RPCConnectionDelegate {
 
     func connectionClosed(_ connection: RPCConnection, reason: ConnectionCloseReason) {
         shard.remove(id)
+        line?.close()
         // If a connection ends during a read, `connectionReadComplete` is not called. Without this call, the operations
         // that were received would wait until something else happens on this event loop.
         shard.finishBatch()
@@ -149,9 +160,12 @@ final class InboundConnection: RPCConnectionDelegate {
             // found alive.
             let arrival = Clock.now()
             let event = try ShardEvent(question: frame, over: id, time: shard.commonTime, trace: &trace)
-            if case .request(let request, _) = event, !admit(ClientOperation(request), of: frame) { return }
+            if case .request(let request, _) = event {
+                guard admit(ClientOperation(request), of: frame) else { return }
+                return enter(request, id: frame.requestID, trace: trace, at: arrival)
+            }
             shard.tracing?.begin(event, with: trace)
-            shard.handle(event, via: frame.kind == .request ? .rpc : nil, at: arrival)
+            shard.handle(event, at: arrival)
         case .control where frame.kind == .exchange && !readsRegisters:
             control.handle(exchangeOfEarlierRelease: frame, of: node, over: id)
         case .control:
@@ -177,6 +191,70 @@ final class InboundConnection: RPCConnectionDelegate {
                 fail(frame, error.failure)
             }
         }
+    }
+
+    /// Passes a client's request to the shard when the node has room for it.
+    private func enter(_ request: Request, id requestID: UInt64, trace: TraceCarrier?, at arrival: Instant) {
+        guard let line else { return begin(request, id: requestID, by: nil, trace: trace, at: arrival) }
+        let passage: WaitingLine.Passage<WaitingLine.Pass>? = line.enter(request, in: client) {
+            { [bound = NIOLoopBound(self, eventLoop: connection.eventLoop), shard] passage, request in
+                let arrival: Instant = Clock.now()
+                let request: Request = request.withFixedExpiry(receivedAt: shard.commonTime)
+                bound.value.begin(request, id: requestID, by: passage, trace: trace, at: arrival)
+                bound.value.readOn()
+            }
+        }
+        if let passage { return begin(request, id: requestID, by: passage, trace: trace, at: arrival) }
+        if line.hasShare { connection.holdInput() }
+    }
+
+    private func begin(
+        _ request: Request, id requestID: UInt64, by passage: WaitingLine.Passage<WaitingLine.Pass>?,
+        trace: TraceCarrier?,
+        at arrival: Instant
+    ) {
+        let caller: Caller = .connection(id, requestID: requestID)
+        switch passage {
+        case .refused(let failure): return refuse(requestID, failure)
+        // If the client uses an ID again too early, the shard cannot tell the two responses apart.
+        case .open(let pass): shard.passes.updateValue(pass, forKey: caller)?.finish(with: .absent)
+        case nil: break
+        }
+        let event: ShardEvent = .request(request, from: caller)
+        shard.tracing?.begin(event, with: trace)
+        shard.handle(event, via: .rpc, at: arrival)
+    }
+
+    /// Asks for room before a large request is read, and skips one that is refused.
+    private func announce(_ header: FrameHeader, length: Int) {
+        guard header.kind == .request, header.flags.isEmpty, length >= WaitingLine.largeBodyBytes, let line else {
+            return
+        }
+        let decide: @Sendable (WaitingLine.Passage<Void>) -> Void = {
+            [bound = NIOLoopBound(self, eventLoop: connection.eventLoop)] passage in
+            bound.value.awaitsRoomForBody = false
+            if case .refused(let failure) = passage {
+                bound.value.connection.skipIncompleteFrame()
+                bound.value.refuse(header.requestID, failure)
+            }
+            bound.value.readOn()
+        }
+        if let passage = line.announce(bodyOf: length, in: client, later: decide) { return decide(passage) }
+        awaitsRoomForBody = true
+        connection.holdInput()
+    }
+
+    /// Responds to a request that the node has no room for, as its shard would.
+    private func refuse(_ requestID: UInt64, _ failure: RequestFailure) {
+        guard connection.isOpen,
+            reply(kind: .request, requestID: requestID, { Response.failed(failure).encode(into: &$0, isExtended: $1) })
+        else { return }
+        shard.flushLater(self)
+    }
+
+    private func readOn() {
+        if !awaitsRoomForBody { connection.releaseInput() }
+        shard.finishBatchSoon()
     }
 
     private func handleSecurity(_ frame: Frame, for caller: ControlCaller) throws(DecodingFailure) {

@@ -49,6 +49,7 @@ extension ShardRunner: RegisterClient {
     /// Passes an event to the state machine, and carries out the effects.
     func handle(atomic event: AtomicEvent) {
         now = Clock.now()
+        if batchBegan == nil { batchBegan = now }
         machine.receive(atomic: event, at: now, into: &effects)
         carryOutEffects()
     }

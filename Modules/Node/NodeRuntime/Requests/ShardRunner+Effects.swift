@@ -2,6 +2,7 @@ import Causality
 import Coordinator
 import NIOCore
 import NodeCore
+import NodeGate
 import NodeMetrics
 import RPC
 import ReplicaHandoff
@@ -87,6 +88,7 @@ extension ShardRunner {
         case .client(let slot):
             localCallers.remove(SlotID(rawValue: slot))?(response)
         case .connection(let id, let requestID):
+            passes.removeValue(forKey: caller)?.finish(with: response)
             guard let connection = inbound[id] else { return }
             let isUnflushed = connection.reply(kind: .request, requestID: requestID) {
                 withoutExpiredValues(response, began: end.advanced(byNanoseconds: -(request?.nanoseconds ?? 0)))

@@ -1,6 +1,8 @@
 import Coordinator
+import LoadControl
 import NIOCore
 import NodeCore
+import NodeGate
 import NodeMetrics
 import RPC
 import ReplicaHandoff
@@ -48,6 +50,8 @@ final class ShardRunner: @unchecked Sendable {
     /// The completions of requests from this process: HTTP, Redis, and programs that embed the node.
     var localCallers = SlotTable<@Sendable (Response) -> Void>(capacity: 1 << 16)
     var pendingRequests: PendingRequests
+    /// The passes of the requests that have come over RPC.
+    var passes: [Caller: WaitingLine.Pass] = [:]
     var peerEndpoints = PeerEndpoints()
     var idleCallback: (@Sendable () -> Void)?
     /// The requests from this process that wait for the event loop, and whether more are accepted. That can be read on
@@ -60,7 +64,13 @@ final class ShardRunner: @unchecked Sendable {
 
     /// The index of the shard, which is the upper byte of its connection IDs.
     private let index: UInt32
-    private var isFinishScheduled = false
+    private var isFinishScheduled: Bool = false
+    /// The time of the batch's first event.
+    var batchBegan: Instant?
+    /// The answers of other nodes in this batch.
+    private var answers: PeerAnswers = PeerAnswers()
+    /// Whether the node had too much work at the end of the last batch.
+    private(set) var isCongested: Bool = false
 
     init(
         index: Int, machine: consuming RequestShard, eventLoop: any EventLoop, storage: StorageRunner,
@@ -110,6 +120,7 @@ final class ShardRunner: @unchecked Sendable {
 
     /// Passes an event to the state machine that has arrived together with the last one.
     func handleNow(_ event: consuming ShardEvent) {
+        if batchBegan == nil { batchBegan = now }
         activeTracing?.note(event)
         machine.receive(event, at: now, into: &effects)
         carryOutEffects()
@@ -152,6 +163,10 @@ final class ShardRunner: @unchecked Sendable {
         unflushed.removeAll(keepingCapacity: true)
         peers?.flush()
         timer.arm(at: machine.nextDeadline.orEarlier(tracing?.nextSweep), now: now, on: eventLoop) { self.expire() }
+        if let began = batchBegan.take() {
+            let turn: Turn = .eventLoop(exchange(&answers, with: PeerAnswers()))
+            isCongested = storage.traffic?.end(turn, lasting: began.nanoseconds(to: Clock.now())) ?? false
+        }
         if let completion = idleCallback, machine.workCount == 0 {
             idleCallback = nil
             completion()
@@ -175,6 +190,9 @@ extension ShardRunner: PeerConnectionsDelegate {
         guard frame.flags.contains(.reply) else { return }
         var flaw: String?
         if frame.kind == .replica {
+            if CallID(rawValue: frame.requestID).holdsUpClient {
+                answers.count(isCongested: frame.flags.contains(.congestion))
+            }
             handle(ShardEvent(answer: frame, flaw: &flaw))
         } else if frame.kind == .consensus {
             handle(atomic: AtomicEvent(answer: frame, flaw: &flaw))

@@ -2,6 +2,7 @@ import Backup
 import ConnectionAdmission
 import Coordinator
 import Gossip
+import LoadControl
 public import Logging
 import NIOCore
 import NIOPosix
@@ -87,7 +88,8 @@ extension NodeServer {
         var acceptor = RPCAcceptor(
             hello: hello, admit: { router.refusal(of: $0) }, makeDelegate: { router.delegate(of: $0) })
         if let security { acceptor.logIn = { security.refusal(of: $0, on: $1) } }
-        let clients = ConnectionBudget(limit: DescriptorLimit.clientLimit)
+        let clients = ConnectionBudget(
+            limit: DescriptorLimit.clientLimit, unreadByteLimit: configuration.bufferBytes(atMost: 128 << 20))
         var connections = configuration.connections
         connections.handshakingConnectionLimit = min(
             connections.handshakingConnectionLimit, DescriptorLimit.current / 8)
@@ -163,10 +165,18 @@ extension NodeServer {
         let incarnation = home.identity.identity.incarnation
         // First, because the store may need the space.
         SnapshotKeeper.removeLeftovers(in: directory.path, on: directory.fileSystem)
-        let (storage, inventory) = try openStorage(
-            home, directory, configuration, seededBy: &generator, observers: observers)
-
         let loops = Array(group.makeIterator())
+        let (memory, overloadLog) = (configuration.memory, OverloadLog(logger: observers.log?.logger))
+        let traffic = Traffic(
+            AdmissionQueue(eventLoops: loops.count, byteLimit: min(memory?.limit?.queueBytes ?? .max, 64 << 20)),
+            timeout: configuration.timeout.nanoseconds, timerOn: loops[0]
+        ) { refused in
+            observers.observe(.request(refused))
+            overloadLog.noteRefusal(at: Clock.now())
+        }
+        let (storage, inventory) = try openStorage(
+            home, directory, configuration, traffic: traffic, memory: memory, seededBy: &generator,
+            observers: observers)
         let machine = ControlPlane(
             own: home.node, membership: home.membership, restoredIncarnation: incarnation,
             store: storage.reader, configuration: configuration.control(in: home.ring), seed: generator.next())
@@ -193,7 +203,7 @@ extension NodeServer {
             control: control, backups: backups)
         let (write, timeout) = (shardConfiguration.write, shardConfiguration.timeout)
         let gate = Gate(
-            before: service, policy: configuration.policy(guardedBy: security), reception: security,
+            before: service, policy: configuration.policy(guardedBy: security), reception: security, traffic: traffic,
             writeTerms: {
                 // All partitions have the same number of owners.
                 let owners = control.publishedView.withLock { $0.ring.replicas(of: PartitionID(index: 0)).ownerCount }
@@ -245,7 +255,7 @@ extension NodeServer {
         do throws(DecodingFailure) {
             return try Hello(
                 role: .peer, nodeID: node, clusterName: configuration.cluster,
-                features: features.union([.extensions, .registers]))
+                features: features.union([.extensions, .registers, .congestion]))
         } catch {
             throw .configuration("the cluster's name must have 1 to 64 bytes: \(error)")
         }

@@ -1,5 +1,6 @@
 import Causality
 import NodeCore
+import NodeGate
 import PosixDisk
 import ReplicaHandoff
 import Ring
@@ -10,7 +11,7 @@ extension NodeServer {
     /// Opens the storage engine and the object store of a directory, and passes them to a ``StorageRunner``.
     static func openStorage(
         _ home: NodeHome, _ directory: DataDirectory, _ configuration: ServerConfiguration,
-        seededBy generator: inout SeededGenerator, observers: NodeObservers
+        traffic: Traffic, memory: ProcessMemory?, seededBy generator: inout SeededGenerator, observers: NodeObservers
     ) throws(StartFailure) -> (StorageRunner, StoreInventory) {
         var engineConfiguration = LogEngine.Configuration()
         // Clients do not know the seed, so they cannot store a value that could be mistaken for a record.
@@ -45,7 +46,9 @@ extension NodeServer {
             let inventory = try StoreInventory.of(store, in: home)
             var policy = MaintenancePolicy()
             policy.syncInterval = configuration.durability == .interval ? .seconds(1) : nil
-            let runner = StorageRunner(store: store, home: home, engine: engine, policy: policy, observers: observers)
+            let runner = StorageRunner(
+                store: store, home: home, engine: engine, policy: policy, traffic: traffic, memory: memory,
+                observers: observers)
             if engine.recovery.isDamaged || engine.recovery.hasKnownDamage {
                 // Wakes the write thread. Its compaction reads the damaged files completely, saves the intact records,
                 // and counts the damaged ones.

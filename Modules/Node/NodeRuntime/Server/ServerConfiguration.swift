@@ -71,6 +71,11 @@ public struct ServerConfiguration: Sendable {
     /// The disk space in bytes that new values leave free for deletes, repair and compaction, or `nil` for a fraction
     /// of the file system (`LogEngine.Configuration.reserveDivisor`).
     public var diskReserve: Int?
+    /// The memory that the process may use, in bytes. Near it, the node refuses new keys. The lower limits of the
+    /// system count too. If it is `nil`, `toystore-node` has only these, and a node in another program has none.
+    public var memoryLimit: Int?
+    /// Whether the node is all that its process does, so that the limits of the process are its own.
+    package var ownsProcess: Bool = false
     /// Whether to give up records that damaged files may have lost. Keys that are not found are then absent, and no
     /// longer answered as possibly lost.
     public var acceptsLoss = false
@@ -169,6 +174,14 @@ extension ServerConfiguration {
 
     /// The directory of the node's identity and data.
     package var directory: String { dataDirectory ?? "toystore-data/\(host)-\(port)" }
+
+    /// The limits on the memory of the process as they are now, or `nil` if they are not the node's.
+    var memory: ProcessMemory? { ownsProcess || memoryLimit != nil ? ProcessMemory(given: memoryLimit) : nil }
+
+    /// Returns the size of one kind of clients' buffers: the usual one, or less if the node has little memory.
+    package func bufferBytes(atMost usual: Int) -> Int {
+        min(usual, max(memory?.limit?.bufferBytes ?? .max, 4 * valueByteLimit))
+    }
 
     /// Returns the settings of the control plane in a cluster with this ring.
     func control(in ring: RingConfiguration) -> ControlConfiguration {

@@ -1,7 +1,9 @@
 import Causality
+import LoadControl
 import NIOCore
 import NIOPosix
 import NodeCore
+import NodeGate
 import RedisScripts
 import ReplicaHandoff
 import Ring
@@ -37,6 +39,8 @@ final class StorageRunner: Sendable {
     let reader: ObjectReader
     /// The time by which writes are stamped and values expire.
     let time = ClusterTime()
+    /// The admission of clients' requests, which follows how busy the threads are.
+    let traffic: Traffic?
     private let queue: Mutex<Queue>
     private let waitingReads = Atomic(0)
     private let waitingTicks = Atomic(0)
@@ -53,20 +57,22 @@ final class StorageRunner: Sendable {
     /// Creates a runner. From now on, only its write thread may use the store and the node's files.
     init(
         store: ObjectStore, home: NodeHome, engine: any StorageEngine, policy: MaintenancePolicy = MaintenancePolicy(),
-        observers: NodeObservers
+        traffic: Traffic? = nil, memory: ProcessMemory? = nil, observers: NodeObservers
     ) {
+        self.traffic = traffic
         reader = store.reader
         self.engine = engine
         ring = home.ring
         var work = StoreQueue(ring: home.ring)
         // Any node can be the proposer for a Redis client of another one.
         work.interpreter = RedisInterpreter.run
+        if let limit = memory?.limit { work.admission.byteLimit = min(work.admission.byteLimit, limit.queueBytes) }
         queue = Mutex(Queue(work: work))
         membershipFile = home.membershipFile
         self.observers = observers
         writer = StorageWriter(
             StoreMaintenance(of: store, on: engine, policy: policy, at: Clock.now()), identity: home.identity,
-            engine: engine, time: time, observers: observers)
+            engine: engine, time: time, memory: memory, observers: observers)
         writeThread = NIOThreadPool(numberOfThreads: 1)
         readThreads = NIOThreadPool(numberOfThreads: 4)
         writeThread.start()
@@ -183,6 +189,9 @@ final class StorageRunner: Sendable {
     /// Why the store takes no writes, or `nil` if it does.
     var writeFailure: StorageFailure? { writer.writeFailure }
 
+    /// The lowest limit on the node's memory in bytes, if it has one.
+    var memoryLimit: Int? { writer.memoryLimit }
+
     /// The number of records and bytes in the store.
     var usage: SpaceUsage { reader.usage(of: 0...UInt64.max) }
 
@@ -246,8 +255,13 @@ final class StorageRunner: Sendable {
                 writer.idle { queue.withLock { !$0.work.isEmpty || $0.work.isClosed } }
                 return
             }
-            while pass.prepare(on: writer.store, writer.identity, wall: time.milliseconds(), clock: Clock.now) {
+            while case let began = Clock.now(),
+                pass.prepare(on: writer.store, writer.identity, wall: time.milliseconds(), clock: Clock.now)
+            {
+                let (prepared, byteCount): (Instant, Int) = (Clock.now(), writer.store.batchByteCount)
+                traffic?.end(.store, lasting: began.nanoseconds(to: prepared))
                 let failure = writer.commit()
+                traffic?.end(.disk(byteCount: byteCount), lasting: prepared.nanoseconds(to: Clock.now()))
                 let admitted = pass.admitted
                 if queue.withLock({ $0.work.release(admitted) }) {
                     observers.observe(.store(.overloaded(false)))

@@ -1,11 +1,11 @@
+import CSystemMemory
 import NodeCore
 import StateMachines
 import Storage
 import Synchronization
 
 /// Everything that only the write thread uses: the node's identity file, and the store with its maintenance.
-// Unchecked, because everything except `writeFailure`, which has a lock, is only used in jobs of the single write
-// thread.
+// Unchecked, because everything except what has a lock is only used in jobs of the single write thread.
 final class StorageWriter: @unchecked Sendable {
     let identity: IdentityFile
     private var maintenance: StoreMaintenance
@@ -13,6 +13,12 @@ final class StorageWriter: @unchecked Sendable {
     private let engine: any StorageEngine
     private let time: ClusterTime
     private let observers: NodeObservers
+    /// `nil` if the node has no limit on memory.
+    private var memory: ProcessMemory?
+    /// The bytes that were stored since memory was last measured, and the ticks so far.
+    private var unmeasuredBytes: Int = 0
+    private var tickCount: Int = 0
+    private let lastMemoryLimit: Mutex<Int?> = Mutex(nil)
     private let lastFailure = Mutex<StorageFailure?>(nil)
     /// Damage that was found before ``whenDamaged(_:)`` was called.
     private var damage: [SegmentDamage] = []
@@ -20,19 +26,25 @@ final class StorageWriter: @unchecked Sendable {
 
     init(
         _ maintenance: StoreMaintenance, identity: IdentityFile, engine: any StorageEngine, time: ClusterTime,
-        observers: NodeObservers
+        memory: ProcessMemory?, observers: NodeObservers
     ) {
+        self.memory = memory
         self.time = time
         self.maintenance = maintenance
         self.identity = identity
         self.engine = engine
         self.observers = observers
+        measureMemory()
+        report()
     }
 
     var store: ObjectStore { maintenance.store }
 
     /// Why the store takes no writes, or `nil` if it does. Can be read on any thread.
     var writeFailure: StorageFailure? { lastFailure.withLock { $0 } }
+
+    /// The lowest limit on the node's memory in bytes. Can be read on any thread.
+    var memoryLimit: Int? { lastMemoryLimit.withLock { $0 } }
 
     /// Commits the prepared operations. Returns the failure if some of them may not have been stored.
     func commit() -> StorageFailure? {
@@ -42,6 +54,8 @@ final class StorageWriter: @unchecked Sendable {
         if hasBatch, failure == nil {
             observations.emit(.committed(bytes: byteCount, nanoseconds: began.nanoseconds(to: Clock.now())))
         }
+        unmeasuredBytes += byteCount
+        if unmeasuredBytes >= 256 << 10 { measureMemory() }
         return failure
     }
 
@@ -61,6 +75,11 @@ final class StorageWriter: @unchecked Sendable {
 
     /// Performs periodic maintenance. Call it once a second.
     func tick() {
+        tickCount += 1
+        if tickCount.isMultiple(of: 5) { memory?.readLimits() }
+        // The allocator may keep what requests and deleted values have freed.
+        if store.memoryPressure > .none { toystore_trim_heap() }
+        measureMemory()
         maintenance.tick(at: Clock.now(), into: &observations)
         report()
     }
@@ -79,6 +98,13 @@ final class StorageWriter: @unchecked Sendable {
         } catch {
             observers.observe(.store(.notClosed(error)))
         }
+    }
+
+    private func measureMemory() {
+        unmeasuredBytes = 0
+        guard let pressure = memory?.pressure(after: store.memoryPressure) else { return }
+        lastMemoryLimit.withLock { $0 = memory?.limit?.byteCount }
+        maintenance.note(pressure, into: &observations)
     }
 
     private func report() {

@@ -36,6 +36,9 @@ struct Batch {
     /// Whether a vote depends on it, and on all earlier batches.
     var isVote = false
 
+    /// It stays the same for the next batch.
+    var memoryPressure: MemoryPressure = .none
+
     private let reader: ObjectReader
     /// The index of the last operation on each object. The objects are not kept, because few are needed again, and
     /// freeing thousands after the commit would miss the processor's caches for each.
@@ -90,6 +93,14 @@ struct Batch {
             return true
         }
         return reader.engine.hasRoom(for: needed, use)
+    }
+
+    /// Returns whether there is memory to replace a copy with an object of this size.
+    func hasMemory(for byteCount: @autoclosure () -> Int, replacing copy: LocalCopy, _ use: SpaceUse) -> Bool {
+        guard !memoryPressure.allows(use) else { return true }
+        guard !copy.isNew else { return false }
+        // Only this engine keeps the values in memory.
+        return use == .delete || !(reader.engine is MemoryEngine) || byteCount() <= copy.object?.encodedByteLimit ?? 0
     }
 
     mutating func hash(of object: Object, key: ByteBuffer) -> UInt64 {

@@ -36,7 +36,9 @@ struct HintLedger {
     // MARK: - Hints
 
     mutating func add(recipient: NodeID, token: UInt64, key: ByteBuffer, to batch: inout Batch) -> PreparedOperation {
-        guard reader.hintCount + batch.hints.count < limit, batch.hasRoom(for: 16 + key.readableBytes, .copy) else {
+        guard reader.hintCount + batch.hints.count < limit, batch.memoryPressure.allows(.copy),
+            batch.hasRoom(for: 16 + key.readableBytes, .copy)
+        else {
             return .partitionDirtied(mark(tokenSpace.partition(of: token), for: recipient, in: &batch))
         }
         batch.hints.append((recipient, token))

@@ -292,6 +292,12 @@ public final class ObjectStore {
     /// but nothing has failed.
     public var isOutOfRoom: Bool { gate.missingRoom != nil }
 
+    /// How short of memory the node is. Its driver measures that.
+    package var memoryPressure: MemoryPressure {
+        get { batch.memoryPressure }
+        set { batch.memoryPressure = newValue }
+    }
+
     /// Starts to accept clients' writes, if ``Configuration/rejectsWritesAtStart`` has prevented it.
     public func acceptWrites() {
         gate.open()

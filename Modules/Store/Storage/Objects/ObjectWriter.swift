@@ -34,6 +34,15 @@ struct ObjectWriter {
         let hasRoom = batch.hasRoom(for: byteCount, isDelete ? .delete : .write)
         if !isDelete { writeGate.checkedRoom(for: byteCount, found: hasRoom) }
         guard hasRoom else { return .refused(.storage(.full)) }
+        func grownByteCount() -> Int {
+            guard case .seen(let seen) = write.seeing, !seen.descends(from: object.context) else {
+                return write.content.byteCount
+            }
+            return byteCount
+        }
+        guard batch.hasMemory(for: grownByteCount(), replacing: copy, isDelete ? .delete : .write) else {
+            return .refused(.storage(.outOfMemory))
+        }
         guard copy.isKnown || write.recovered != nil else { return .refused(.storage(.damaged)) }
         guard write.precondition.holds(for: object, at: wall) else { return .refused(.preconditionFailed) }
         if case .second(let first) = write.stage {
@@ -79,6 +88,9 @@ struct ObjectWriter {
         guard batch.hasRoom(for: key.readableBytes + incoming.encodedByteLimit, isDelete ? .delete : .copy) else {
             return .refused(.storage(.full))
         }
+        guard batch.hasMemory(for: incoming.encodedByteLimit, replacing: copy, isDelete ? .delete : .copy) else {
+            return .refused(.storage(.outOfMemory))
+        }
         for sibling in incoming.siblings {
             _ = clock.observe(sibling.timestamp, wall: wall)
         }
@@ -116,6 +128,10 @@ struct ObjectWriter {
         let addsValue = object.context != before.context && object.siblings.contains { $0.content != .tombstone }
         let use: SpaceUse = !addsValue ? .delete : isOfClient ? .write : .copy
         guard batch.hasRoom(for: key.readableBytes + byteCount, use) else { throw .storage(.full) }
+        // The promise for a new key comes before its value, and already takes its place in the index.
+        guard batch.hasMemory(for: byteCount, replacing: copy, isOfClient && copy.isNew ? .write : use) else {
+            throw .storage(.outOfMemory)
+        }
         for sibling in object.siblings {
             _ = clock.observe(sibling.timestamp, wall: wall)
         }

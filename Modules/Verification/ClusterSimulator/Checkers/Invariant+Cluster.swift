@@ -12,6 +12,7 @@ extension Invariant {
         .listingsAreComplete, .handoversAreComplete, .damageIsNotAbsence, .intactIsServed, .damageHealsOrIsNamed,
         .backupsKeepWrites, .restoresReviveNothing, .votesAreUnique, .ballotsOutliveReaping, .accessIsOnAMajority,
         .tokensAreKept, .revocationsHold, .plaintextStaysOff, .nobodyIsLockedOut, .ledgersComeToRest,
+        .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds,
     ]
 
     /// All rules that the simulator checks.
@@ -129,5 +130,14 @@ extension Invariant {
         "nobodyIsLockedOut", "during the switch to TLS and a rotation of the secret, any two members can connect")
     package static let ledgersComeToRest: Invariant = Invariant(
         "ledgersComeToRest", "in the end all members have the same ledger on disk, and stop sending it")
+    package static let goodputHolds: Invariant = Invariant(
+        "goodputHolds",
+        "a flood gets at least 0.7 of the puts that the peak gets, and at most 1 % fail without a refusal")
+    package static let politeClientsAreServed: Invariant = Invariant(
+        "politeClientsAreServed", "beside a flood, a client that pauses succeeds within twice its latency at the peak")
+    package static let tokensShareEqually: Invariant = Invariant(
+        "tokensShareEqually", "greedy tokens get equal shares within 10 %, however many connections they have")
+    package static let overloadEnds: Invariant = Invariant(
+        "overloadEnds", "a flood makes no member suspect another, and latency is back 5 s after it")
     package static let starts = Invariant("starts", "a node starts on a disk that works")
 }

@@ -108,6 +108,9 @@ extension PlantedBug {
             .requirementOverlooksSilentMember, .newNodeAllowsPlaintext, .rotationOverlooksSilentMember,
             .formerMemberStopsAsking, .revokedCallerGoesOn:
             .security
+        case .windowAdmitsEverything, .windowNeverGrows, .congestionOfPeersIsIgnored, .pausesDoNotCount,
+            .tokensShareOneTurn:
+            .load
         default: nil
         }
     }

@@ -44,11 +44,14 @@ package enum Script: String, CaseIterable, Sendable {
     case backup
     /// The switch to TLS, rotations of the secret, and tokens under faults (``SecurityDrill``).
     case security
+    /// A flood of requests on limited machines (``LoadDrill``).
+    case load
 
     /// Returns the first rule that is broken, if any.
     package func run(seed: UInt64) -> Violation? {
         guard self != .backup else { return BackupDrill(seed: seed).run() }
         guard self != .security else { return SecurityDrill(seed: seed).run() }
+        guard self != .load else { return LoadDrill(seed: seed).run() }
         let cluster = ScriptedCluster(options: options, seed: seed)
         do throws(Violation) {
             try cluster.start(nodes: nodeCount)
@@ -98,7 +101,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .restoredPromise: try atomic.restorePromise()
         case .lateVote: try atomic.delayVote()
         case .hiddenValue: try atomic.uncoverValue()
-        case .backup, .security: break
+        case .backup, .security, .load: break
         }
     }
 

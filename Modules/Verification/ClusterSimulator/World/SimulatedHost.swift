@@ -49,6 +49,8 @@ final class SimulatedHost {
     /// Nanoseconds of processor time for each event; 0 unless the host is slow.
     var eventCost: Int64 = 0
 
+    /// The limits of its processor and its disk; `nil` if load does not slow them.
+    var machine: LimitedMachine?
     var isCommitting = false
     /// When the last task in each of the node's queues ends.
     var queues: [NodeTask.Queue: Int64] = [:]

@@ -151,6 +151,8 @@ final class World {
         setWall(of: node, host)
         if host.eventCost > 0 {
             host.busyUntil = now + host.eventCost
+        } else if let machine = host.machine {
+            host.busyUntil = now + machine.work(on: event, before: host.backlog.count - host.backlogStart)
         }
         switch consume event {
         case .timer:
@@ -206,7 +208,11 @@ final class World {
     private func scheduleCommitIfNeeded(of host: SimulatedHost, _ node: SingleThreadedNode) {
         guard !host.isCommitting, !host.isDiskStuck, node.hasUncommitted else { return }
         host.isCommitting = true
-        let time = options.commitDelay.least + Int64(generator.below(options.commitDelay.spread))
+        var time = options.commitDelay.least + Int64(generator.below(options.commitDelay.spread))
+        if let machine = host.machine {
+            time += machine.costs.diskByte * Int64(node.store.batchByteCount)
+            machine.commit = (node.store.batchByteCount, time)
+        }
         after(time * host.commitFactor, .host(.commit, host: Int32(host.index), life: host.life))
     }
 

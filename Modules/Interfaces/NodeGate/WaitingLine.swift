@@ -1,0 +1,149 @@
+import Causality
+import Coordinator
+import LoadControl
+import NIOCore
+import NodeCore
+import StateMachines
+import Synchronization
+
+/// The way of one connection into a node's ``Traffic``. Its owner has to close it.
+package final class WaitingLine: Sendable {
+    /// What becomes of a request, or of a body that is not read yet.
+    package enum Passage<Permit: Sendable>: Sendable {
+        case open(Permit)
+        case refused(RequestFailure)
+    }
+
+    /// A request that is in service. It has to ``finish(with:)`` once.
+    package struct Pass: Sendable {
+        fileprivate let ticket: Ticket
+        fileprivate let traffic: Traffic
+
+        package func finish(with response: Response) {
+            var byteCount: Int = 0
+            if case .found(let object) = response {
+                for sibling in object.siblings { byteCount += sibling.content.byteCount }
+            }
+            traffic.leave(ticket, valueBytes: byteCount)
+        }
+    }
+
+    /// The size from which a connection asks before it reads the bytes of a write.
+    package static let largeBodyBytes: Int = Demand.largeBodyBytes
+    private static let refusal: RequestFailure = .busy(retryAfterMilliseconds: AdmissionQueue.retryAfterMilliseconds)
+
+    let id: SlotID
+    /// Where it is told about what has waited; `nil` for any thread.
+    let eventLoop: (any EventLoop)?
+    private let traffic: Traffic
+    private let isFull: Atomic<Bool> = Atomic(false)
+
+    init(into traffic: Traffic, on eventLoop: (any EventLoop)?) {
+        self.traffic = traffic
+        self.eventLoop = eventLoop
+        id = traffic.open()
+    }
+
+    /// Whether as many of its requests wait as is its share. The connection then reads no further ones.
+    package internal(set) var hasShare: Bool {
+        get { isFull.load(ordering: .relaxed) }
+        set { isFull.store(newValue, ordering: .relaxed) }
+    }
+
+    /// Refuses the requests that wait, and all later ones.
+    package func close() {
+        traffic.close(id)
+    }
+
+    /// Returns whether a request may begin, or `nil` if it has to wait. Then `later` is created, and gets the answer
+    /// with the request, whose timeout is shorter by the time that it has waited.
+    package func enter(
+        _ request: Request, in context: RequestContext, later: () -> @Sendable (Passage<Pass>, Request) -> Void
+    ) -> Passage<Pass>? {
+        let timeout: Int64 = timeout(asked: request.options.timeout)
+        // A request has at least half of its time in service. Otherwise it would often end with an unknown outcome.
+        let demand = Demand(
+            request.isRead ? .read : .write, byteCount: request.byteCount, principal: context.party,
+            patience: timeout / 2)
+        let decision: AdmissionQueue.Decision = traffic.enter(demand, in: self) {
+            { [self, later = later()] effect, waited in
+                guard case .begin(let ticket) = effect else {
+                    return later(refuse(.init(request), in: context, after: waited), request)
+                }
+                later(.open(Pass(ticket: ticket, traffic: traffic)), request.with(timeout: timeout - waited))
+            }
+        }
+        return switch decision {
+        case .begin(let ticket): .open(Pass(ticket: ticket, traffic: traffic))
+        case .wait: nil
+        case .refuse: refuse(.init(request), in: context)
+        }
+    }
+
+    /// Returns whether the connection may read a write of this size, or `nil` if it has to wait for `later`. A write
+    /// that follows in time does not wait again.
+    package func announce(
+        bodyOf byteCount: Int, timeout: Int64? = nil, in context: RequestContext,
+        later: @escaping @Sendable (Passage<Void>) -> Void
+    ) -> Passage<Void>? {
+        let demand = Demand(
+            .body, byteCount: byteCount, principal: context.party, patience: self.timeout(asked: timeout) / 2)
+        let decision: AdmissionQueue.Decision = traffic.enter(demand, in: self) {
+            { [self] effect, waited in
+                if case .begin = effect { later(.open(())) } else { later(refuse(.put, in: context, after: waited)) }
+            }
+        }
+        return switch decision {
+        case .begin: .open(())
+        case .wait: nil
+        case .refuse: refuse(.put, in: context)
+        }
+    }
+
+    private func timeout(asked: Int64?) -> Int64 {
+        min(max(asked ?? traffic.timeout, 0), RequestOptions.timeoutLimit.nanoseconds)
+    }
+
+    private func refuse<Permit>(
+        _ operation: AnsweredRequest.Operation, in context: RequestContext, after waited: Int64 = 0
+    ) -> Passage<Permit> {
+        guard !traffic.isClosed else { return .refused(GateRefusal.stopping.failure) }
+        traffic.observer(
+            AnsweredRequest(
+                operation: operation, interface: context.interface, outcome: .busy, nanoseconds: waited, shard: 0))
+        return .refused(Self.refusal)
+    }
+}
+
+extension RequestContext {
+    /// The principal for fair shares: each token is one, and all other callers together are another.
+    fileprivate var party: UInt64 {
+        guard case .token(let token) = caller?.principal else { return 0 }
+        return UInt64(UInt(bitPattern: ObjectIdentifier(token)))
+    }
+}
+
+extension Request {
+    fileprivate var isRead: Bool { if case .get = self { true } else { false } }
+
+    fileprivate var byteCount: Int {
+        guard case .put(let put) = self else { return 0 }
+        let operand: Int =
+            switch put.atomic?.change {
+            case .set(let bytes, _, _), .append(let bytes), .program(let bytes): bytes.readableBytes
+            default: 0
+            }
+        return put.key.readableBytes + put.content.byteCount + operand
+    }
+
+    fileprivate func with(timeout: Int64) -> Request {
+        switch self {
+        case .get(var get):
+            get.options.timeout = timeout
+            return .get(get)
+        case .put(var put):
+            put.options.timeout = timeout
+            return .put(put)
+        }
+    }
+}
