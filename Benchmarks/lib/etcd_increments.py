@@ -2,7 +2,7 @@
 
 Each connection has one transaction in flight: it writes the next number if the key's revision is the one that it
 knows, and otherwise reads the key. So a retry needs no further request. A transaction is given up after TIMEOUT
-seconds. The frames of gRPC are written by hand, because a library would take much of the processor time from etcd.
+seconds.
 """
 
 import json
@@ -13,52 +13,8 @@ import sys
 from itertools import pairwise
 from time import monotonic, process_time
 
-DATA, HEADERS, RESET, SETTINGS, PING, WINDOW_UPDATE = 0, 1, 3, 4, 6, 8
-END_STREAM, ACKNOWLEDGED, END_HEADERS = 1, 1, 4
-REQUEST_HEADERS = {
-    b":method": b"POST",
-    b":scheme": b"http",
-    b":path": b"/etcdserverpb.KV/Txn",
-    b":authority": b"etcd",
-    b"content-type": b"application/grpc",
-    b"te": b"trailers",
-}
-# The first request enters the headers in the table of HPACK, and later ones name their indices (RFC 7541).
-FIRST_HEADERS = b"".join(bytes([0x40, len(n)]) + n + bytes([len(v)]) + v for n, v in REQUEST_HEADERS.items())
-LATER_HEADERS = bytes(0x80 | index for index in range(61 + len(REQUEST_HEADERS), 61, -1))
-
-
-def varint(number: int) -> bytes:
-    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
-
-
-def field(tag: int, value: int | bytes) -> bytes:
-    """Encodes a field of Protocol Buffers."""
-    if isinstance(value, int):
-        return bytes([tag << 3]) + varint(value)
-    return bytes([tag << 3 | 2]) + varint(len(value)) + value
-
-
-def lookup(message: bytes, *path: int) -> tuple[int, bytes]:
-    """Returns the number or the bytes of a nested field, which are 0 and empty if it is missing."""
-    position = 0
-    while position < len(message):
-        key, number, shift = message[position], 0, 0
-        while True:
-            position += 1
-            number |= (message[position] & 127) << shift
-            shift += 7
-            if message[position] < 128:
-                break
-        begin = position + 1
-        position = begin + (number if key & 7 == 2 else 0)
-        if key >> 3 == path[0]:
-            return lookup(message[begin:position], *path[1:]) if path[1:] else (number, message[begin:position])
-    return 0, b""
-
-
-def frame(kind: int, flags: int, stream: int, payload: bytes = b"") -> bytes:
-    return struct.pack(">IBI", len(payload) << 8 | kind, flags, stream) + payload
+import etcd_wire
+from etcd_wire import ACKNOWLEDGED, DATA, END_STREAM, HEADERS, PING, RESET, SETTINGS, field, frame, lookup
 
 
 class Connection:
@@ -68,9 +24,7 @@ class Connection:
         self.key = key
         self.socket = socket.create_connection(("127.0.0.1", port), timeout=10)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        # The window is large enough for all responses of a run.
-        window = frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30))
-        self.output = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0) + window
+        self.output = etcd_wire.preface()
         self.input = self.response = b""
         self.stream, self.sent = -1, 0.0
         self.revision = self.number = self.unknown = 0
@@ -82,7 +36,7 @@ class Connection:
         read = field(1, field(1, self.key))
         message = field(1, is_unchanged) + field(2, write) + field(3, read)
         self.stream += 2
-        self.output += frame(HEADERS, END_HEADERS, self.stream, FIRST_HEADERS if self.stream == 1 else LATER_HEADERS)
+        self.output += etcd_wire.headers(b"Txn", self.stream)
         self.output += frame(DATA, END_STREAM, self.stream, struct.pack(">BI", 0, len(message)) + message)
         self.socket.sendall(self.output)
         self.output, self.response, self.sent = b"", b"", monotonic()
