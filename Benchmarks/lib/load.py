@@ -147,6 +147,13 @@ class Load:
                 else:
                     self.receive(self.connections[descriptor])
 
+    def fill(self) -> None:
+        """Runs for as long as requests succeed."""
+        done = -1
+        while self.counts["done"] > done:
+            done = self.counts["done"]
+            self.run(PATIENCE)
+
     def measure(self) -> dict[str, float]:
         options = self.options
         for index in range(options.connections):
@@ -156,7 +163,10 @@ class Load:
         self.run(options.warmup)
         self.counts["done"], self.latencies = 0, []
         began, processor = monotonic(), processor_seconds(options.pids)
-        self.run(3600 if options.fill else options.seconds)
+        if options.fill:
+            self.fill()
+        else:
+            self.run(options.seconds)
         seconds, processor = monotonic() - began, processor_seconds(options.pids) - processor
         done, latencies = self.counts["done"], sorted(self.latencies) or [PATIENCE]
         self.is_ending = True

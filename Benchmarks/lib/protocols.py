@@ -157,11 +157,13 @@ class RPC(Protocol):
 class Etcd(Protocol):
     """Puts, and linearizable gets."""
 
-    FRAME_BYTES, FIRST_WINDOW = 16_384, 65_535
+    FRAME_BYTES, WINDOW_SETTING = 16_384, 4
 
     def __init__(self, operation: str, value: bytes) -> None:
         super().__init__(operation, value)
         self.output += grpc.preface()
+        # The window with which a stream begins.
+        self.window = 65_535
         # By stream: what waits for a larger window, and whether a response has shown success.
         self.unsent: dict[int, bytes] = {}
         self.successes: set[int] = set()
@@ -170,7 +172,7 @@ class Etcd(Protocol):
         stream, is_put = 2 * number + 1, self.operation == "put"
         message = grpc.field(1, key) + (grpc.field(2, self.value) if is_put else b"")
         self.output += grpc.headers(b"Put" if is_put else b"Range", stream)
-        self.send(stream, struct.pack(">BI", 0, len(message)) + message, self.FIRST_WINDOW)
+        self.send(stream, struct.pack(">BI", 0, len(message)) + message, self.window)
 
     def send(self, stream: int, data: bytes, window: int) -> None:
         while data and window:
@@ -180,6 +182,13 @@ class Etcd(Protocol):
         if data:
             self.unsent[stream] = data
 
+    def follow_settings(self, payload: bytes) -> None:
+        for setting, window in struct.iter_unpack(">HI", payload):
+            if setting == self.WINDOW_SETTING and window > self.window:
+                for stream in list(self.unsent):
+                    self.send(stream, self.unsent.pop(stream), window - self.window)
+                self.window = window
+
     def outcomes(self) -> Iterator[Outcome]:
         while len(self.input) >= 9 and len(self.input) >= (end := 9 + int.from_bytes(self.input[:3])):
             kind, flags, stream = struct.unpack_from(">BBI", self.input, 3)
@@ -187,6 +196,7 @@ class Etcd(Protocol):
             del self.input[:end]
             if kind in (grpc.SETTINGS, grpc.PING) and not flags & grpc.ACKNOWLEDGED:
                 self.output += grpc.frame(kind, grpc.ACKNOWLEDGED, 0, payload if kind == grpc.PING else b"")
+                self.follow_settings(payload if kind == grpc.SETTINGS else b"")
             elif kind == grpc.WINDOW_UPDATE:
                 self.send(stream, self.unsent.pop(stream, b""), int.from_bytes(payload))
             elif kind == grpc.DATA and (self.operation == "put" or len(payload) > min(len(self.value), 1000)):
