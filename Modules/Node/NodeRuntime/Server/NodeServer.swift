@@ -1,6 +1,7 @@
 import Causality
 public import ConnectionAdmission
 import Coordinator
+import LoadControl
 import NIOCore
 import NIOPosix
 public import NodeCore
@@ -179,7 +180,9 @@ public final class NodeServer: Sendable {
         guard isFirst else { return await whenStopped() }
         watches.forEach { $0.cancel() }
         await listener.close()
-        await waitForRequests(grace)
+        let deadline: Instant = Clock.now().advanced(by: grace)
+        await waitForWaitingRequests(until: deadline)
+        await waitForRequests(Clock.now().duration(to: deadline))
         // Not earlier: clients pay for a refusal from their retry budget, which would not last for the grace period.
         gate.close()
         await server.close()
@@ -217,6 +220,15 @@ public final class NodeServer: Sendable {
             if hasStopped {
                 done.resume()
             }
+        }
+    }
+
+    /// Waits until no request waits at the gate, and a moment more, in which the last ones reach their shards.
+    private func waitForWaitingRequests(until deadline: Instant) async {
+        var isAnyWaiting: Bool = true
+        while isAnyWaiting, Clock.now() < deadline {
+            isAnyWaiting = gate.traffic?.read { $0.waitingCount > 0 } ?? false
+            try? await control.eventLoop.scheduleTask(in: .milliseconds(10)) {}.futureResult.get()
         }
     }
 

@@ -180,7 +180,7 @@ extension ServerConfiguration {
 
     /// Returns the size of one kind of clients' buffers: the usual one, or less if the node has little memory.
     package func bufferBytes(atMost usual: Int) -> Int {
-        min(usual, max(memory?.limit?.bufferBytes ?? .max, 4 * valueByteLimit))
+        min(usual, max(memory?.limit?.bufferBytes ?? .max, 4 * min(max(valueByteLimit, 0), usual)))
     }
 
     /// Returns the settings of the control plane in a cluster with this ring.
