@@ -24,6 +24,7 @@ private struct Blockade {
         let gate = node.embedded.server.gate
         traffic = try #require(gate.traffic)
         try hold(units: 4096, at: gate)
+        // The window grows once in each round of 50 ms. At its ceiling, it cannot make room by growing.
         while traffic.read(\.limit) < 4096 {
             traffic.end(.eventLoop(PeerAnswers()), lasting: 0)
             try await Task.sleep(for: .milliseconds(10))
@@ -41,10 +42,12 @@ private struct Blockade {
         held.append((line, pass))
     }
 
-    /// Waits until this many requests wait, and returns how many do a little later.
+    /// Polls until this many requests wait, and returns how many do a little later.
     @discardableResult
     func awaitWaiting(_ count: Int) async throws -> Int {
         while traffic.read(\.waitingCount) < count { try await Task.sleep(for: .milliseconds(5)) }
+        // No event shows that a connection has stopped reading, so one that goes on gets the time to do so. The
+        // requests have then also waited long enough for their timeouts to show it.
         try await Task.sleep(for: .milliseconds(100))
         return traffic.read(\.waitingCount)
     }
@@ -83,7 +86,8 @@ extension ServedNode {
         } _: {
             node in
             try await body(node, Blockade(of: node))
-            // Nothing is left in service, and only the line of the program is open.
+            // Nothing is left in service, and only the line of the program is open. Connections close after their
+            // responses, so this polls, and a leak ends at the time limit.
             let traffic = try #require(node.embedded.server.gate.traffic)
             while traffic.read({ $0.inService > 0 || $0.connectionCount > 1 }) {
                 try await Task.sleep(for: .milliseconds(5))
