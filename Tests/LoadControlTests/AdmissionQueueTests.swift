@@ -74,19 +74,28 @@ extension AdmissionQueue.Decision {
             defer { pauses.end(idleFrom: now) }
             return pauses.begin(at: now, price: PausePrice.least)
         }
-        #expect([0, 20, 0, 20, 0, 0].map(ask) == [true, true, true, true, true, false])
+        #expect([0, 20, 60, 0, 20, 0].map(ask) == [true, true, true, true, true, false])
         #expect(Array(repeating: 1, count: 100).allSatisfy { !ask(after: $0) })
-        #expect([50, 69, 11, 60_000, 0, 0, 0, 0].map(ask) == [false, false, true, true, true, true, true, false])
+        #expect([50, 29, 11, 60_000, 0, 0, 0, 0].map(ask) == [false, false, true, true, true, true, true, false])
+        // These average twice the price.
+        #expect((0..<100).count { ask(after: $0.isMultiple(of: 2) ? 39 : 1) } == 0)
+    }
+
+    @Test func `a moment in which all clients stall hardly raises the price of a pause`() {
+        var price = PausePrice()
+        for _ in 0..<5000 { price.note(12_000_000, cost: 1) }
+        for _ in 0..<100 { price.note(100_000_000, cost: 1) }
+        #expect((13_000_000..<16_000_000).contains(price.nanoseconds))
     }
 
     @Test func `a pause does not count if those that wait have had the same`() throws {
         var bench = Bench()
-        let (delayed, polite) = ((0..<1000).map { _ in bench.greedy() }, bench.greedy())
+        let (delayed, polite) = ((0..<3000).map { _ in bench.greedy() }, bench.greedy())
         let blocker = try bench.block(cost: 10_000)
-        _ = bench.turn(after: 20)
+        _ = bench.turn(after: 30)
         let tickets = delayed.compactMap { bench.enter($0).waiting }
-        #expect(tickets.count > 900)
-        _ = bench.turn(after: 20)
+        #expect(tickets.count > 2900)
+        _ = bench.turn(after: 30, lasting: 20)
         let ticket = try #require(bench.enter(polite).waiting)
         // The first ones have filled the reserve, or were taken for polite.
         var order: [AdmissionQueue.Effect] = []
@@ -96,7 +105,7 @@ extension AdmissionQueue.Decision {
             for effect in effects { bench.leave(effect.ticket) }
             order += effects
         }
-        #expect(order.count < 500)
+        #expect(order.count < 1500)
     }
 
     @Test func `a client that pauses passes the queue, but not one that waits for its Retry-After`() throws {

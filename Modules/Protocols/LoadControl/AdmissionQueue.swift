@@ -99,7 +99,9 @@ package struct AdmissionQueue: Sendable {
         if followsBody || demand.kind == .body { endBody(of: id, at: now) }
         price.note(room.count > 0 ? connection.pauses.idleTime(at: now) : 0, cost: ticket.cost)
         let hasPaused: Bool =
-            connections.change(id) { [price] in $0.pauses.begin(at: now, price: price.nanoseconds) } ?? false
+            connections.change(id) { [price] in
+                followsBody ? $0.pauses.goOn() : $0.pauses.begin(at: now, price: price.nanoseconds)
+            } ?? false
         // Small requests pass those that only wait because too many bytes are in service.
         if !followsBody, !fits(ticket) || room.count > 0 && !(ticket.isSmall && room.first.map(fits) == false) {
             guard hasPaused, costInReserve + ticket.cost <= window.limit / 4, !PlantedBug.pausesDoNotCount.isPlanted

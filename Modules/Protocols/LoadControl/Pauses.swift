@@ -2,12 +2,12 @@ import StateMachines
 
 /// Tells a connection that leaves pauses from one that sends whenever it has a response.
 ///
-/// Time without a request earns credit, and each request spends some. A single pause is not enough, because a greedy
-/// client that is short of processor time has those too.
+/// Time without a request earns credit, and each request spends some. A greedy client that is short of processor time
+/// has long pauses too, but short ones between them. So a request that follows at once costs five times as much.
 struct Pauses {
     /// The demands that wait or are in service.
     private(set) var outstanding: Int = 0
-    private var credit: Int64 = PausePrice.least
+    private var credit: Int64 = -PausePrice.least
     private var idleFrom: Instant = .distantFuture
 
     /// Returns the nanoseconds since its last demand has ended.
@@ -15,7 +15,19 @@ struct Pauses {
 
     /// Notes a new demand. Returns whether the connection has paused enough for it.
     mutating func begin(at now: Instant, price: Int64) -> Bool {
-        credit = max(min(credit + idleTime(at: now), 4 * price) - price, -10 * PausePrice.least)
+        guard outstanding > 0 || idleFrom != .distantFuture else {
+            // Nothing is known of a new connection, so it passes unless the others have long pauses.
+            outstanding = 1
+            return price == PausePrice.least
+        }
+        let pause: Int64 = idleTime(at: now)
+        let cost: Int64 = price + 8 * max(price / 2 - pause, 0)
+        credit = max(min(credit + pause, 16 * price) - cost, -6 * PausePrice.least)
+        return goOn()
+    }
+
+    /// Notes a write whose body has paid for it. Returns whether the connection had paused enough for that.
+    mutating func goOn() -> Bool {
         outstanding += 1
         return credit >= 0
     }
@@ -35,10 +47,12 @@ struct PausePrice {
 
     private var usualPause: Int64 = 0
 
-    var nanoseconds: Int64 { max(Self.least, usualPause * 5 / 4) }
+    var nanoseconds: Int64 { max(Self.least, usualPause * 11 / 10) }
 
-    /// Notes the pause before a demand with this much work.
+    /// Notes the pause before a demand with this much work. The steps are small, so that a moment in which all clients
+    /// stall does not raise the price.
     mutating func note(_ pause: Int64, cost: Int) {
-        usualPause += (min(pause, 10 * Self.least) - usualPause) * Int64(min(cost, 64)) / 256
+        let step: Int64 = min(max(min(pause, 10 * Self.least) - usualPause, -Self.least / 2), Self.least / 2)
+        usualPause += step * Int64(min(cost, 64)) / 256
     }
 }

@@ -265,7 +265,7 @@ public final class Simulation {
             return violation
         }
         // The seed also chooses the kind of load, so this period has no factor in common with their number.
-        let drillsLoad: Bool = !options.areFaultsFixed && options.seed % 7 == 2
+        let drillsLoad: Bool = !options.areFaultsFixed && options.seed % 7 == 5
         if drillsLoad, let violation = LoadDrill(seed: options.seed, tracer: options.tracer).run() { return violation }
         let drillsBackups = !options.areFaultsFixed && options.seed % 4 == 3
         return drillsBackups ? BackupDrill(seed: options.seed, tracer: options.tracer).run() : nil
