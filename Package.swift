@@ -293,7 +293,7 @@ let package = Package(
             "NodeRedisAPI", in: "Interfaces",
             [
                 "StateMachines", "Causality", "Coordinator", "NodeCore", "NodeMetrics", "RedisCommands", "RedisScripts",
-                "ConnectionAdmission", "NodeGate", nioCore, serviceLifecycle, "RequestTracing", tracing,
+                "ConnectionAdmission", "NodeGate", nioCore, serviceLifecycle, "RequestTracing", tracing, deque,
             ]),
         tests(
             "NodeRedisAPI",

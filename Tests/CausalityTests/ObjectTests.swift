@@ -17,6 +17,22 @@ import Testing
                 == Object([("a", 2, []), ("c", 1, [])]).context)
     }
 
+    @Test func `a change of an object leaves its copies as they were`() {
+        let original = Object([("a", 1, ["old"])])
+        var (written, merged, promised, empty) = (original, original, original, Object())
+        let actor = dot("a", 1).actor
+        written.write(.tombstone, timestamp: .zero, seeing: .everythingHere, as: actor)
+        empty.write(.tombstone, timestamp: .zero, seeing: .everythingHere, as: actor)
+        merged.merge(Object([("b", 1, ["other"])]))
+        promised.register = Object(promising: .zero).register
+        #expect(original == Object([("a", 1, ["old"])]) && Object().isEmpty)
+        #expect([written, merged, promised, empty].allSatisfy { $0 != original && !$0.isEmpty })
+    }
+
+    @Test func `an object prints its content`() {
+        #expect("\(Object())" == "Object(context: {}, siblings: [], register: nil)")
+    }
+
     static func sibling(
         _ name: Character, at milliseconds: UInt64, expiry: UInt64 = 0, _ content: Sibling.Content
     ) -> Sibling {

@@ -43,14 +43,13 @@ private final class RecordingPolicy: Sendable {
             for visit in Visit.all {
                 try await node.embedded.put("old", for: "k")
                 _ = policy.take()
-                let start = NIODeadline.now()
                 let answer = try await visit.run(node)
-                let (entries, time) = (policy.take(), start...NIODeadline.now())
+                let entries = policy.take()
                 let comment: Comment = "\(visit.interface) \(visit.name): \(answer.prefix(300))"
                 #expect(entries.count == visit.operations.count, comment)
                 #expect(Set(entries.map(\.operation)) == Set(visit.operations), comment)
                 for (_, context) in entries {
-                    #expect(context.interface == visit.interface && time.contains(context.arrival), comment)
+                    #expect(context.interface == visit.interface, comment)
                     #expect(context.principal == (visit.interface == .embedded ? .program : .anonymous), comment)
                 }
             }

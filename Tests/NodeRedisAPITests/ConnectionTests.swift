@@ -1,6 +1,8 @@
 import ConnectionAdmission
 import NIOCore
 import NIOEmbedded
+import NodeCore
+import NodeGate
 import Synchronization
 import Testing
 
@@ -52,8 +54,7 @@ import Testing
         connection.send("\(command) large")
         node.release()
         connection.channel.embeddedEventLoop.run()
-        connection.channel.pipeline.fireChannelRead(ByteBuffer(string: (0..<50).map { "\(command) \($0)\n" }.joined()))
-        connection.channel.pipeline.fireChannelReadComplete()
+        connection.send(text: (0..<50).map { "\(command) \($0)\n" }.joined())
         #expect(node.held.count == Pipeline.windowLimits.lowerBound)
     }
 
@@ -96,9 +97,50 @@ import Testing
         #expect(!idle.channel.isActive)
     }
 
+    @Test func `a client that always has part of a command on its way is not timed out`() throws {
+        let connection = try TestConnection()
+        connection.send(text: "PI")
+        for _ in 0..<20 {
+            connection.wait(.seconds(10))
+            #expect(connection.send(text: "NG\r\nPI") == "+PONG|")
+        }
+    }
+
+    @Test func `a command that arrives together with a reset is begun`() throws {
+        let connection = try TestConnection(to: node)
+        node.isHolding = true
+        connection.channel.pipeline.fireChannelRead(ByteBuffer(string: "SET a 1\r\n"))
+        connection.channel.pipeline.fireChannelReadComplete()
+        connection.channel.pipeline.fireErrorCaught(ChannelError.ioOnClosedChannel)
+        #expect(!connection.channel.isActive && node.heldKeys == ["a"])
+    }
+
+    @Test func `a login has taken effect at the end of its read`() throws {
+        final class Guest: Visitor, Reception {
+            let logins = Atomic(0)
+            let isEncrypted = true
+            var caller: Requester {
+                Requester(logins.load(ordering: .relaxed) > 0 ? .administrator : .stranger, at: "")
+            }
+
+            func receive(_ channel: any Channel, via interface: ClientInterface) -> any Visitor { self }
+            func enterInPlaintext() {}
+            func logIn(token: ByteBuffer?, name: ByteBuffer?) { logins.add(1, ordering: .relaxed) }
+            func logOut() {}
+            func noteDiscardedInput() {}
+        }
+        let guest = Guest()
+        let connection = try TestConnection(reception: guest)
+        connection.channel.pipeline.fireChannelRead(ByteBuffer(string: "AUTH token\r\n"))
+        connection.channel.pipeline.fireChannelReadComplete()
+        #expect(guest.caller.principal == .administrator)
+        #expect(connection.replies() == "+OK|")
+    }
+
     @Test func `nothing begins while the client does not read`() throws {
         let connection = try TestConnection(to: node)
         connection.channel.isWritable = false
+        connection.channel.pipeline.fireChannelWritabilityChanged()
         #expect(connection.send("SET a 1") == "" && node.objects.isEmpty)
         connection.channel.isWritable = true
         connection.channel.pipeline.fireChannelWritabilityChanged()

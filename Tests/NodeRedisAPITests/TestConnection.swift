@@ -17,10 +17,12 @@ final class TestConnection {
     init(
         to node: FakeNode = FakeNode(), configuration: RedisAPIConfiguration = RedisAPIConfiguration(),
         budget: ConnectionBudget = ConnectionBudget(limit: 8), tracer: RequestTracer? = nil,
-        observer: RedisObserver? = nil, isOfAnotherProgram: Bool = false
+        observer: RedisObserver? = nil, isOfAnotherProgram: Bool = false, reception: (any Reception)? = nil
     ) throws {
         self.node = node
-        let gate = Gate(before: node, policy: nil, writeTerms: { WriteTerms(owners: 3, write: .quorum, timeout: 1) })
+        let gate = Gate(
+            before: node, policy: nil, reception: reception,
+            writeTerms: { WriteTerms(owners: 3, write: .quorum, timeout: 1) })
         api = RedisAPI(
             service: isOfAnotherProgram ? node : GatedService(gate), configuration: configuration, connections: budget,
             wallClock: { node.wall }, tracer: tracer,

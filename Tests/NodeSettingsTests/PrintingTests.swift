@@ -49,7 +49,7 @@ import Testing
                 redis-flush: numbered
                 allow-origin: []
                 allow-host: []
-                # event-loops: the cores that the process may use
+                # event-loops: one fewer than the usable cores
                 # memory-limit: that of the cgroup, of ulimit, or of the machine
                 log-level: info
                 log-format: text

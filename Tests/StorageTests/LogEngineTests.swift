@@ -191,7 +191,9 @@ struct LogEngineTests {
         #expect(try get(engine, 1) == 6)
 
         let key = ModelKey(space: .objects, number: 1).bytes
-        let newest = try #require(try engine.get(.objects, token: token, key: key)?.sequence)
+        let record = try #require(try engine.get(.objects, token: token, key: key))
+        #expect(try engine.getIfCached(.objects, token: token, key: key) == .found(record))
+        let newest = record.sequence
         var batch = WriteBatch()
         if isDropped {
             batch.drop(.objects, token: token, key: key, replacing: newest)

@@ -61,6 +61,25 @@ struct TokenIndexTests {
         #expect(index.usage == SpaceUsage())
     }
 
+    @Test func `a record takes the place of another only if that is the last of its token`() {
+        var index = TokenIndex()
+        // Several leaves, so that the two records of some tokens are in different ones.
+        var expected = [ScanCursor(token: 0, sequence: 0)]
+        for token in 1...500 as ClosedRange<UInt64> {
+            expected += [1, 2].map { ScanCursor(token: token, sequence: 2 * token + $0) }
+        }
+        for cursor in expected { index.insert(cursor.token, slot(cursor.sequence)) }
+        for place in expected.indices {
+            let (old, next) = (expected[place], 10_000 + UInt64(place))
+            let replaced = index.supersede(old.token, sequence: old.sequence, by: slot(next))
+            #expect(replaced?.sequence == (place.isMultiple(of: 2) ? old.sequence : nil))
+            if replaced != nil { expected[place] = ScanCursor(token: old.token, sequence: next) }
+        }
+        #expect(index.supersede(1, sequence: 4, by: slot(20_000)) == nil)
+        #expect(entries(of: index) == expected)
+        #expect(index.usage == SpaceUsage(records: 1001, bytes: 1001 * 80))
+    }
+
     @Test(arguments: [false, true])
     func `branches split and vanish without losing entries`(isSkewed: Bool) {
         var generator = SeededGenerator(seed: 5)

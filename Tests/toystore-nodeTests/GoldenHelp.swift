@@ -130,8 +130,8 @@ let goldenHelp = """
 
     OPTIONS:
       --config <file>         A YAML file of settings. Its keys are the options without the dashes.
-      --event-loops <number>  The number of threads that serve requests. (default: the cores that the
-                              process may use)
+      --event-loops <number>  The number of threads that serve requests. (default: one fewer than the
+                              usable cores)
       --memory-limit <size>   The memory that the node may use. Near it, new keys are refused.
                               (default: that of the cgroup, of ulimit, or of the machine)
       --log-level <trace|debug|info|notice|warning|error|critical>

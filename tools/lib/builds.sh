@@ -14,14 +14,14 @@ fi
 
 # Programs that run without Swift. They have build folders of their own: their compiler options differ from those of
 # `swift build -c release`, and in one folder each build would undo the other.
-optimized=(-c release --static-swift-stdlib "${without_debug_information[@]}")
+# They do not check for exclusive access at run time, which takes a sixth of a request's instructions. The tests are
+# debug builds, and have these checks.
+optimized=(-c release --static-swift-stdlib "${without_debug_information[@]}" -Xswiftc -enforce-exclusivity=unchecked)
 static_folder=.build/release-static
 static_options=("${optimized[@]}" --traits TLS --scratch-path "$static_folder")
-# The simulator can plant bugs, for which all modules are compiled differently. It does not check for exclusive access,
-# which saves a twentieth of its time. The tests are debug builds, and have these checks.
+# The simulator can plant bugs, for which all modules are compiled differently.
 simulator_folder=.build/release-simulator
-simulator_options=(
-    "${optimized[@]}" --traits PlantedBugs --scratch-path "$simulator_folder" -Xswiftc -enforce-exclusivity=unchecked)
+simulator_options=("${optimized[@]}" --traits PlantedBugs --scratch-path "$simulator_folder")
 # tools/test compiles all optimized modules only once, as for the simulator, which saves minutes. That build is without
 # TLS, so it also shows that the package builds without the trait.
 if [[ -n ${SHARED_BUILD-} ]]; then

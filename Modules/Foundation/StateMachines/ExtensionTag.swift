@@ -23,14 +23,17 @@ extension ByteBuffer {
     /// than 65,535 bytes.
     public mutating func writeExtension(_ tag: ExtensionTag, _ body: (inout ByteBuffer) -> Void) {
         let start = writerIndex
-        writeMultipleIntegers(tag.rawValue, UInt16(0))
+        writeFields(byteLimit: 3) { writer in
+            writer.writeInteger(tag.rawValue)
+            writer.writeInteger(UInt16(0))
+        }
         let first = writerIndex
         body(&self)
         guard let byteCount = UInt16(exactly: writerIndex - first) else {
             moveWriterIndex(to: start)
             return
         }
-        setInteger(byteCount, at: start + 1)
+        if byteCount > 0 { setInteger(byteCount, at: start + 1) }
     }
 
     /// Reads all extension fields up to the end of the buffer. `read` gets each one in a slice of its own and has to

@@ -29,6 +29,12 @@ public struct NodeID: Hashable, Sendable {
     public static let zero = NodeID(high: 0, low: 0)
 }
 
+extension NodeID {
+    /// Returns the hash for sets and dictionaries. IDs are random, so one multiplication is enough.
+    @inlinable
+    public func _rawHashValue(seed: Int) -> Int { (high ^ low &* 3).spread(by: seed) }
+}
+
 extension NodeID: Comparable {
     /// Orders by the more significant half first, which is also the order of the binary form and of the text.
     @inlinable

@@ -59,9 +59,10 @@ package final class Gate: Sendable {
     }
 
     /// Admits an operation that the caller then performs itself, because `NodeService` does not have it.
-    package func admit(_ operation: ClientOperation, in context: RequestContext) throws(GateRefusal) {
-        if isClosed.load(ordering: .relaxed), operation.kind.workClass == .data { throw .stopping }
-        if let refusal = policy?(operation, context) { throw refusal }
+    package func admit(_ operation: @autoclosure () -> ClientOperation, in context: RequestContext) throws(GateRefusal)
+    {
+        if isClosed.load(ordering: .relaxed), operation().kind.workClass == .data { throw .stopping }
+        if let refusal = policy?(operation(), context) { throw refusal }
     }
 
     /// Admits a request for one key.

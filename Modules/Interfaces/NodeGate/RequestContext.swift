@@ -1,7 +1,6 @@
-import NIOCore
 import NodeCore
 
-/// The caller of an operation, its interface, and its time of arrival.
+/// The caller of an operation, its interface, and its connection.
 /// The operations of an HTTP batch share one context; each step of a Redis command has its own.
 package struct RequestContext: Sendable {
     /// The party on whose behalf an operation runs.
@@ -21,20 +20,13 @@ package struct RequestContext: Sendable {
     package let caller: Requester?
     /// How the request has reached the node.
     package let interface: ClientInterface
-    /// When the request was complete, and no earlier one of its own connection held it back any more.
-    package let arrival: NIODeadline
     /// The way of its connection into the node; `nil` if the request has no connection.
     package let line: WaitingLine?
 
-    /// Creates the context of a request, which by default arrives now.
-    package init(
-        via interface: ClientInterface, by caller: Requester? = nil, in line: WaitingLine? = nil,
-        arrival: NIODeadline = .now()
-    ) {
+    package init(via interface: ClientInterface, by caller: Requester? = nil, in line: WaitingLine? = nil) {
         self.line = line
         self.caller = caller
         self.interface = interface
-        self.arrival = arrival
     }
 
     /// The party on whose behalf the operation runs.

@@ -30,6 +30,7 @@ package final class WaitingLine: Sendable {
 
     /// The size from which a connection asks before it reads the bytes of a write.
     package static let largeBodyBytes: Int = Demand.largeBodyBytes
+    private static let timeoutLimit: Int64 = RequestOptions.timeoutLimit.nanoseconds
     private static let refusal: RequestFailure = .busy(retryAfterMilliseconds: AdmissionQueue.retryAfterMilliseconds)
 
     let id: SlotID
@@ -101,7 +102,7 @@ package final class WaitingLine: Sendable {
     }
 
     private func timeout(asked: Int64?) -> Int64 {
-        min(max(asked ?? traffic.timeout, 0), RequestOptions.timeoutLimit.nanoseconds)
+        min(max(asked ?? traffic.timeout, 0), Self.timeoutLimit)
     }
 
     private func refuse<Permit>(

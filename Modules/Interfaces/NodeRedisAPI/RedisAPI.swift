@@ -16,6 +16,7 @@ public final class RedisAPI: Sendable {
     let tracer: RequestTracer?
     let observer: RedisObserver?
     let clients = ClientList()
+    let turns: TurnsByLoop = TurnsByLoop()
     let scripts = KnownScripts()
     let refusals: RefusalLog
 

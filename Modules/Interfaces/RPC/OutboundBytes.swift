@@ -44,8 +44,9 @@ struct OutboundBytes {
         return true
     }
 
-    /// Passes all buffers to `write` in order and becomes empty. Keeps its memory if nothing else uses it.
-    mutating func drain(_ write: (ByteBuffer) -> Void) {
+    /// Passes all buffers to `write` in order and becomes empty. Returns the last one for ``reuse(_:)``.
+    @discardableResult
+    mutating func drain(_ write: (ByteBuffer) -> Void) -> ByteBuffer {
         for piece in pieces {
             write(piece)
         }
@@ -54,15 +55,13 @@ struct OutboundBytes {
         if tail.readableBytes > 0 {
             write(tail)
         }
-        recycle()
+        return exchange(&tail, with: ByteBuffer())
     }
 
-    /// Prepares ``tail`` for the next batch. Its memory is reused once the channel has released it.
-    private mutating func recycle() {
-        if tail.capacity <= Self.keptCapacity {
-            tail.clear()
-        } else {
-            tail = ByteBuffer()
-        }
+    /// Takes a buffer for the next batch. Call it after the flush: its memory is reused if the channel has released it.
+    mutating func reuse(_ buffer: consuming ByteBuffer) {
+        guard tail.capacity == 0, buffer.capacity <= Self.keptCapacity else { return }
+        buffer.clear()
+        tail = buffer
     }
 }

@@ -26,6 +26,8 @@ public final class PeerConnections {
     /// Links with frames that wait for ``flush()``, in the order of their first frame.
     private var unflushed: [PeerLink] = []
     private var isClosed = false
+    /// Whether a connection is flushed after each read, or only by ``flush()``.
+    package var flushesAfterReads: Bool = true
 
     /// Creates the set without opening a connection. The delegate is held until ``close()``.
     public init(

@@ -106,6 +106,7 @@ final class PeerLink: RPCConnectionDelegate {
         state = .open(connection)
         backoff.reset()
         guard let owner else { return }
+        connection.flushesAfterReads = owner.flushesAfterReads
         owner.dialer.observer?(.reached(observed(at: endpoint)))
         owner.delegate?.peers(owner, reached: peer)
     }

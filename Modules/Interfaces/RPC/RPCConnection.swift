@@ -62,6 +62,10 @@ public final class RPCConnection {
     var isInputHeld: Bool = false
     /// Whether ``onIncompleteFrame`` knows of the frame that is arriving.
     var hasAnnouncedFrame: Bool = false
+    /// Whether the connection flushes after each read. A delegate that flushes for several connections turns it off.
+    package var flushesAfterReads: Bool = true
+    /// Whether a pong is queued, which no delegate knows of.
+    var owesPong: Bool = false
     /// Is told once of each frame that does not arrive in one piece, with its length. It may hold the input.
     package var onIncompleteFrame: ((FrameHeader, Int) -> Void)?
 
@@ -134,8 +138,9 @@ public final class RPCConnection {
     public func flush() {
         eventLoop.assertInEventLoop()
         guard phase == .open, isWritable, !outbound.isEmpty, let context else { return }
-        write(to: context)
+        let written: ByteBuffer = write(to: context)
         context.flush()
+        outbound.reuse(consume written)
     }
 
     /// Closes the connection once queued frames are written, or after the handshake timeout. Nothing more is received.
@@ -166,8 +171,9 @@ public final class RPCConnection {
         return outbound.byteCount + byteCount <= limit ? nil : .busy
     }
 
-    func write(to context: ChannelHandlerContext) {
+    @discardableResult
+    func write(to context: ChannelHandlerContext) -> ByteBuffer {
         stall.wrote(outbound.byteCount)
-        outbound.drain { context.write(NIOAny($0), promise: nil) }
+        return outbound.drain { context.write(NIOAny($0), promise: nil) }
     }
 }

@@ -178,7 +178,7 @@ extension DaemonConfiguration: Configurable {
             Setting(file: "config", "A YAML file of settings. Its keys are the options without the dashes."),
             Setting(
                 "event-loops", \.server.eventLoops, .number(in: 1...ServerConfiguration.eventLoopLimit),
-                default: "the cores that the process may use", "The number of threads that serve requests."),
+                default: "one fewer than the usable cores", "The number of threads that serve requests."),
             Setting(
                 "memory-limit", \.server.memoryLimit, .byteCount(in: 32 << 20...1 << 50),
                 default: "that of the cgroup, of ulimit, or of the machine",

@@ -9,24 +9,35 @@ import PlantedBugs
 ///
 /// Copies are always sent whole. If a sibling were left out, the context would say that it was replaced, and a merge
 /// would remove it from other copies.
-public struct Object: Equatable, Sendable {
+public struct Object: Sendable {
+    @usableFromInline var parts: ObjectParts
+
     /// All writes that this copy knows, which are also those that a client has seen after reading it.
-    public internal(set) var context: CausalContext
+    public internal(set) var context: CausalContext {
+        @inlinable get { parts.context }
+        _modify { yield &ownParts().context }
+    }
+
     /// The writes that no known write has replaced, sorted by dot. Each dot is in the context.
-    public internal(set) var siblings: [Sibling]
+    public internal(set) var siblings: [Sibling] {
+        @inlinable get { parts.siblings }
+        _modify { yield &ownParts().siblings }
+    }
+
     /// The state of atomic operations, if the key has had any. The context and the siblings then follow from it.
-    var register: Register?
+    var register: Register? {
+        get { parts.register }
+        set { ownParts().register = newValue }
+    }
 
     /// Creates an empty copy: no write of the key is known.
     public init() {
-        context = CausalContext()
-        siblings = []
+        parts = .empty
     }
 
     /// Creates a copy from parts that satisfy the invariants already.
-    init(context: CausalContext, siblings: [Sibling]) {
-        self.context = context
-        self.siblings = siblings
+    init(context: consuming CausalContext, siblings: consuming [Sibling]) {
+        parts = ObjectParts(context: context, siblings: siblings, register: nil)
     }
 
     /// Creates a copy that knows only one write.
@@ -42,7 +53,8 @@ public struct Object: Equatable, Sendable {
     /// Two copies are equal if and only if each covers the other. A copy whose expired values have shrunk is equal to
     /// one that still has their bytes.
     public func covers(_ other: Object) -> Bool {
-        guard register == nil, other.register == nil else { return coversRegister(of: other) }
+        if parts === other.parts { return true }
+        guard !hasRegister, !other.hasRegister else { return coversRegister(of: other) }
         guard context.descends(from: other.context) else { return false }
         // A sibling of `other` that is missing here is known here, so it was replaced. What remains to be checked is
         // that no sibling of this copy was replaced there.
@@ -59,7 +71,7 @@ public struct Object: Equatable, Sendable {
     /// Returns whether both copies have the same context and the same siblings. It does not compare values, because a
     /// dot identifies one write. O(n).
     public func isSameState(as other: Object) -> Bool {
-        guard register == nil, other.register == nil else { return hasSameRegister(as: other) }
+        guard !hasRegister, !other.hasRegister else { return hasSameRegister(as: other) }
         return siblings.count == other.siblings.count && context == other.context
             && siblings.indices.allSatisfy { siblings[$0].dot == other.siblings[$0].dot }
     }
@@ -71,7 +83,7 @@ public struct Object: Equatable, Sendable {
     /// allocates nothing if one of the copies covers the other.
     @discardableResult
     public mutating func merge(_ other: Object) -> Bool {
-        guard register == nil, other.register == nil else { return mergeRegister(of: other) }
+        guard !hasRegister, !other.hasRegister else { return mergeRegister(of: other) }
         if covers(other) {
             return restoreBytes(from: other)
         }
@@ -100,6 +112,14 @@ public struct Object: Equatable, Sendable {
             index -= 1
         }
         siblings.insert(sibling, at: index)
+    }
+
+    /// Returns the parts for a change, after it has copied them if another object shares them.
+    private mutating func ownParts() -> ObjectParts {
+        if !isKnownUniquelyReferenced(&parts) {
+            parts = ObjectParts(context: parts.context, siblings: parts.siblings, register: parts.register)
+        }
+        return parts
     }
 
     /// Returns the siblings of the merge of both copies.
@@ -137,5 +157,21 @@ public struct Object: Equatable, Sendable {
             index += 1
         }
         return index < siblings.count && siblings[index].dot == dot
+    }
+}
+
+extension Object: Equatable {
+    /// Returns whether both copies have the same writes, with the same bytes.
+    public static func == (left: Object, right: Object) -> Bool {
+        left.context == right.context && left.siblings == right.siblings && left.register == right.register
+    }
+}
+
+extension Object: CustomReflectable {
+    /// The context, the siblings and the register, for printing and debugging.
+    public var customMirror: Mirror {
+        Mirror(
+            self, children: ["context": context, "siblings": siblings, "register": register as Any],
+            displayStyle: .struct)
     }
 }

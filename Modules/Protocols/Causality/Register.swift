@@ -44,7 +44,7 @@ extension Object {
     }
 
     /// Whether an atomic operation has touched the key.
-    package var hasRegister: Bool { register != nil }
+    package var hasRegister: Bool { if case .some = register { true } else { false } }
 
     /// The highest ballot that this copy has seen.
     package var promise: Ballot { register?.promise ?? .zero }

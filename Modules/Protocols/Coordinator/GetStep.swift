@@ -27,7 +27,9 @@ public struct GetStep: Equatable, Sendable {
     }
 
     /// Whether the step has no action.
-    public var isEmpty: Bool { ask.isEmpty && writeBack.isEmpty && reply == nil && repair.isEmpty && !isFinished }
+    public var isEmpty: Bool { ask.isEmpty && writeBack.isEmpty && !hasReply && repair.isEmpty && !isFinished }
+
+    package var hasReply: Bool { if case .some = reply { true } else { false } }
 }
 
 /// The outcome of a get for the client.

@@ -11,7 +11,7 @@ public enum ReplicaRequest: Equatable, Sendable {
     /// Coordinate this write, because you are the first in my order of coordinators that replies. The timeout is the
     /// remainder of the client's. Without a lease, the sender does not know your time, because you are of an earlier
     /// release.
-    case coordinate(PutRequest, view: PlacementView, lease: WriteLease?)
+    indirect case coordinate(PutRequest, view: PlacementView, lease: WriteLease?)
     /// Reply with your time at once, because I want to forward writes to you, or have had no reply for a while.
     case time
 }

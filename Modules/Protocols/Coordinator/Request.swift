@@ -6,7 +6,7 @@ public enum Request: Equatable, Sendable {
     /// Read a key.
     case get(GetRequest)
     /// Write or delete a key.
-    case put(PutRequest)
+    indirect case put(PutRequest)
 
     /// The key of the request.
     public var key: ByteBuffer {

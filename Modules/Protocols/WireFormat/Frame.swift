@@ -47,9 +47,12 @@ extension ByteBuffer {
     /// A payload is shorter than 4 GiB, the capacity of a buffer; the limit of a connection is far lower.
     @inlinable
     public mutating func writeFrameHeader(_ header: FrameHeader, payloadByteCount: Int) {
-        writeMultipleIntegers(
-            UInt32(FrameHeader.byteCount + payloadByteCount), header.kind.rawValue, header.flags.rawValue,
-            header.requestID)
+        writeFields(byteLimit: FrameHeader.overhead) { writer in
+            writer.writeInteger(UInt32(FrameHeader.byteCount + payloadByteCount))
+            writer.writeInteger(header.kind.rawValue)
+            writer.writeInteger(header.flags.rawValue)
+            writer.writeInteger(header.requestID)
+        }
     }
 
     /// Writes a frame whose payload `body` writes in place, without a second buffer, and returns the size of the

@@ -53,8 +53,7 @@ final class PosixFile: StorageFile {
     }
 
     func read(_ byteCount: Int, at offset: Int) throws(StorageFailure) -> ByteBuffer {
-        var buffer = ByteBuffer()
-        buffer.reserveCapacity(byteCount)
+        var buffer = ByteBuffer(capacity: byteCount)
         while buffer.readableBytes < byteCount {
             let missing = byteCount - buffer.readableBytes
             let place = off_t(offset + buffer.readableBytes)

@@ -12,7 +12,7 @@ extension HTTPConnection {
         guard let eventLoop = context?.eventLoop else { return }
         enter(.serving)
         do {
-            let client = RequestContext(via: .http, by: visitor?.caller, in: line, arrival: since)
+            let client = RequestContext(via: .http, by: visitor?.caller, in: line)
             try dispatch(parsed, body: body, in: client, on: eventLoop)
         } catch {
             respond(with: Reply(Problem(error, isWrite: parsed.isWrite)))

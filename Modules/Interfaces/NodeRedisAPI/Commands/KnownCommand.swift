@@ -10,10 +10,17 @@ enum KnownCommand {
     static let all: [KnownCommand] =
         ValueCommand.all.map { .value($0, KeyRouter.Shortcut(rawValue: $0.name)) } + CommandName.allCases.map(other)
 
-    private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
+    /// The commands by the ``place(of:)`` of their names. Hashing a name would take longer than comparing a few.
+    private static let byPlace: [[(name: String, command: KnownCommand)]] = (0..<256).map { index in
+        all.filter { place(of: $0.name) == index }.map { ($0.name, $0) }
+    }
+
+    private static func place(of name: String) -> Int { (Int(name.utf8.first ?? 0) &* 13 &+ name.utf8.count) & 255 }
 
     /// Returns the command with a name in lower case.
-    static func named(_ keyword: String) -> KnownCommand? { byName[keyword] }
+    static func named(_ keyword: String) -> KnownCommand? {
+        byPlace[place(of: keyword)].first { $0.name == keyword }?.command
+    }
 
     var name: String {
         switch self {

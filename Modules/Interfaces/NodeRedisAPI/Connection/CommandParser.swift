@@ -16,8 +16,6 @@ struct CommandParser {
 
     /// The maximum length of an inline command, in bytes.
     static let inlineByteLimit = 64 << 10
-    /// The maximum length of the line that announces an array or a bulk string, in bytes.
-    private static let headerByteLimit = 24
     /// The maximum number of empty commands that one call skips.
     private static let emptyCommandLimit = 4096
     /// The first byte that a client of TLS sends.
@@ -72,7 +70,10 @@ struct CommandParser {
     private mutating func skip() throws(Failure) -> Bool {
         while skipped != (0, 0) {
             if skipped.bytes == 0 {
-                guard let (length, start) = try argumentHeader() else { return false }
+                let header: (length: Int, start: Int)? = try input.withUnsafeReadableBytes { (bytes) throws(Failure) in
+                    try CommandBytes(bytes: bytes, byteLimit: byteLimit).argumentHeader(at: position)
+                }
+                guard let (length, start) = header else { return false }
                 skipped = (start + length + 2, skipped.arguments - 1)
             }
             position = min(skipped.bytes, byteCount)
@@ -102,54 +103,35 @@ struct CommandParser {
     }
 
     private mutating func nextArray() throws(Failure) -> [ByteBuffer]? {
+        let input: ByteBuffer = input
+        return try input.withUnsafeReadableBytes { (bytes) throws(Failure) in
+            try nextArray(in: CommandBytes(bytes: bytes, byteLimit: byteLimit))
+        }
+    }
+
+    private mutating func nextArray(in text: CommandBytes) throws(Failure) -> [ByteBuffer]? {
         if argumentCount == 0 {
-            guard let (count, end) = try header(of: "multibulk") else { return nil }
+            guard let (count, end) = try text.header(of: "multibulk", at: position) else { return nil }
             guard count <= argumentLimit else {
                 throw .malformed("invalid multibulk length: a command has at most \(argumentLimit) arguments")
             }
             (argumentCount, position) = (max(count, 0), end)
         }
         while ranges.count < argumentCount {
-            guard let (length, start) = try argumentHeader() else { return nil }
+            guard let (length, start) = try text.argumentHeader(at: position) else { return nil }
             let end = start + length
-            guard end + 2 <= input.readableBytes else {
+            guard end + 2 <= text.bytes.count else {
                 awaitedLength = length
                 return nil
             }
-            guard endsLine(at: end) else { throw .malformed("expected CRLF after a bulk string") }
+            guard text.endsLine(at: end) else { throw .malformed("expected CRLF after a bulk string") }
             ranges.append(start..<end)
             position = end + 2
         }
         // A copy, so that a small argument does not keep all the input alive while its command waits.
         var command = ByteBufferAllocator().buffer(capacity: position)
-        input.withUnsafeReadableBytes { _ = command.writeBytes(UnsafeRawBufferPointer(rebasing: $0[..<position])) }
+        command.writeBytes(UnsafeRawBufferPointer(rebasing: text.bytes[..<position]))
         return ranges.map { command.getSlice(at: $0.lowerBound, length: $0.count) ?? Self.noInput }
-    }
-
-    /// Returns the length and the offset of the argument at the current position.
-    private func argumentHeader() throws(Failure) -> (length: Int, start: Int)? {
-        guard let type = byte(at: position) else { return nil }
-        guard type == UInt8(ascii: "$") else { throw .malformed("expected '$', got '\(Unicode.Scalar(type))'") }
-        guard let (length, start) = try header(of: "bulk") else { return nil }
-        guard length >= 0 else { throw .malformed("invalid bulk length") }
-        guard length <= byteLimit - start - 2 else {
-            throw .malformed("invalid bulk length: a command has at most \(byteLimit) bytes")
-        }
-        return (length, start)
-    }
-
-    /// Returns the number in the line at the current position, and the offset after that line.
-    private func header(of type: String) throws(Failure) -> (number: Int, end: Int)? {
-        let line: (number: Int?, end: Int)? = input.withUnsafeReadableBytes { bytes in
-            let text = bytes[(position + 1)...].prefix(Self.headerByteLimit)
-            guard let end = text.firstIndex(of: .carriageReturn) else {
-                return text.count < Self.headerByteLimit ? nil : (nil, position)
-            }
-            return (Int(decimal: UnsafeRawBufferPointer(rebasing: text[..<end])), end)
-        }
-        guard let line, line.end + 2 <= input.readableBytes else { return nil }
-        guard let number = line.number, endsLine(at: line.end) else { throw .malformed("invalid \(type) length") }
-        return (number, line.end + 2)
     }
 
     private mutating func nextInline() throws(Failure) -> [ByteBuffer]? {
@@ -181,9 +163,5 @@ struct CommandParser {
 
     private func byte(at offset: Int) -> UInt8? {
         input.getInteger(at: input.readerIndex + offset)
-    }
-
-    private func endsLine(at offset: Int) -> Bool {
-        byte(at: offset) == .carriageReturn && byte(at: offset + 1) == .lineFeed
     }
 }

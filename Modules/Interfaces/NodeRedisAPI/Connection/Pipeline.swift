@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import DequeModule
 import NIOCore
 import NodeGate
 import RedisCommands
@@ -11,13 +12,16 @@ import RedisCommands
 /// - A query runs alone, and no command begins while an earlier one may take another round.
 struct Pipeline {
     /// An operation of a command.
-    struct Step {
+    struct Step: Equatable {
         fileprivate let command: PendingCommand
         fileprivate let index: Int
 
         /// The request that the node has to serve for the operation.
         var request: Request { command.operations[index].request }
+        var key: ByteBuffer { request.key }
         var caller: Requester? { command.caller }
+
+        static func == (left: Step, right: Step) -> Bool { left.command === right.command && left.index == right.index }
 
         /// Runs `body` in the context of the command's span, if it has one.
         func inSpan(_ body: () -> Void) {
@@ -36,10 +40,8 @@ struct Pipeline {
     /// The size of the arguments, and of the values in replies, that a pipeline aims to stay within, in bytes.
     static let byteTarget = 4 << 20
 
-    private var commands = CircularBuffer<PendingCommand>()
-    /// For each key with a running operation, the later ones.
-    private var queues: [ByteBuffer: [Step]] = [:]
-    private var operationCount = 0
+    private var commands = Deque<PendingCommand>()
+    private var operations: KeyOrder = KeyOrder()
     /// The size of the largest recent value, which fades with each result. The first guess allows 16 operations.
     private var expectedValueBytes = byteTarget / 16
     /// The memory that the commands take without their replies, in bytes.
@@ -82,14 +84,9 @@ struct Pipeline {
     mutating func nextWork() -> Work? {
         guard let command = commands.last else { return nil }
         if commands.count == 1, let query = command.query.take() { return .ask(query) }
-        while command.hasOperationsToBegin, operationCount < window {
+        while command.hasOperationsToBegin, operations.count < window {
             let step = Step(command: command, index: command.beginOperation())
-            let key = step.request.key
-            operationCount += 1
-            if queues[key]?.append(step) == nil {
-                queues[key] = []
-                return .serve(step)
-            }
+            if operations.append(step) { return .serve(step) }
         }
         return nil
     }
@@ -103,18 +100,14 @@ struct Pipeline {
             expectedValueBytes = max(expectedValueBytes, object.valueByteCount)
         }
         guard let result = command.operations[step.index].receive(response, sentAt: sent, now: now) else { return step }
-        let key = step.request.key
         if let isHit = command.operations[step.index].isHit {
             if isHit { lookups.hits += 1 } else { lookups.misses += 1 }
         }
         replyBytes -= command.replyBytes
         command.finishOperation(at: step.index, with: result)
         replyBytes += command.replyBytes
-        operationCount -= 1
         expectedValueBytes = max(result.valueByteCount, expectedValueBytes - expectedValueBytes / 8)
-        guard let queue = queues.removeValue(forKey: key), let next = queue.first else { return nil }
-        queues[key] = Array(queue.dropFirst())
-        return next
+        return operations.remove(step)
     }
 
     /// Goes on with the command whose query has been answered.

@@ -36,11 +36,10 @@ extension RedisConnection {
     }
 
     /// Brings the budgets up to date with what the connection holds.
-    func updateUsage(hasAcceptedCommand: Bool) {
-        guard let context else { return }
-        let now = context.eventLoop.now
+    func updateUsage(hasAcceptedCommand: Bool, at now: NIODeadline) {
+        guard context != nil else { return }
         chargeInput()
-        chargeReplies(of: context.channel, at: now)
+        chargeReplies(at: now)
         guard !account.isIdle else { return }
         if pipeline.isEmpty, parser.byteCount == 0, !usage.stall.isBehind {
             account.becomeIdle(at: .init(now))
@@ -63,10 +62,10 @@ extension RedisConnection {
         }
     }
 
-    private func chargeReplies(of channel: any Channel, at now: NIODeadline) {
+    private func chargeReplies(at now: NIODeadline) {
         // Asking the channel takes time, and below its high watermark it holds little.
         let wasBehind = usage.stall.isBehind
-        let buffered = wasBehind || !channel.isWritable || phase == .closing ? channel.bufferedByteCount : 0
+        let buffered = wasBehind || !isWritable || phase == .closing ? context?.channel.bufferedByteCount ?? 0 : 0
         account.setUnread(buffered + pipeline.replyBytes)
         usage.stall.observe(buffered: buffered, at: now)
         if usage.stall.isBehind, !wasBehind { armTimer() }
@@ -82,8 +81,9 @@ extension RedisConnection {
 
     private func checkTime() {
         usage.timer = nil
-        updateUsage(hasAcceptedCommand: false)
         guard let now = context?.eventLoop.now else { return }
+        updateUsage(hasAcceptedCommand: false, at: now)
+        guard context != nil else { return }
         guard let deadline, deadline <= now else { return armTimer() }
         if !usage.hasOverrun { api.observer?(.dropped(.timeout)) }
         guard phase == .open, usage.stall.isBehind, parser.byteCount >= api.configuration.commandByteLimit else {

@@ -18,7 +18,7 @@ final class RedisConnection: ChannelDuplexHandler {
         case open
         /// No further command is accepted. Those in the pipeline get their replies.
         case draining
-        /// All replies are written, and the channel closes when they are sent.
+        /// No further reply is written, and the channel closes.
         case closing
     }
 
@@ -31,6 +31,9 @@ final class RedisConnection: ChannelDuplexHandler {
     static let inputAllowance = 64 << 10
     /// The work after which a connection pauses, unless its socket was read meanwhile: about a MiB of commands.
     static let burstLimit = 16_384
+    /// The largest buffer for replies that a connection keeps while it has none, in bytes.
+    private static let keptOutputBytes: Int = 2 << 10
+    private static let noOutput: ByteBuffer = ByteBuffer()
 
     let api: RedisAPI
     var account: ClientAccount
@@ -43,14 +46,18 @@ final class RedisConnection: ChannelDuplexHandler {
     var session: Session
     var pipeline = Pipeline()
     var usage = Usage()
+    private let turns: ConnectionTurns
     private var output = ByteBuffer()
     /// Whether the parser has returned all complete commands.
     private(set) var needsInput = true
     /// The error that follows the last reply.
     private var finalError: String?
+    /// That of the channel, which takes long to ask.
+    private(set) var isWritable: Bool = true
     private var inputIsClosed = false
     private var isReadPending = false
     private var isAdvanceScheduled = false
+    private var hasAcceptedCommand: Bool = false
     /// The work since the event loop last polled: one for each request, each command, and each 64 bytes of it.
     var burst = 0
     private var isPaused = false
@@ -59,6 +66,7 @@ final class RedisConnection: ChannelDuplexHandler {
     init(api: RedisAPI, account: ClientAccount, channel: any Channel, visitor: (any Visitor)?) {
         self.api = api
         self.account = account
+        turns = api.turns.of(channel.eventLoop)
         parser = CommandParser(
             argumentLimit: api.configuration.argumentLimit, byteLimit: api.configuration.commandByteLimit)
         let id = api.acceptedConnections.add(1, ordering: .relaxed).newValue
@@ -66,18 +74,16 @@ final class RedisConnection: ChannelDuplexHandler {
         session = Session(of: client, at: api, visitor: visitor)
     }
 
-    /// Calls ``advance()`` once, after the other work of this turn of the event loop.
+    /// Gives the connection a turn, after the other work of this turn of the event loop.
     func advanceSoon() {
-        guard !isAdvanceScheduled, let context else { return }
+        guard !isAdvanceScheduled, context != nil else { return }
         isAdvanceScheduled = true
-        context.eventLoop.assumeIsolatedUnsafeUnchecked().execute {
-            self.isAdvanceScheduled = false
-            self.advance()
-        }
+        turns.add(self)
     }
 
-    /// Does everything that is possible now.
-    private func advance() {
+    /// Does everything that is possible now, except to send short replies.
+    func advance() {
+        isAdvanceScheduled = false
         guard let context, phase != .closing else { return }
         var accepted = 0
         while self.context != nil, !pipeline.isCutShort {
@@ -98,7 +104,7 @@ final class RedisConnection: ChannelDuplexHandler {
                 // Commands that need no request would otherwise keep the event loop from other connections.
                 advanceSoon()
                 break
-            } else if phase == .open, pipeline.hasRoom, context.channel.isWritable, acceptCommand() {
+            } else if phase == .open, !needsInput || inputIsClosed, pipeline.hasRoom, isWritable, acceptCommand() {
                 accepted += 1
             } else {
                 break
@@ -106,10 +112,18 @@ final class RedisConnection: ChannelDuplexHandler {
         }
         if accepted > 0 {
             api.commandCount.add(accepted, ordering: .relaxed)
+            hasAcceptedCommand = true
         }
         reportLookups()
+        // Large replies count towards the budget before another connection makes more of them.
+        if output.readableBytes > Self.keptOutputBytes { endTurn(at: context.eventLoop.now) }
+    }
+
+    /// Sends the replies, and reads on if there is room.
+    func endTurn(at now: NIODeadline) {
+        guard let context, phase != .closing else { return }
         flush(context)
-        updateUsage(hasAcceptedCommand: accepted > 0)
+        updateUsage(hasAcceptedCommand: exchange(&hasAcceptedCommand, with: false), at: now)
         if isReadPending, wantsInput {
             isReadPending = false
             self.context?.read()
@@ -129,7 +143,7 @@ final class RedisConnection: ChannelDuplexHandler {
         isPaused = true
         eventLoop.assumeIsolatedUnsafeUnchecked().scheduleTask(in: .milliseconds(1)) {
             (self.burst, self.isPaused) = (0, false)
-            self.advance()
+            self.advanceSoon()
         }
     }
 
@@ -195,13 +209,21 @@ final class RedisConnection: ChannelDuplexHandler {
     }
 
     func close() {
+        phase = .closing
         context?.close(promise: nil)
     }
 
     private func flush(_ context: ChannelHandlerContext) {
         guard self.context != nil else { return }
         guard phase == .draining && pipeline.isEmpty || pipeline.isCutShort else {
-            if output.readableBytes > 0 { context.writeAndFlush(takeOutput(), promise: nil) }
+            guard output.readableBytes > 0 else { return }
+            var sent: ByteBuffer = takeOutput()
+            context.writeAndFlush(NIOAny(sent), promise: nil)
+            // The socket has normally taken all of it, so that its memory can be used again.
+            if sent.capacity <= Self.keptOutputBytes {
+                sent.clear()
+                output = sent
+            }
             return
         }
         phase = .closing
@@ -211,25 +233,23 @@ final class RedisConnection: ChannelDuplexHandler {
         // Closing a socket with unread input resets it, and the client may lose its last replies.
         let lingers = !inputIsClosed && (finalError != nil || pipeline.isCutShort || parser.byteCount > 0)
         let channel = context.channel
-        context.writeAndFlush(takeOutput()).whenComplete { _ in
+        context.writeAndFlush(NIOAny(takeOutput())).whenComplete { _ in
             guard lingers else { return channel.close(promise: nil) }
             channel.close(mode: .output, promise: nil)
             channel.eventLoop.scheduleTask(in: .seconds(1)) { channel.close(promise: nil) }
         }
     }
 
-    private func takeOutput() -> NIOAny {
-        defer { output = ByteBuffer() }
+    private func takeOutput() -> ByteBuffer {
         usage.stall.wrote(output.readableBytes)
-        return NIOAny(output)
+        return exchange(&output, with: Self.noOutput)
     }
 
     /// Whether to read from the socket. Many clients send a whole pipeline before they read its first reply, so a
     /// connection whose replies are stuck reads further ahead.
     private var wantsInput: Bool {
         guard phase == .open, !needsInput else { return phase != .open || largeCommand != .waiting }
-        let isStuck = context?.channel.isWritable == false
-        return parser.byteCount < (isStuck ? api.configuration.commandByteLimit : Self.inputAllowance)
+        return parser.byteCount < (isWritable ? Self.inputAllowance : api.configuration.commandByteLimit)
     }
 }
 
@@ -249,6 +269,8 @@ extension RedisConnection {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
+        // A client may send its last commands together with the end of the connection.
+        if isAdvanceScheduled { advance() }
         ended()
         context.fireChannelInactive()
     }
@@ -260,10 +282,13 @@ extension RedisConnection {
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
-        advance()
+        // After this call, the input of a client that has not logged in is checked against a limit.
+        if session.login.caller?.principal == .stranger { advance() }
+        advanceSoon()
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
+        isWritable = context.channel.isWritable
         advanceSoon()
     }
 
@@ -277,7 +302,7 @@ extension RedisConnection {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        close()
+        context.close(promise: nil)
     }
 
     func read(context: ChannelHandlerContext) {

@@ -58,9 +58,14 @@ package enum Reply: Equatable, Sendable {
     package func encode(as version: ProtocolVersion, into buffer: inout ByteBuffer) {
         switch self {
         case .status(let text):
-            buffer.writeInteger(UInt8(ascii: "+"))
-            buffer.writeString(text)
-            buffer.endLine()
+            var text: String = text
+            text.withUTF8 { bytes in
+                buffer.writeFields(byteLimit: bytes.count + 3) { writer in
+                    writer.writeInteger(UInt8(ascii: "+"))
+                    writer.writeBytes(UnsafeRawBufferPointer(bytes))
+                    writer.endLine()
+                }
+            }
         case .error(let text):
             // An error may quote the client, and a line break in it would begin another reply.
             buffer.writeInteger(UInt8(ascii: "-"))
@@ -78,9 +83,11 @@ package enum Reply: Equatable, Sendable {
         case .boolean(let isTrue):
             buffer.writeLine(":", isTrue ? 1 : 0)
         case .bulk(let bytes):
-            buffer.writeLine("$", bytes.readableBytes)
-            buffer.writeImmutableBuffer(bytes)
-            buffer.endLine()
+            buffer.writeFields(byteLimit: FieldWriter.lineByteLimit + bytes.readableBytes + 2) { writer in
+                writer.writeLine("$", bytes.readableBytes)
+                writer.writeBytes(bytes)
+                writer.endLine()
+            }
         case .text(let text):
             let content = version == .resp3 ? "txt:" + text : text
             buffer.writeLine(version == .resp3 ? "=" : "$", content.utf8.count)
@@ -125,11 +132,26 @@ extension UInt8 {
     @inlinable package static var lineFeed: UInt8 { 10 }
 }
 
-extension ByteBuffer {
+extension FieldWriter {
+    /// The most bytes that a type, a number and the end of their line take.
+    fileprivate static var lineByteLimit: Int { 23 }
+
     fileprivate mutating func writeLine(_ type: Unicode.Scalar, _ number: Int) {
         writeInteger(UInt8(ascii: type))
-        writeString(String(number))
+        var digits: String = String(number)
+        digits.withUTF8 { writeBytes(UnsafeRawBufferPointer($0)) }
         endLine()
+    }
+
+    fileprivate mutating func endLine() {
+        writeInteger(UInt8.carriageReturn)
+        writeInteger(UInt8.lineFeed)
+    }
+}
+
+extension ByteBuffer {
+    fileprivate mutating func writeLine(_ type: Unicode.Scalar, _ number: Int) {
+        writeFields(byteLimit: FieldWriter.lineByteLimit) { $0.writeLine(type, number) }
     }
 
     fileprivate mutating func endLine() {

@@ -3,7 +3,8 @@ public import StateMachines
 
 /// The operations that a node offers to its APIs: HTTP, the Redis protocol, and programs that embed it.
 ///
-/// Each method calls its completion handler exactly once, on any thread, no later than the request's deadline.
+/// Each method calls its completion handler exactly once, on any thread, no later than the request's deadline. It may
+/// do so before it returns.
 public protocol NodeService: AnyObject, Sendable {
     /// Serves a client's request. The node does not have to be a replica of the key.
     func serve(_ request: Request, via interface: ClientInterface, completion: @escaping @Sendable (Response) -> Void)

@@ -72,6 +72,19 @@ struct GetWork {
     /// Whether the local store rejected the written-back result. Its next commit does not contain the result then.
     var isRejected = false
 
+    /// Asks replicas for their copies, of which one may be the local store.
+    func ask(_ positions: PositionSet, as slot: SlotID, into effects: inout Effects<ShardEffect>) {
+        for position in positions {
+            let (call, node) = (CallID(.gets, slot, position: position), plan.node(at: position))
+            if node == plan.view.own {
+                effects.emit(.load(call, token: token.value, key: request.key))
+            } else {
+                let read: ReplicaRequest = .read(key: request.key, view: plan.placement, generation: generation)
+                effects.emit(.send(read, to: node, call: call))
+            }
+        }
+    }
+
     /// Passes a copy to the coordination: through the ``registers`` if the read has them, and otherwise directly.
     mutating func receive(_ copy: Object?, from position: Int, _ origin: CopyOrigin) -> CopyStep {
         let watched = registers?.receive(

@@ -6,8 +6,8 @@ import StateMachines
 import Storage
 
 /// A write as this node has received it, from a client or from another node. It stays the same when the write is tried
-/// again, with another coordinator or under another view.
-struct ReceivedPut {
+/// again, with another coordinator or under another view. It is a class, because each step passes it on.
+final class ReceivedPut: Sendable {
     let request: PutRequest
     let caller: Caller
     let token: Token
@@ -19,7 +19,21 @@ struct ReceivedPut {
     /// coordinator.
     let isFromPeer: Bool
     /// If this is a second write (``UnseenReports``), the timestamp of the first.
-    var firstTimestamp: HybridTimestamp?
+    let firstTimestamp: HybridTimestamp?
+
+    init(
+        request: PutRequest, caller: Caller, token: Token, began: Instant, deadline: Instant, latest: Instant,
+        isFromPeer: Bool, firstTimestamp: HybridTimestamp? = nil
+    ) {
+        self.request = request
+        self.caller = caller
+        self.token = token
+        self.began = began
+        self.deadline = deadline
+        self.latest = latest
+        self.isFromPeer = isFromPeer
+        self.firstTimestamp = firstTimestamp
+    }
 
     /// Whether this is a second write (``UnseenReports``). The first has taken effect, whatever becomes of this one.
     var isSecond: Bool { firstTimestamp != nil }
@@ -46,4 +60,32 @@ struct PutWork {
 
     /// Whether replicas have to report what the object lacks (``UnseenReports``).
     var asksForUnseen: Bool { put.request.replacesUnseen && !PlantedBug.staleCoordinatorIsTrusted.isPlanted }
+
+    /// Sends the object to the replicas and fallbacks of a step, and stores its hints.
+    func send(_ step: PutStep, as slot: SlotID, isTraced: Bool, into effects: inout Effects<ShardEffect>) {
+        guard !(step.send | step.sendToFallbacks | step.hint).isEmpty, let (object, dot) = local.made else { return }
+        let (key, asksForUnseen): (ByteBuffer, Bool) = (put.request.key, asksForUnseen)
+        for position in step.send {
+            var placement: PlacementView = plan.placement
+            placement.asksForUnseen = asksForUnseen && plan.skipsUnknownFields(at: position)
+            effects.emit(
+                .send(
+                    .store(key: key, object: object, purpose: .write(placement), generation: generation),
+                    to: plan.node(at: position), call: CallID(.puts, slot, position: position)))
+        }
+        for position in step.sendToFallbacks {
+            effects.emit(.observe(.fallbackUsed))
+            effects.emit(
+                .send(
+                    .store(key: key, object: object, purpose: .fallback, generation: generation),
+                    to: plan.node(at: position), call: CallID(.puts, slot, position: position)))
+        }
+        for position in step.hint {
+            if isTraced { effects.emit(.followUp(for: put.caller)) }
+            let recipient: NodeID = plan.node(at: position)
+            effects.emit(.store(.ignored, .hint(recipient: recipient, token: put.token.value, key: key)))
+            effects.emit(.transferNeeded(.hint(recipient)))
+            effects.emit(.observe(.hinted(recipient: recipient, key: key, dot: dot)))
+        }
+    }
 }

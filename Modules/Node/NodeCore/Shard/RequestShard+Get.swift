@@ -33,7 +33,7 @@ extension RequestShard {
             coordination: coordination,
             registers: RegisterWatch(of: request, needing: requirement, in: plan.map, view.standing),
             fallbackTime: fallbackTime, alarm: canHedge ? .hedge : .fallback)
-        guard let slot = gets.insert(work, alarm: alarmTime) else {
+        guard let slot = gets.insert(consume work, alarm: alarmTime) else {
             fail(
                 .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), recipient, at: now,
                 into: &effects)

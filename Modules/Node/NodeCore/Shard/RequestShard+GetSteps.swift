@@ -12,22 +12,18 @@ extension RequestShard {
     mutating func apply(
         _ step: GetStep?, of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        // Check first, because copying the entry is expensive.
-        guard let step, !step.isEmpty, let work = gets[slot] else { return }
+        guard let step, !step.isEmpty else { return }
         // Only a key with a register can need its proposer to answer in place of the read.
-        let hasRegister = work.coordination.merged?.hasRegister == true
-        if hasRegister, handOverToProposer(slot, work, before: step, at: now, into: &effects) { return }
-        for position in step.ask {
-            let call = CallID(.gets, slot, position: position)
-            let node = work.plan.node(at: position)
-            if node == view.own {
-                effects.emit(.load(call, token: work.token.value, key: work.request.key))
-            } else {
-                let read = ReplicaRequest.read(
-                    key: work.request.key, view: work.plan.placement, generation: work.generation)
-                effects.emit(.send(read, to: node, call: call))
-            }
+        if gets.change(slot, { $0.coordination.merged?.hasRegister == true }) == true, let work = gets[slot],
+            handOverToProposer(slot, work, before: step, at: now, into: &effects)
+        {
+            return
         }
+        if !step.ask.isEmpty { gets.change(slot) { $0.ask(step.ask, as: slot, into: &effects) } }
+        // Most reads have two steps: one only asks, and the other ends the read. Neither copies the entry.
+        guard step.isFinished || step.hasReply || !(step.writeBack | step.repair).isEmpty,
+            let work = step.isFinished && step.writeBack.isEmpty ? gets.remove(slot) : gets[slot]
+        else { return }
         if let result = work.coordination.result, !step.writeBack.isEmpty {
             writeBack(result, to: step.writeBack, of: slot, work, at: now, into: &effects)
         }
@@ -38,7 +34,7 @@ extension RequestShard {
         if !step.repair.isEmpty { repair(step.repair, after: work, into: &effects) }
         if step.isFinished {
             gets.remove(slot)
-        } else if step.reply != nil {
+        } else if step.hasReply {
             // Wait for the other replicas, to repair them, but not long. Otherwise a slow replica would fill the table
             // with reads whose clients have their replies.
             gets.setAlarm(

@@ -56,22 +56,23 @@ extension RequestShard {
             let work = SubmittedWork(put: put, plan: plan, own: own, rejectedBy: rejectedBy)
             return submit(operation, work, at: now, into: &effects)
         }
+        let generation: ReapGeneration = recovered?.generation ?? view.generation
         let work = PutWork(
-            put: put, generation: recovered?.generation ?? view.generation, plan: plan, own: own,
+            put: put, generation: generation, plan: plan, own: own,
             coordination: coordination(of: request, plan, own: own),
             rejectedBy: rejectedBy)
         let alarm = min(put.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
-        guard let slot = puts.insert(work, alarm: alarm) else {
+        guard let slot = puts.insert(consume work, alarm: alarm) else {
             fail(.busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), put, at: now, into: &effects)
             return
         }
         let step = puts.change(slot) { $0.coordination.begin() }
         apply(step, of: slot, at: now, into: &effects)
-        guard puts[slot] != nil else { return }
+        guard puts.contains(slot) else { return }
         var write = ClientWrite(
             token: put.token.value, key: request.key, content: request.content, seeing: request.seeing,
             precondition: request.precondition, expiry: request.expiry, recovered: recovered?.object,
-            generation: work.generation, latest: put.latest)
+            generation: generation, latest: put.latest)
         if let timestamp = put.firstTimestamp { write.stage = .second(timestamp) }
         effects.emit(.store(CallID(.puts, slot, position: own), .write(write)))
         reportIfNotOwner(put.token, into: &effects)
@@ -92,7 +93,7 @@ extension RequestShard {
     mutating func putPrepared(
         _ call: CallID, _ operation: PreparedOperation, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        guard let work = puts[call.slot], call.position == work.own else { return }
+        guard puts.change(call.slot, { $0.own }) == call.position else { return }
         switch StoreAnswerToPut(operation) {
         case .written(let object, let dot):
             let step = puts.change(call.slot) { work in
@@ -102,11 +103,11 @@ extension RequestShard {
             apply(step, of: call.slot, at: now, into: &effects)
             if PlantedBug.coordinatorCountsItselfTooEarly.isPlanted {
                 let isDurable = configuration.isDurable
-                let step = puts.change(call.slot) { $0.coordination.acknowledge(work.own, isDurable: isDurable) }
+                let step = puts.change(call.slot) { $0.coordination.acknowledge($0.own, isDurable: isDurable) }
                 apply(step, of: call.slot, at: now, into: &effects)
             }
         case .refused(let refusal):
-            putRefused(call, work, refusal, at: now, into: &effects)
+            if let work = puts[call.slot] { putRefused(call, work, refusal, at: now, into: &effects) }
         case .mergedReporting(let unseen):
             puts.change(call.slot) { $0.reports.note(unseen) }
         case .merged:

@@ -10,11 +10,11 @@ extension RequestShard {
     mutating func putCommitted(
         _ call: CallID, _ failure: StorageFailure?, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        guard let work = puts[call.slot], call.position == work.own, work.local.isInBatch else { return }
+        guard puts.change(call.slot, { $0.own == call.position && $0.local.isInBatch }) == true else { return }
         puts.change(call.slot) { $0.local.commit(failure) }
         if failure == nil {
             let isDurable = configuration.isDurable
-            let step = puts.change(call.slot) { $0.coordination.acknowledge(work.own, isDurable: isDurable) }
+            let step = puts.change(call.slot) { $0.coordination.acknowledge($0.own, isDurable: isDurable) }
             apply(step, of: call.slot, at: now, into: &effects)
         } else {
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)

@@ -10,39 +10,13 @@ extension RequestShard {
     mutating func apply(
         _ step: PutStep?, of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        // Check first, because copying the entry is expensive.
-        guard let step, !step.isEmpty, let work = puts[slot] else { return }
-        if let object = work.local.made?.object {
-            let key = work.put.request.key
-            for position in step.send {
-                var placement = work.plan.placement
-                placement.asksForUnseen = work.asksForUnseen && work.plan.skipsUnknownFields(at: position)
-                let request = ReplicaRequest.store(
-                    key: key, object: object, purpose: .write(placement), generation: work.generation)
-                effects.emit(
-                    .send(request, to: work.plan.node(at: position), call: CallID(.puts, slot, position: position)))
-            }
-            for position in step.sendToFallbacks {
-                effects.emit(.observe(.fallbackUsed))
-                let request = ReplicaRequest.store(
-                    key: key, object: object, purpose: .fallback, generation: work.generation)
-                effects.emit(
-                    .send(request, to: work.plan.node(at: position), call: CallID(.puts, slot, position: position)))
-            }
-            for position in step.hint {
-                if configuration.isTraced { effects.emit(.followUp(for: work.put.caller)) }
-                let recipient = work.plan.node(at: position)
-                effects.emit(.store(.ignored, .hint(recipient: recipient, token: work.put.token.value, key: key)))
-                effects.emit(.transferNeeded(.hint(recipient)))
-                if let dot = work.local.made?.dot {
-                    effects.emit(.observe(.hinted(recipient: recipient, key: key, dot: dot)))
-                }
-            }
-        }
-        if step.isFinished {
-            puts.remove(slot)
-        }
-        if let outcome = step.reply { replyOrWriteAgain(after: outcome, of: work, at: now, into: &effects) }
+        guard let step, !step.isEmpty else { return }
+        let isTraced: Bool = configuration.isTraced
+        puts.change(slot) { $0.send(step, as: slot, isTraced: isTraced, into: &effects) }
+        guard step.isFinished || step.reply != nil, let work = step.isFinished ? puts.remove(slot) : puts[slot],
+            let outcome = step.reply
+        else { return }
+        replyOrWriteAgain(after: outcome, of: work, at: now, into: &effects)
     }
 
     /// Responds to a write whose outcome is known, unless replicas have reported dots that a second write has to

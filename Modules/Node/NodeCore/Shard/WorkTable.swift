@@ -21,7 +21,10 @@ struct WorkTable<Work> {
         return slot
     }
 
+    /// A copy of a request. The steps that every request takes use ``change(_:_:)``, which copies nothing.
     subscript(slot: SlotID) -> Work? { slots[slot] }
+
+    func contains(_ slot: SlotID) -> Bool { slots.contains(slot) }
 
     /// Changes a request, and returns the result of `body`, or `nil` if the request is over.
     @discardableResult

@@ -157,6 +157,7 @@ public struct StorePass {
             let result =
                 isLate(operation, clock) ? .refused(.tooLate) : store.prepare(operation.operation, wall: wall)
             if result != .accepted {
+                prepared.reserveCapacity(operations.count)
                 prepared.append((operation.call, result))
             }
             calls.append(operation.call)
@@ -233,6 +234,11 @@ extension ObjectStore {
     /// Prefetches a group of operations whenever the rest of an array starts with one.
     fileprivate func prefetch<Operation>(startOf rest: ArraySlice<Operation>, token: (Operation) -> UInt64?) {
         guard rest.startIndex.isMultiple(of: Self.prefetchCount), rest.count > 1 else { return }
-        prefetch(rest.indices.prefix(Self.prefetchCount).compactMap { token(rest[$0]) })
+        var tokens: [UInt64] = []
+        tokens.reserveCapacity(Self.prefetchCount)
+        for index in rest.indices.prefix(Self.prefetchCount) {
+            if let token = token(rest[index]) { tokens.append(token) }
+        }
+        prefetch(tokens)
     }
 }

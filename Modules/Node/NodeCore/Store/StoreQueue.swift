@@ -28,8 +28,12 @@ public struct StoreQueue: Sendable {
         public init(call: CallID, operation: StoreOperation) {
             self.call = call
             self.operation = operation
-            byteCount = operation.byteCount
-            latest = if case .write(let write) = operation { write.latest } else { .distantFuture }
+            (byteCount, latest) =
+                if case .write(let write) = operation {
+                    (write.byteCount, write.latest)
+                } else {
+                    (operation.byteCount, .distantFuture)
+                }
         }
     }
 

@@ -10,7 +10,7 @@ import Synchronization
 import Tracing
 import WireFormat
 
-// What other threads ask of a shard. Each call switches to its event loop.
+// What other threads ask of a shard. Each call switches to its event loop, unless `serve` is there.
 extension ShardRunner {
     /// Opens connections to the nodes of the first view, since requests can arrive before there is another one.
     func start(view: ClusterView, dialer: PeerDialer, randomSeed: UInt64, shards: [ShardRunner], control: ControlRunner)
@@ -18,6 +18,7 @@ extension ShardRunner {
         eventLoop.execute {
             self.atomics.connect(to: shards, control: control)
             self.peers = PeerConnections(with: dialer, on: self.eventLoop, delegate: self, seed: randomSeed)
+            self.peers?.flushesAfterReads = false
             self.peerEndpoints.update(from: view, on: self.peers)
         }
     }
@@ -38,10 +39,15 @@ extension ShardRunner {
     }
 
     /// Serves a request from this process. After the shard has stopped, the response is that no replica is available.
+    ///
+    /// On the shard's event loop, `completion` may be called before this returns.
     func serve(_ request: Request, via interface: ClientInterface, completion: @escaping @Sendable (Response) -> Void) {
-        let call = LocalCall(
-            request: request, interface: interface, context: tracing == nil ? nil : ServiceContext.current,
-            completion: completion)
+        let context: ServiceContext? = tracing == nil ? nil : ServiceContext.current
+        if eventLoop.inEventLoop, takesCallsAtOnce {
+            begin(request, via: interface, in: context, completion: completion)
+            return finishBatchSoon()
+        }
+        let call = LocalCall(request: request, interface: interface, context: context, completion: completion)
         let isTaken = inbox.withLock { inbox in
             guard inbox.isOpen else { return false }
             if inbox.calls.isEmpty {
@@ -125,9 +131,11 @@ extension ShardRunner {
         // Requests that were accepted earlier are already queued on the event loop, before the following closure.
         inbox.withLock { $0.isOpen = false }
         return eventLoop.submit {
+            self.isStopped = true
             self.finishBatch()
             for slot in self.localCallers.ids {
-                self.localCallers.remove(slot)?(.failed(.timeout(required: 1, available: 0, outcome: .unknown)))
+                self.localCallers.remove(slot)?.completion(
+                    .failed(.timeout(required: 1, available: 0, outcome: .unknown)))
             }
             self.tracing?.stop()
             self.atomics = AtomicDriver()
@@ -137,26 +145,34 @@ extension ShardRunner {
         }
     }
 
-    /// Handles the requests from this process as one batch, so that they share the writes to each peer.
+    /// Handles the requests that have waited for the event loop.
     private func serveInbox() {
         inbox.withLock { swap(&$0.calls, &spareCalls) }
         for call in spareCalls {
-            guard let slot = localCallers.insert(call.completion) else {
-                call.completion(.failed(.busy(retryAfterMilliseconds: 100)))
-                continue
-            }
-            if let context = call.context {
-                tracing?.begin(call.request, from: .client(slot.rawValue), in: context)
-            }
-            let request = call.request.withFixedExpiry(receivedAt: commonTime)
-            handle(.request(request, from: .client(slot.rawValue)), via: call.interface)
+            begin(call.request, via: call.interface, in: call.context, completion: call.completion)
         }
         spareCalls.removeAll(keepingCapacity: true)
         finishBatchSoon()
     }
+
+    private func begin(
+        _ request: Request, via interface: ClientInterface, in context: ServiceContext?,
+        completion: @escaping @Sendable (Response) -> Void
+    ) {
+        guard let slot = localCallers.insert(LocalCaller(completion: completion)) else {
+            return completion(.failed(.busy(retryAfterMilliseconds: 100)))
+        }
+        if let context { tracing?.begin(request, from: .client(slot.rawValue), in: context) }
+        handle(.request(request.withFixedExpiry(receivedAt: commonTime), from: .client(slot.rawValue)), via: interface)
+    }
 }
 
-/// A request from this process: from HTTP, the Redis protocol, or a program that embeds the node.
+/// The caller of a request from this process. A generic table would wrap a bare closure in another one.
+struct LocalCaller {
+    let completion: @Sendable (Response) -> Void
+}
+
+/// A request from this process that waits for the event loop.
 struct LocalCall: Sendable {
     let request: Request
     let interface: ClientInterface

@@ -14,6 +14,8 @@ import WireFormat
 extension ShardRunner {
     /// Carries out the effects, and handles the events that result from them, until neither are left.
     func carryOutEffects() {
+        isCarryingOut = true
+        defer { isCarryingOut = false }
         while true {
             effects.drain { carryOut($0) }
             if !machine.atomicEffects.isEmpty {
@@ -28,9 +30,9 @@ extension ShardRunner {
         }
     }
 
-    private func carryOut(_ effect: ShardEffect) {
+    private func carryOut(_ effect: consuming ShardEffect) {
         activeTracing?.note(effect, of: machine)
-        switch effect {
+        switch consume effect {
         case .send(let request, let node, let call):
             send(request, to: node, call: call)
         case .reply(let response, let caller):
@@ -38,7 +40,7 @@ extension ShardRunner {
         case .answerPeer(let response, let caller):
             answerPeer(response, to: caller)
         case .load(let call, let token, let key):
-            load(call, token: token, key: key)
+            reads.add(LocalReads.Read(call: call, token: token, key: key))
         case .store(let call, let operation):
             operations.append(StoreQueue.Operation(call: call, operation: operation))
         case .exchangeNeeded(let node):
@@ -86,7 +88,7 @@ extension ShardRunner {
         }
         switch caller {
         case .client(let slot):
-            localCallers.remove(SlotID(rawValue: slot))?(response)
+            localCallers.remove(SlotID(rawValue: slot))?.completion(response)
         case .connection(let id, let requestID):
             passes.removeValue(forKey: caller)?.finish(with: response)
             guard let connection = inbound[id] else { return }
@@ -114,27 +116,18 @@ extension ShardRunner {
         }
     }
 
-    /// Reads an object at once if it is in memory. Otherwise, another thread reads it from the disk.
-    private func load(_ call: CallID, token: UInt64, key: ByteBuffer) {
-        do throws(StorageFailure) {
-            switch try storage.reader.readIfCached(token: token, key: key) {
-            case .found(let object):
-                machine.note(forgettings: storage.reader.forgettings)
-                pendingEvents.emit(.loaded(call, .success(object)))
-            case .absent:
-                machine.note(forgettings: storage.reader.forgettings)
-                pendingEvents.emit(.loaded(call, .success(nil)))
-            case .wouldBlock:
-                storage.read(token: token, key: key) { result in
-                    self.eventLoop.execute {
-                        self.machine.note(forgettings: self.storage.reader.forgettings)
-                        self.handle(.loaded(call, result))
-                        self.finishBatch()
-                    }
+    /// Reads some objects that are in memory, and handles them. Another thread reads the others from the disk.
+    func performReads() {
+        reads.performSome(on: storage.reader, into: &pendingEvents) { read in
+            storage.read(token: read.token, key: read.key) { [call = read.call] result in
+                self.eventLoop.execute {
+                    self.machine.note(forgettings: self.storage.reader.forgettings)
+                    self.handle(.loaded(call, result))
+                    self.finishBatch()
                 }
             }
-        } catch {
-            pendingEvents.emit(.loaded(call, .failure(error)))
         }
+        machine.note(forgettings: storage.reader.forgettings)
+        carryOutEffects()
     }
 }

@@ -16,8 +16,8 @@ import WireFormat
 /// a timer.
 ///
 /// Events are handled in batches: everything that one turn of the event loop delivers, from all sockets and from the
-/// store. Each event is passed to the state machine in turn. At the end of the batch, the store gets all operations at
-/// once, and each connection with new data is flushed once.
+/// store. Each event is passed to the state machine in turn. At the end of the batch, the local copies are read, the
+/// store gets all operations at once, and each connection with new data is flushed once.
 // Unchecked, because everything except `eventLoop`, `inbox` and `workCount` is only used on that event loop.
 // The methods in ShardRunner+AnyThread.swift switch to it first.
 final class ShardRunner: @unchecked Sendable {
@@ -39,6 +39,7 @@ final class ShardRunner: @unchecked Sendable {
     /// Events that result from effects. They are handled after all effects have been carried out. Not an array, because
     /// that would copy each event when it is handled.
     var pendingEvents = Effects<ShardEvent>()
+    var reads: LocalReads = LocalReads()
     var operations: [StoreQueue.Operation] = []
     var atomics = AtomicDriver()
     /// Reports for the control plane, sent once the operations of the batch are in the store's queue. So any storage
@@ -48,7 +49,7 @@ final class ShardRunner: @unchecked Sendable {
     private var lastInbound: UInt32 = 0
     var unflushed: [InboundConnection] = []
     /// The completions of requests from this process: HTTP, Redis, and programs that embed the node.
-    var localCallers = SlotTable<@Sendable (Response) -> Void>(capacity: 1 << 16)
+    var localCallers = SlotTable<LocalCaller>(capacity: 1 << 16)
     var pendingRequests: PendingRequests
     /// The passes of the requests that have come over RPC.
     var passes: [Caller: WaitingLine.Pass] = [:]
@@ -65,6 +66,8 @@ final class ShardRunner: @unchecked Sendable {
     /// The index of the shard, which is the upper byte of its connection IDs.
     private let index: UInt32
     private var isFinishScheduled: Bool = false
+    var isCarryingOut: Bool = false
+    var isStopped: Bool = false
     /// The time of the batch's first event.
     var batchBegan: Instant?
     /// The answers of other nodes in this batch.
@@ -108,6 +111,9 @@ final class ShardRunner: @unchecked Sendable {
     /// The common time of the members, in milliseconds since 1970.
     var commonTime: UInt64 { storage.time.milliseconds() }
 
+    /// Whether a caller on the event loop needs no inbox. One that is just being told of an effect does.
+    var takesCallsAtOnce: Bool { !isCarryingOut && !isStopped }
+
     /// The spans of the shard while it has traced requests.
     var activeTracing: ShardTracing? { tracing?.isActive == true ? tracing : nil }
 
@@ -126,27 +132,26 @@ final class ShardRunner: @unchecked Sendable {
         carryOutEffects()
     }
 
-    /// Ends the batch after the other events of this turn of the event loop.
+    /// Ends the batch after the other events of this turn of the event loop, and the tasks that they have queued.
     func finishBatchSoon() {
         guard !isFinishScheduled else { return }
         isFinishScheduled = true
-        eventLoop.execute {
-            self.isFinishScheduled = false
-            self.finishBatch()
+        // The tasks that are queued later in this turn would otherwise need a batch of their own.
+        eventLoop.assumeIsolatedUnsafeUnchecked().execute {
+            self.eventLoop.assumeIsolatedUnsafeUnchecked().execute {
+                self.isFinishScheduled = false
+                self.finishBatch()
+            }
         }
     }
 
-    /// Ends a batch of events: submits its operations to the store, and flushes every connection with new data.
+    /// Ends a batch of events: performs its reads, submits its writes, and flushes every connection with new data.
     func finishBatch() {
         // If the store rejects an operation, the state machine may emit others, such as hints. This loop ends, because
         // no request repeats an operation that was rejected for the same reason.
-        while !operations.isEmpty || !atomics.tasks.isEmpty {
-            let batch = operations
-            operations = []
-            operations.reserveCapacity(batch.count)
-            for (call, refusal) in storage.submit(batch, from: self) {
-                handle(.prepared(call, .refused(refusal)))
-            }
+        while !reads.isEmpty || !operations.isEmpty || !atomics.tasks.isEmpty {
+            while !reads.isEmpty { performReads() }
+            if !operations.isEmpty { submitOperations() }
             if !atomics.tasks.isEmpty { submitRegisterTasks() }
         }
         if atomics.hasMail { atomics.deliverMail() }
@@ -162,7 +167,8 @@ final class ShardRunner: @unchecked Sendable {
         }
         unflushed.removeAll(keepingCapacity: true)
         peers?.flush()
-        timer.arm(at: machine.nextDeadline.orEarlier(tracing?.nextSweep), now: now, on: eventLoop) { self.expire() }
+        let deadline: Instant? = isStopped ? nil : machine.nextDeadline.orEarlier(tracing?.nextSweep)
+        timer.arm(at: deadline, now: now, on: eventLoop) { self.expire() }
         if let began = batchBegan.take() {
             let turn: Turn = .eventLoop(exchange(&answers, with: PeerAnswers()))
             isCongested = storage.traffic?.end(turn, lasting: began.nanoseconds(to: Clock.now())) ?? false
@@ -173,13 +179,22 @@ final class ShardRunner: @unchecked Sendable {
         }
     }
 
+    private func submitOperations() {
+        let batch = operations
+        operations = []
+        operations.reserveCapacity(batch.count)
+        for (call, refusal) in storage.submit(batch, from: self) {
+            handle(.prepared(call, .refused(refusal)))
+        }
+    }
+
     private func expire() {
         timer.cancel()
         now = Clock.now()
         machine.expire(at: now, into: &effects)
         carryOutEffects()
         activeTracing?.sweep(at: now, of: machine)
-        finishBatch()
+        finishBatchSoon()
     }
 }
 

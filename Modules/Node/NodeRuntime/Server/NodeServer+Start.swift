@@ -29,7 +29,7 @@ extension NodeServer {
     public static func start(
         _ configuration: ServerConfiguration, logger: Logger
     ) async throws(StartFailure) -> NodeServer {
-        let loopCount = configuration.eventLoops ?? UsableCores.current
+        let loopCount = configuration.eventLoops ?? UsableCores.current - 1
         let threads = max(1, min(loopCount, ServerConfiguration.eventLoopLimit))
         let minimum = DescriptorLimit.minimum(eventLoops: threads)
         guard DescriptorLimit.current >= minimum else {

@@ -123,8 +123,9 @@ public struct ServerConfiguration: Sendable {
     package var trustDiskAfter: Duration? = CatchUp.standardPatience
     /// Which requests are traced, and with which tracer.
     public var tracing = TracingConfiguration()
-    /// The number of event loops, each of which has a request shard, 1 to 64. If it is `nil`, there is one for each
-    /// core that the affinity and the cgroup of the process allow.
+    /// The number of event loops, each of which has a request shard, 1 to 64. If it is `nil`, there is one fewer than
+    /// the cores that the affinity and the cgroup of the process allow, but at least one. The thread that writes
+    /// needs a core too.
     public var eventLoops: Int?
     /// Subscribers to the node's observations, in addition to its log and its metrics (``NodeObservers``).
     public var observers: [NodeObservers.Subscriber] = []

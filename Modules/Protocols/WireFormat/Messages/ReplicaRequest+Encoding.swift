@@ -79,22 +79,29 @@ extension ReplicaRequest {
         self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
             try ReplicaRequest(decoding: &reader)
         }
+        guard buffer.readableBytes > 0 else { return }
+        let hasGeneration: Bool =
+            switch self {
+            case .read, .store: true
+            case .coordinate, .time: false
+            }
+        var (generation, asksForUnseen): (ReapGeneration, Bool) = (.first, false)
         try buffer.decodeExtensions("replica request") { (tag, field) throws(DecodingFailure) in
             if tag == .trace { trace = try TraceCarrier(decoding: &field) }
-            if tag == .asksForUnseen, case .store(let key, let object, .write(var view), let generation) = self {
-                view.asksForUnseen = true
-                self = .store(key: key, object: object, purpose: .write(view), generation: generation)
+            if tag == .asksForUnseen { asksForUnseen = true }
+            if tag == .generation, hasGeneration { generation = try ReapGeneration(decoding: &field) }
+        }
+        switch self {
+        case .read(let key, let view, _):
+            self = .read(key: key, view: view, generation: generation)
+        case .store(let key, let object, var purpose, _):
+            if case .write(var view) = purpose {
+                view.asksForUnseen = asksForUnseen
+                purpose = .write(view)
             }
-            guard tag == .generation else { return }
-            switch self {
-            case .read(let key, let view, _):
-                self = .read(key: key, view: view, generation: try ReapGeneration(decoding: &field))
-            case .store(let key, let object, let purpose, _):
-                self = .store(
-                    key: key, object: object, purpose: purpose, generation: try ReapGeneration(decoding: &field))
-            case .coordinate, .time:
-                break
-            }
+            self = .store(key: key, object: object, purpose: purpose, generation: generation)
+        case .coordinate, .time:
+            break
         }
     }
 

@@ -1,6 +1,6 @@
 /// One index for each space.
 struct SpaceIndexes: ~Copyable {
-    private var objects = TokenIndex()
+    var objects = TokenIndex()
     private var hints = TokenIndex()
     private var meta = TokenIndex()
     private var quarantine = TokenIndex()

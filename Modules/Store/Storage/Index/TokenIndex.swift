@@ -62,11 +62,20 @@ struct TokenIndex: ~Copyable {
         account(for: Entry(token, slot), sign: 1)
     }
 
-    /// Replaces a slot by one with the same sequence number.
+    /// Replaces a slot by one that has the same place in the order.
     mutating func replace(at position: Position, with slot: Slot) {
         let old = tree.replace(at: position, with: slot)
         account(for: old, sign: -1)
         account(for: Entry(old.token, slot), sign: 1)
+    }
+
+    /// Puts a record in the place of the last one of its token, if that has this sequence number. Returns the old slot.
+    mutating func supersede(_ token: UInt64, sequence: UInt64, by slot: Slot) -> Slot? {
+        guard let position = position(of: token, sequence: sequence), let old = entry(at: position),
+            entry(at: tree.position(after: position))?.token != token
+        else { return nil }
+        replace(at: position, with: slot)
+        return old.slot
     }
 
     /// Removes a record and returns its slot, or `nil` if there is none. O(log n).

@@ -106,7 +106,7 @@ struct TokenTree: ~Copyable {
         insert(entry, at: isShared ? after : start)
     }
 
-    /// Replaces a slot by one with the same sequence number, and returns the old entry.
+    /// Replaces a slot by one that has the same place in the order, and returns the old entry.
     mutating func replace(at position: Position, with slot: Slot) -> Entry {
         guard let old = entry(at: position) else { preconditionFailure("there is no entry at \(position)") }
         entries[leaves[position].block][position.entry].slot = slot

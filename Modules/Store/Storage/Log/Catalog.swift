@@ -96,7 +96,12 @@ struct Catalog: ~Copyable {
     @inline(__always)
     func prefetch(at index: Int, of count: Int, token: (_ index: Int) -> UInt64?) {
         guard index.isMultiple(of: TokenIndex.prefetchCount), count - index > 1 else { return }
-        self[.objects].prefetch((index..<count).prefix(TokenIndex.prefetchCount).compactMap(token))
+        var tokens: [UInt64] = []
+        tokens.reserveCapacity(TokenIndex.prefetchCount)
+        for next in (index..<count).prefix(TokenIndex.prefetchCount) {
+            if let token = token(next) { tokens.append(token) }
+        }
+        indexes.objects.prefetch(tokens)
     }
 
     /// Returns the index in ``segments`` of the first segment with at least this number.
@@ -154,6 +159,16 @@ struct Catalog: ~Copyable {
         damage.remove(sequence)
         count(slot, sign: -1)
         return slot
+    }
+
+    /// Removes the slot of an object and inserts a newer one, with one search. Returns `false` and does nothing unless
+    /// the old record is the last one of its token.
+    mutating func supersedeObject(_ token: UInt64, sequence: UInt64, by slot: Slot) -> Bool {
+        guard let old = indexes.objects.supersede(token, sequence: sequence, by: slot) else { return false }
+        damage.remove(sequence)
+        count(old, sign: -1)
+        count(slot, sign: 1)
+        return true
     }
 
     /// Removes the twins that compaction has not copied: they have the key of the newer record, or are lost anyway.

@@ -5,17 +5,16 @@ import Synchronization
 extension LogEngine {
     /// Reads a record with a lookup in the index and one positional read (``StorageEngine/get(_:token:key:)``).
     public func get(_ space: Space, token: UInt64, key: ByteBuffer) throws(StorageFailure) -> Record? {
-        let candidates = try candidates(space, token: token)
+        var older: [Candidate] = []
+        var next: Candidate? = try newest(of: token, in: space, older: &older)
         var isDamaged = false
-        var index = candidates.rest.count
-        while let candidate = index == 0 ? candidates.first : candidates.rest[index - 1] {
+        while let candidate = next.take() {
             switch try find(candidate, token: token, key: key, in: space) {
             case .record(let record): return record
             case .otherKey: break
             case .damaged: isDamaged = true
             }
-            guard index > 0 else { break }
-            index -= 1
+            next = older.popLast()
         }
         if isDamaged { throw .damaged }
         return nil
@@ -23,11 +22,11 @@ extension LogEngine {
 
     /// Reads a record if it is in memory (``StorageEngine/getIfCached(_:token:key:)``).
     public func getIfCached(_ space: Space, token: UInt64, key: ByteBuffer) throws(StorageFailure) -> CachedRead {
-        let (first, rest) = try candidates(space, token: token)
-        guard let first else { return .absent }
-        if rest.isEmpty { return try findIfCached(first, token: token, key: key, in: space) }
+        var older: [Candidate] = []
+        guard let newest = try newest(of: token, in: space, older: &older) else { return .absent }
+        if older.isEmpty { return try findIfCached(newest, token: token, key: key, in: space) }
         var isDamaged = false
-        for candidate in rest.reversed() + [first] {
+        for candidate in [newest] + older.reversed() {
             do throws(StorageFailure) {
                 let result = try findIfCached(candidate, token: token, key: key, in: space)
                 if result != .absent { return result }
@@ -194,21 +193,20 @@ extension LogEngine {
         }
     }
 
-    /// Returns the records of a token without the drops, oldest first. There is nearly always one, so the first needs
-    /// no array.
-    private func candidates(
-        _ space: Space, token: UInt64
-    ) throws(StorageFailure) -> (first: Candidate?, rest: [Candidate]) {
+    /// Returns the newest record of a token that is not a drop. There are rarely `older` ones, the oldest first.
+    private func newest(
+        of token: UInt64, in space: Space, older: inout [Candidate]
+    ) throws(StorageFailure) -> Candidate? {
         try catalog.withLock { (catalog: inout sending Catalog) throws(StorageFailure) in
             guard !catalog.isClosed else { throw .closed }
-            var first: Candidate?
-            var rest: [Candidate] = []
+            var newest: (slot: Slot, segment: Int)?
             catalog.forEachSlot(of: token, in: space) { slot in
                 guard !slot.isDrop, let segment = catalog.index(of: slot.segment) else { return }
-                let candidate = Candidate(slot: slot, segment: catalog.segments[segment])
-                if first == nil { first = candidate } else { rest.append(candidate) }
+                if let newest { older.append(Candidate(slot: newest.slot, segment: catalog.segments[newest.segment])) }
+                newest = (slot, segment)
             }
-            return (first, rest)
+            guard let newest else { return nil }
+            return Candidate(slot: newest.slot, segment: catalog.segments[newest.segment])
         }
     }
 }

@@ -167,13 +167,15 @@ extension LogEngine {
                 (try? candidate.compareKey(batch.operations[index].key)) == .same
             }.map(\.slot)
         }
+        catalog.withLock { catalog in
+            for index in plans.indices {
+                guard let replaced = plans[index].replaced else { continue }
+                let oldest: UInt32 = plans[index].others.reduce(replaced.oldest) { min($0, $1.oldest) }
+                plans[index].oldest = min(catalog.firstSegment(from: oldest) ?? active, floor)
+            }
+        }
         var tokens: Set<UInt64>?
         for index in plans.indices {
-            if let replaced = plans[index].replaced {
-                let others = plans[index].others.lazy.map(\.oldest).min() ?? .max
-                let oldest = catalog.withLock { $0.firstSegment(from: min(replaced.oldest, others)) } ?? active
-                plans[index].oldest = min(oldest, floor)
-            }
             if batch.operations[index].isDrop, plans[index].replaced?.isDrop ?? true {
                 // There is nothing to drop, unless this batch itself puts it.
                 let put = tokens ?? Set(batch.operations.lazy.filter { $0.value != nil }.map(\.token))
@@ -222,41 +224,32 @@ extension LogEngine {
     ) {
         var waiting: [(barrier: UInt32, name: Writer.DropName)] = []
         catalog.withLock { catalog in
-            for (index, operation) in batch.operations.enumerated() {
+            for index in batch.operations.indices {
                 // The wait for the disk has displaced what the plan has read.
                 catalog.prefetch(at: index, of: batch.count) { batch.operations[$0].token }
                 if plans[index].isSkipped { continue }
                 let sequence = first + UInt64(index)
-                let (space, token) = (operation.space, operation.token)
-                var isReplaced = false
-                if let replaced = plans[index].replaced {
-                    isReplaced = catalog.remove(token, sequence: replaced.sequence, in: space) != nil
-                }
-                for other in plans[index].others {
-                    catalog.remove(token, sequence: other.sequence, in: space)
-                }
-                if !isReplaced, !operation.isNew, index > 0 {
-                    // An earlier operation of this batch may have put the same key.
-                    var earlier: UInt64?
-                    catalog.forEachSlot(of: token, in: space) { slot in
-                        if slot.sequence >= first,
-                            batch.operations[Int(slot.sequence - first)].key == operation.key
-                        {
-                            earlier = slot.sequence
-                        }
-                    }
-                    if let earlier { catalog.remove(token, sequence: earlier, in: space) }
-                }
+                let (space, token) = (batch.operations[index].space, batch.operations[index].token)
                 let oldest = plans[index].oldest
-                let byteCount = RecordHead.recordByteCount(
-                    keyCount: operation.key.readableBytes, valueCount: operation.value?.readableBytes ?? 0)
-                if operation.value != nil {
+                let (keyCount, valueCount) = batch.operations[index].byteCounts
+                let byteCount = RecordHead.recordByteCount(keyCount: keyCount, valueCount: valueCount)
+                guard batch.operations[index].isDrop else {
                     let slot = Slot(
-                        hash: operation.hash, sequence: sequence, segment: segment, offset: offsets[index],
-                        byteCount: byteCount, oldest: oldest, state: operation.state)
+                        hash: batch.operations[index].hash, sequence: sequence, segment: segment,
+                        offset: offsets[index], byteCount: byteCount, oldest: oldest,
+                        state: batch.operations[index].state)
+                    catalog.noteEnd(batch.operations[index].state, valueByteCount: valueCount, in: segment)
+                    if space == .objects, plans[index].others.isEmpty, let replaced = plans[index].replaced,
+                        catalog.supersedeObject(token, sequence: replaced.sequence, by: slot)
+                    {
+                        continue
+                    }
+                    Self.remove(whatIsReplacedAt: index, of: batch, plans[index], first: first, from: &catalog)
                     catalog.insert(token, slot, in: space)
-                    catalog.noteEnd(operation.state, valueByteCount: operation.value?.readableBytes ?? 0, in: segment)
-                } else if let barrier = catalog.barrier(oldest: oldest, written: segment, own: segment) {
+                    continue
+                }
+                Self.remove(whatIsReplacedAt: index, of: batch, plans[index], first: first, from: &catalog)
+                if let barrier = catalog.barrier(oldest: oldest, written: segment, own: segment) {
                     let slot = Slot(
                         dropWritten: segment, oldest: oldest, sequence: sequence, segment: segment,
                         offset: offsets[index], byteCount: byteCount)
@@ -268,5 +261,25 @@ extension LogEngine {
         for (barrier, name) in waiting {
             writer.waiting[barrier, default: []].append(name)
         }
+    }
+
+    /// Removes the older records of an operation's key from the index. `first` is the batch's first sequence number.
+    private static func remove(
+        whatIsReplacedAt index: Int, of batch: WriteBatch, _ plan: Plan, first: UInt64, from catalog: inout Catalog
+    ) {
+        let (space, token) = (batch.operations[index].space, batch.operations[index].token)
+        let isReplaced: Bool = plan.replaced.flatMap { catalog.remove(token, sequence: $0.sequence, in: space) } != nil
+        for other in plan.others {
+            catalog.remove(token, sequence: other.sequence, in: space)
+        }
+        guard !isReplaced, !batch.operations[index].isNew, index > 0 else { return }
+        // An earlier operation of this batch may have put the same key.
+        var earlier: UInt64?
+        catalog.forEachSlot(of: token, in: space) { slot in
+            if slot.sequence >= first, batch.operations[Int(slot.sequence - first)].key == batch.operations[index].key {
+                earlier = slot.sequence
+            }
+        }
+        if let earlier { catalog.remove(token, sequence: earlier, in: space) }
     }
 }

@@ -17,6 +17,15 @@ struct Batch {
         var isNew = false
     }
 
+    /// A key, which is found by its token.
+    private struct Name: Hashable {
+        let token: UInt64
+        let key: ByteBuffer
+
+        func hash(into hasher: inout Hasher) { hasher.combine(token) }
+        func _rawHashValue(seed: Int) -> Int { token.spread(by: seed) }
+    }
+
     var records = WriteBatch()
     /// The size of the keys and values so far.
     var byteCount = 0
@@ -42,7 +51,7 @@ struct Batch {
     private let reader: ObjectReader
     /// The index of the last operation on each object. The objects are not kept, because few are needed again, and
     /// freeing thousands after the commit would miss the processor's caches for each.
-    private var lastOperations: [ByteBuffer: Int] = [:]
+    private var lastOperations: [Name: Int] = [:]
     /// The size up to which the batch is known to fit on the disk.
     private var confirmedRoom = 0
     /// The buffer in which objects are encoded for hashing.
@@ -53,13 +62,15 @@ struct Batch {
     }
 
     /// The values that will be stored for objects, or `nil` for those that are dropped.
-    var objectValues: [ByteBuffer: ByteBuffer?] { lastOperations.mapValues(records.value(ofOperation:)) }
+    var objectValues: [ByteBuffer: ByteBuffer?] {
+        Dictionary(uniqueKeysWithValues: lastOperations.map { ($0.key.key, records.value(ofOperation: $0.value)) })
+    }
 
-    func changes(_ key: ByteBuffer) -> Bool { lastOperations[key] != nil }
+    func changes(_ record: Record) -> Bool { lastOperations[Name(token: record.token, key: record.key)] != nil }
 
     /// Returns the copy from the batch, or else from the engine.
     func localCopy(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> LocalCopy {
-        if let index = lastOperations[key] {
+        if let index = lastOperations[Name(token: token, key: key)] {
             guard var value = records.value(ofOperation: index) else { return LocalCopy() }
             let stored = try? ObjectRecord(decoding: &value)
             return LocalCopy(object: stored?.object, epoch: stored?.epoch ?? 0, isKnown: stored != nil)
@@ -120,7 +131,7 @@ struct Batch {
             .objects, token: token, key: key, value: ByteBuffer(), hash: hash, state: record.state, replacing: sequence)
         records.operations[records.count - 1].isNew = isNew
         byteCount += key.readableBytes + records.encodeLastValue(byteLimit: record.encodedByteLimit, record.encode)
-        lastOperations[key] = records.count - 1
+        lastOperations[Name(token: token, key: key)] = records.count - 1
         if PlantedBug.deleteForgetsTheKey.isPlanted, object.siblings.allSatisfy({ $0.content == .tombstone }) {
             drop(token: token, key: key, replacing: nil)
         }
@@ -130,7 +141,7 @@ struct Batch {
     /// Drops an object.
     mutating func drop(token: UInt64, key: ByteBuffer, replacing sequence: UInt64?) {
         records.drop(.objects, token: token, key: key, replacing: sequence)
-        lastOperations[key] = records.count - 1
+        lastOperations[Name(token: token, key: key)] = records.count - 1
     }
 
     /// Drops the only copy under a token, whose key cannot be read. Does nothing if the batch has another.

@@ -50,7 +50,7 @@ struct ObjectRemover {
         let records = try reader.engine.read(entries, in: .objects)
         // The index shows that it is the copy that the caller means.
         if all.count == 1, records.count == 1, records[0] == nil { batch.drop(unreadable: all[0]) }
-        for case let record? in records where !batch.changes(record.key) {
+        for case let record? in records where !batch.changes(record) {
             if all.count > 1,
                 try reader.engine.intact(.objects, token: token, key: record.key)?.sequence != record.sequence
             {

@@ -26,7 +26,7 @@ struct ObjectWriter {
         if let refusal = reader.refusal(ofCopyFrom: write.recovered == nil ? reader.generation : write.generation) {
             return .refused(refusal)
         }
-        let copy = try batch.localCopy(token: write.token, key: write.key)
+        var copy = try batch.localCopy(token: write.token, key: write.key)
         var object = copy.object ?? Object()
         if let recovered = write.recovered { object.merge(recovered) }
         let isDelete = write.content == .tombstone
@@ -61,6 +61,8 @@ struct ObjectWriter {
         guard writeGate.mayIssueDots,
             let epoch = epochs.epoch(after: isNewLifetime ? Batch.LocalCopy() : copy, incoming: incoming)
         else { return .refused(.busy) }
+        // So that the object is changed in place.
+        copy.object = nil
         clock.comeBack(to: wall)
         let timestamp = if case .second(let first) = write.stage { first } else { clock.now(wall: wall) }
         let dot = object.write(

@@ -7,7 +7,7 @@ public enum StoreOperation: Sendable {
     /// A client's write, at the node that coordinates it. The store adds it to the local copy, with a new dot.
     ///
     /// This case also carries a replica's merge of such a write, if that has to report what the coordinator has missed.
-    case write(ClientWrite)
+    indirect case write(ClientWrite)
     /// A copy from another replica, to be merged into the local one, and the generation under which it was read.
     case merge(token: UInt64, key: ByteBuffer, object: Object, generation: ReapGeneration = .first)
     /// A hint: this recipient lacks the local copy of the key.

@@ -1,0 +1,49 @@
+import Causality
+import NodeCore
+import StateMachines
+import Storage
+
+/// The reads of the local store that a shard has asked for in one batch.
+///
+/// They run one after the other at its end. A system call between the steps of each request would displace their code
+/// from the processor's caches.
+struct LocalReads {
+    struct Read {
+        let call: CallID
+        let token: UInt64
+        let key: ByteBuffer
+    }
+
+    /// The most reads whose results are in memory at once.
+    private static let groupLimit: Int = 32
+
+    private var waiting: [Read] = []
+    private var next: Int = 0
+
+    var isEmpty: Bool { next == waiting.count }
+
+    mutating func add(_ read: consuming Read) {
+        waiting.append(read)
+    }
+
+    /// Performs the next few reads. Those that would wait for the disk are passed to `slow`.
+    mutating func performSome(on reader: ObjectReader, into events: inout Effects<ShardEvent>, slow: (Read) -> Void) {
+        let end: Int = min(next + Self.groupLimit, waiting.count)
+        for index in next..<end {
+            let call: CallID = waiting[index].call
+            do throws(StorageFailure) {
+                switch try reader.readIfCached(token: waiting[index].token, key: waiting[index].key) {
+                case .found(let object): events.emit(.loaded(call, .success(object)))
+                case .absent: events.emit(.loaded(call, .success(nil)))
+                case .wouldBlock: slow(waiting[index])
+                }
+            } catch {
+                events.emit(.loaded(call, .failure(error)))
+            }
+        }
+        next = end
+        guard isEmpty else { return }
+        waiting.removeAll(keepingCapacity: true)
+        next = 0
+    }
+}
