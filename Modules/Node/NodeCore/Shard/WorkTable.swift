@@ -21,7 +21,7 @@ struct WorkTable<Work> {
         return slot
     }
 
-    /// A copy of a request. The steps that every request takes use ``change(_:_:)``, which copies nothing.
+    /// A copy of a request. For frequent steps, prefer ``change(_:_:)``, which copies nothing.
     subscript(slot: SlotID) -> Work? { slots[slot] }
 
     func contains(_ slot: SlotID) -> Bool { slots.contains(slot) }
