@@ -138,6 +138,34 @@ extension AdmissionQueue.Decision {
         #expect(bench.turn().map(\.ticket) == [second, first])
     }
 
+    @Test func `a client that always pauses waits ahead of those that have stalled once`() throws {
+        var bench = Bench()
+        let (stalled, steady) = (bench.greedy(), bench.greedy())
+        for _ in 0..<5 {
+            _ = bench.turn(after: 20)
+            bench.leave(try #require(bench.enter(steady).begun))
+        }
+        let blocker = try bench.block()
+        #expect(bench.enter(bench.queue.open(), bytes: 31 << 13).begun != nil)
+        _ = bench.turn(after: 20, lasting: 20)
+        let (first, second) = (bench.enter(stalled).waiting, bench.enter(steady).waiting)
+        bench.leave(blocker)
+        #expect(bench.turn().map(\.ticket) == [second, first])
+    }
+
+    @Test func `six pauses in a row make a connection steady, and two requests without one end that`() {
+        var (pauses, now) = (Pauses(), Instant.zero)
+        func isSteady(after milliseconds: Int64) -> Bool {
+            now = now.advanced(byNanoseconds: milliseconds * 1_000_000)
+            _ = pauses.begin(at: now, price: PausePrice.least)
+            pauses.end(idleFrom: now)
+            return pauses.isSteady
+        }
+        #expect([0, 10, 500, 10, 10, 10, 10].map(isSteady) == [false, false, false, false, false, false, true])
+        #expect(Array(repeating: 20, count: 40).allSatisfy(isSteady))
+        #expect([9, 0].map(isSteady) == [true, false])
+    }
+
     @Test func `a write keeps the part of the reserve that its body has had`() throws {
         var bench = Bench()
         _ = try bench.block()

@@ -302,6 +302,8 @@
     case congestionOfPeersIsIgnored
     /// A client that pauses waits behind those that do not.
     case pausesDoNotCount
+    /// A client that always pauses waits behind greedy ones whose machine has stalled once.
+    case stalledClientsPassAsSteady
     /// Connections take turns whatever their tokens, so a token with more connections gets more.
     case tokensShareOneTurn
 

@@ -175,8 +175,10 @@ package struct AdmissionQueue: Sendable {
             noteRefusal(of: id, at: now)
             return .refuse
         }
-        // A client that pauses does not wait a whole round if others have filled the reserve.
-        let debt: Int = hasPaused && ticket.isSmall ? -2 : connection.debt
+        // A client that pauses does not wait a whole round if others have filled the reserve. A steady one is a
+        // further round ahead, and not more, because steady clients can be the overload too.
+        let lead: Int = connections[id]?.pauses.isSteady == true ? 3 : 2
+        let debt: Int = hasPaused && ticket.isSmall ? -lead : connection.debt
         room.add(
             ticket, of: demand.principal, debt: debt, until: now.advanced(byNanoseconds: demand.patience))
         connections.change(id) { $0.debt = 0 }

@@ -1,3 +1,4 @@
+import PlantedBugs
 import StateMachines
 
 /// Tells a connection that leaves pauses from one that sends whenever it has a response.
@@ -5,10 +6,19 @@ import StateMachines
 /// Time without a request earns credit, and each request spends some. A greedy client that is short of processor time
 /// has long pauses too, but short ones between them. So a request that follows at once costs five times as much.
 struct Pauses {
+    /// The pauses in a row from which a connection is steady. It can save twice as many.
+    private static let steadyCount: Int = 6
+
     /// The demands that wait or are in service.
     private(set) var outstanding: Int = 0
+    /// The requests that have followed a pause. Each other one halves it.
+    private var pauseCount: Int = 0
     private var credit: Int64 = -PausePrice.least
     private var idleFrom: Instant = .distantFuture
+
+    /// Whether it nearly always pauses. Greedy clients pause too when their machine stalls, many at once, but not
+    /// several times in a row.
+    var isSteady: Bool { pauseCount >= Self.steadyCount && !PlantedBug.stalledClientsPassAsSteady.isPlanted }
 
     /// Returns the nanoseconds since its last demand has ended.
     func idleTime(at now: Instant) -> Int64 { outstanding == 0 && idleFrom < now ? idleFrom.nanoseconds(to: now) : 0 }
@@ -21,6 +31,7 @@ struct Pauses {
             return price == PausePrice.least
         }
         let pause: Int64 = idleTime(at: now)
+        pauseCount = pause >= PausePrice.least ? min(pauseCount + 1, 2 * Self.steadyCount) : pauseCount / 2
         let cost: Int64 = price + 8 * max(price / 2 - pause, 0)
         credit = max(min(credit + pause, 16 * price) - cost, -6 * PausePrice.least)
         return goOn()

@@ -56,6 +56,12 @@ struct LoadDrill {
         }
     }
 
+    /// The nanoseconds for which the machine of the greedy clients stalls during the flood.
+    private var stall: Int64 {
+        let isEvenDrill: Bool = (seed / UInt64(Flood.allCases.count)).isMultiple(of: 2)
+        return isEvenDrill || flood != .smallValues && flood != .hotKey ? 0 : 150_000_000
+    }
+
     /// The habit of the greedy connections, and how many of them reach the peak.
     private var load: (habit: LoadedCluster.Habit, peak: Int) {
         switch flood {
@@ -71,7 +77,7 @@ struct LoadDrill {
         let peak: Phase = phase(of: load.peak, for: 2000, in: cluster)
         // Some floods are so large that requests have to be refused.
         let factor: Int = flood == .distantReplicas || cluster.world.generator.chance(1, in: 2) ? 10 : 60
-        let over: Phase = phase(of: factor * load.peak, for: 4000, in: cluster)
+        let over: Phase = phase(of: factor * load.peak, for: 4000, stalling: stall, in: cluster)
         let after: Phase = phase(of: 0, for: 500, in: cluster)
 
         func require(_ holds: Bool, _ rule: Invariant, _ what: String) throws(Violation) {
@@ -103,11 +109,13 @@ struct LoadDrill {
     }
 
     /// Runs a load beside a polite client for each node, and then waits 5 s.
-    private func phase(of connections: Int, for milliseconds: Int64, in cluster: LoadedCluster) -> Phase {
+    private func phase(
+        of connections: Int, for milliseconds: Int64, stalling stall: Int64 = 0, in cluster: LoadedCluster
+    ) -> Phase {
         let tenths: [Int] = flood == .tokens ? [1, 2, 3, 4] : [10]
         let greedy: [LoadedCluster.Tally] = tenths.enumerated().map { principal, tenths in
             var habit: LoadedCluster.Habit = load.habit
-            habit.principal = UInt64(principal)
+            (habit.principal, habit.stall) = (UInt64(principal), stall)
             return cluster.connect(connections * tenths / 10, habit)
         }
         // The window takes a moment to follow a step.

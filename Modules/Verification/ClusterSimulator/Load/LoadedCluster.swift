@@ -17,6 +17,11 @@ final class LoadedCluster {
         var principal: UInt64 = 0
         /// The nanoseconds between a response and the next request.
         var pause: Int64 = 200_000
+        /// For how many nanoseconds the machine of these clients stalls, twice a second.
+        var stall: Int64 = 0
+
+        /// Returns when a client goes on that is due at a time.
+        func resumption(at time: Int64) -> Int64 { max(time, time - time % 500_000_000 + stall) }
     }
 
     /// What has become of the requests of some connections.
@@ -207,6 +212,6 @@ final class LoadedCluster {
         default:
             connection.tally.failed += 1
         }
-        world.after(pause, .turn(client: call.connection))
+        world.after(connection.habit.resumption(at: world.now + pause) - world.now, .turn(client: call.connection))
     }
 }

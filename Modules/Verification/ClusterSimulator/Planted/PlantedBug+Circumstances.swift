@@ -109,7 +109,7 @@ extension PlantedBug {
             .formerMemberStopsAsking, .revokedCallerGoesOn:
             .security
         case .windowAdmitsEverything, .windowNeverGrows, .congestionOfPeersIsIgnored, .pausesDoNotCount,
-            .tokensShareOneTurn:
+            .stalledClientsPassAsSteady, .tokensShareOneTurn:
             .load
         default: nil
         }
