@@ -199,17 +199,6 @@ import WireFormat
         #expect(end.recorder.events == [.readComplete])
     }
 
-    @Test func `a connection that its delegate flushes sends only for a pong by itself`() throws {
-        let end = try Embedded.opened()
-        (end.connection.flushesAfterReads, end.recorder.echoes) = (false, true)
-        try end.channel.writeInbound(frameBytes(request, 1))
-        #expect(try end.sent().isEmpty)
-        try end.channel.writeInbound(frameBytes(.ping, 2))
-        #expect(try end.sent().map(\.requestID) == [1, 2])
-        try end.channel.writeInbound(frameBytes(request, 3))
-        #expect(try end.sent().isEmpty)
-    }
-
     @Test func `a remote end that sends pings and does not read cannot fill the queue`() throws {
         var configuration = RPCConfiguration()
         configuration.outboundByteLimit = 1000

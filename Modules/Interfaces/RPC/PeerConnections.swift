@@ -26,8 +26,6 @@ public final class PeerConnections {
     /// Links with frames that wait for ``flush()``, in the order of their first frame.
     private var unflushed: [PeerLink] = []
     private var isClosed = false
-    /// Whether a connection is flushed after each read, or only by ``flush()``.
-    package var flushesAfterReads: Bool = true
 
     /// Creates the set without opening a connection. The delegate is held until ``close()``.
     public init(
@@ -114,21 +112,17 @@ public final class PeerConnections {
     private func send(to peer: NodeID, _ send: (RPCConnection) -> SendOutcome) -> PeerSendOutcome {
         eventLoop.assertInEventLoop()
         guard let link = links[peer] else { return .unknownPeer }
-        switch link.connectionForSending() {
-        case .failure(let reason):
-            return .unreachable(reason)
-        case .success(let connection):
-            switch send(connection) {
-            case .queued:
-                if !link.isUnflushed {
-                    link.isUnflushed = true
-                    unflushed.append(link)
-                }
-                return .queued
-            case .busy: return .busy
-            case .tooLarge(let limit): return .tooLarge(limit: limit)
-            case .closed: return .unreachable(connection.closeReason ?? .closedByRemote)
+        guard let connection = link.connectionForSending() else { return .unreachable(link.closeReason) }
+        switch send(connection) {
+        case .queued:
+            if !link.isUnflushed {
+                link.isUnflushed = true
+                unflushed.append(link)
             }
+            return .queued
+        case .busy: return .busy
+        case .tooLarge(let limit): return .tooLarge(limit: limit)
+        case .closed: return .unreachable(connection.closeReason ?? .closedByRemote)
         }
     }
 }

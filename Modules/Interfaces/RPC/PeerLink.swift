@@ -8,7 +8,7 @@ final class PeerLink: RPCConnectionDelegate {
         case idle
         case connecting(RPCConnection)
         case open(RPCConnection)
-        case waiting(ConnectionCloseReason, Scheduled<Void>)
+        indirect case waiting(ConnectionCloseReason, Scheduled<Void>)
         case closed
     }
 
@@ -38,18 +38,17 @@ final class PeerLink: RPCConnectionDelegate {
         if case .open = state { true } else { false }
     }
 
-    /// Returns the connection that takes frames now, opening one if necessary, or the reason why there is none.
-    func connectionForSending() -> Result<RPCConnection, ConnectionCloseReason> {
+    /// Why there is no ``connectionForSending()``.
+    var closeReason: ConnectionCloseReason {
+        if case .waiting(let reason, _) = state { reason } else { .closedHere }
+    }
+
+    /// Returns the connection that takes frames now, and opens one if necessary.
+    func connectionForSending() -> RPCConnection? {
         switch state {
-        case .open(let connection), .connecting(let connection):
-            return .success(connection)
-        case .idle:
-            guard let connection = connect() else { return .failure(.closedHere) }
-            return .success(connection)
-        case .waiting(let reason, _):
-            return .failure(reason)
-        case .closed:
-            return .failure(.closedHere)
+        case .open(let connection), .connecting(let connection): connection
+        case .idle: connect()
+        case .waiting, .closed: nil
         }
     }
 
@@ -106,7 +105,6 @@ final class PeerLink: RPCConnectionDelegate {
         state = .open(connection)
         backoff.reset()
         guard let owner else { return }
-        connection.flushesAfterReads = owner.flushesAfterReads
         owner.dialer.observer?(.reached(observed(at: endpoint)))
         owner.delegate?.peers(owner, reached: peer)
     }

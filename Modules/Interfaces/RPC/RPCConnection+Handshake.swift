@@ -22,7 +22,6 @@ extension RPCConnection {
             if outbound.byteCount < configuration.outboundByteLimit {
                 outbound.append(
                     FrameHeader(kind: .pong, requestID: frame.requestID), payload: ByteBuffer(), copyFreeSize: .max)
-                owesPong = true
             }
         case (.open, .pong, _):
             break

@@ -105,7 +105,7 @@ extension RPCConnection {
     func readComplete() {
         guard phase == .open else { return }
         delegate?.connectionReadComplete(self)
-        if exchange(&owesPong, with: false) || flushesAfterReads { flush() }
+        flush()
     }
 
     func channelWritabilityChanged(to isWritable: Bool) {

@@ -62,10 +62,6 @@ public final class RPCConnection {
     var isInputHeld: Bool = false
     /// Whether ``onIncompleteFrame`` knows of the frame that is arriving.
     var hasAnnouncedFrame: Bool = false
-    /// Whether the connection flushes after each read. A delegate that flushes for several connections turns it off.
-    package var flushesAfterReads: Bool = true
-    /// Whether a pong is queued, which no delegate knows of.
-    var owesPong: Bool = false
     /// Is told once of each frame that does not arrive in one piece, with its length. It may hold the input.
     package var onIncompleteFrame: ((FrameHeader, Int) -> Void)?
 

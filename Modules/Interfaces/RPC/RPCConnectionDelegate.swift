@@ -13,7 +13,7 @@ public protocol RPCConnectionDelegate: AnyObject {
     func connection(_ connection: RPCConnection, received frame: Frame)
 
     /// Handles the end of a read: all its frames were delivered. This is the place to flush other connections that were
-    /// written to; this one is flushed automatically, except those of a node's shards.
+    /// written to; this one is flushed automatically.
     func connectionReadComplete(_ connection: RPCConnection)
 
     /// Handles a change of back-pressure: whether the channel takes bytes. If not, the connection

@@ -101,7 +101,6 @@ final class InboundConnection: RPCConnectionDelegate {
 
     func connectionOpened(_ connection: RPCConnection) {
         id = shard.add(self)
-        connection.flushesAfterReads = false
         connection.onIncompleteFrame = { self.announce($0, length: $1) }
         if isPeer {
             control.receive(.contacted(by: node))

@@ -18,7 +18,6 @@ extension ShardRunner {
         eventLoop.execute {
             self.atomics.connect(to: shards, control: control)
             self.peers = PeerConnections(with: dialer, on: self.eventLoop, delegate: self, seed: randomSeed)
-            self.peers?.flushesAfterReads = false
             self.peerEndpoints.update(from: view, on: self.peers)
         }
     }

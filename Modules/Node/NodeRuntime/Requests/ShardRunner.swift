@@ -17,7 +17,7 @@ import WireFormat
 ///
 /// Events are handled in batches: everything that one turn of the event loop delivers, from all sockets and from the
 /// store. Each event is passed to the state machine in turn. At the end of the batch, the local copies are read, the
-/// store gets all operations at once, and each connection with new data is flushed once.
+/// store gets all operations at once, and each connection with new data is flushed.
 // Unchecked, because everything except `eventLoop`, `inbox` and `workCount` is only used on that event loop.
 // The methods in ShardRunner+AnyThread.swift switch to it first.
 final class ShardRunner: @unchecked Sendable {
@@ -132,16 +132,13 @@ final class ShardRunner: @unchecked Sendable {
         carryOutEffects()
     }
 
-    /// Ends the batch after the other events of this turn of the event loop, and the tasks that they have queued.
+    /// Ends the batch after the other events of this turn of the event loop.
     func finishBatchSoon() {
         guard !isFinishScheduled else { return }
         isFinishScheduled = true
-        // The tasks that are queued later in this turn would otherwise need a batch of their own.
         eventLoop.assumeIsolatedUnsafeUnchecked().execute {
-            self.eventLoop.assumeIsolatedUnsafeUnchecked().execute {
-                self.isFinishScheduled = false
-                self.finishBatch()
-            }
+            self.isFinishScheduled = false
+            self.finishBatch()
         }
     }
 
