@@ -71,6 +71,16 @@ import VirtualDisk
         #expect(bench.reclaim().count == 1)
     }
 
+    @Test func `a busy store that has found no garbage looks again after 100 ms`() throws {
+        let bench = try Bench(commits: 128)
+        while !bench.reclaim().isEmpty { bench.now = bench.now.advanced(by: .seconds(1)) }
+        for _ in 0..<3 { bench.put(Array(0..<128)) }
+        bench.now = bench.now.advanced(by: .milliseconds(99))
+        #expect(bench.reclaim().isEmpty)
+        bench.now = bench.now.advanced(by: .milliseconds(1))
+        #expect(!bench.reclaim().isEmpty)
+    }
+
     @Test func `a busy store does not rest while its disk runs short of space`() throws {
         let bench = try Bench(commits: 128)
         bench.disk.setCapacity(bench.disk.usedBytes + 12 << 20)

@@ -29,6 +29,12 @@ import Tracing
         }
     }
 
+    @Test func `a fraction of the commands is traced`() throws {
+        let connection = try traced(.fraction(0.25))
+        for _ in 0..<40 { try connection.send("GET key") }
+        #expect((9...11).contains(summaries.count))
+    }
+
     @Test func `a sampled command for keys has a span without its arguments, in which the node serves it`() throws {
         node.failures[ByteBuffer(string: "busy")] = .invalid("secret")
         try traced().send("set secret secret", "PING", "GET busy", "DEL secret", "secret")

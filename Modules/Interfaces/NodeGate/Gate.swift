@@ -22,7 +22,7 @@ package final class Gate: Sendable {
     /// `nil` for a service of another program, whose requests never wait here.
     package let traffic: Traffic?
     /// The line of all requests without a connection.
-    private let ownLine: WaitingLine?
+    fileprivate let ownLine: WaitingLine?
     private let policy: Policy?
     private let isClosed = Atomic(false)
 
@@ -69,13 +69,13 @@ package final class Gate: Sendable {
     package func admit(_ request: Request, in context: RequestContext) throws(GateRefusal) -> AdmittedRequest {
         try admit(ClientOperation(request), in: context)
         return AdmittedRequest(
-            request: try understandable(request), context: context, line: context.line ?? ownLine, node: node)
+            request: writeTerms == nil ? try understandable(request) : request, context: context, gate: self)
     }
 
-    /// Returns a request that the service understands. For one of another program, an atomic operation gives way to a
+    /// Returns a request that the service of another program understands. An atomic operation gives way to a
     /// read if it may, as it does beside members of an earlier release.
     private func understandable(_ request: Request) throws(GateRefusal) -> Request {
-        guard writeTerms == nil, case .put(let put) = request, let operation = put.atomic else { return request }
+        guard case .put(let put) = request, let operation = put.atomic else { return request }
         guard operation.fallback != .never else {
             throw .unsupported("the service behind this port has no atomic operations")
         }
@@ -119,12 +119,13 @@ package struct AdmittedRequest: Sendable {
     /// The request.
     package let request: Request
     fileprivate let context: RequestContext
-    fileprivate let line: WaitingLine?
-    fileprivate let node: any NodeService
+    fileprivate let gate: Gate
 
     /// Passes the request to the node when it has room. Calls `completion` once, on any thread.
     package func serve(completion: @escaping @Sendable (Response) -> Void) {
-        guard let line else { return node.serve(request, via: context.interface, completion: completion) }
+        guard let line = context.line ?? gate.ownLine else {
+            return gate.node.serve(request, via: context.interface, completion: completion)
+        }
         let passage = line.enter(request, in: context) {
             { [trace = ServiceContext.current] passage, request in
                 ServiceContext.$current.withValue(trace) { serve(request, by: passage, completion: completion) }
@@ -141,7 +142,7 @@ package struct AdmittedRequest: Sendable {
         case .refused(let failure):
             completion(.failed(failure))
         case .open(let pass):
-            node.serve(request, via: context.interface) { response in
+            gate.node.serve(request, via: context.interface) { response in
                 pass.finish(with: response)
                 completion(response)
             }

@@ -50,7 +50,8 @@ public final class RedisAPI: Sendable {
         self.configuration = configuration
         self.connections = connections
         self.wallClock = wallClock
-        self.tracer = tracer
+        // The protocol cannot carry a trace context.
+        self.tracer = tracer?.drawsSamples == true ? tracer : nil
         self.observer = observer
         refusals = RefusalLog(warn: configuration.warn, count: configuration.countRefusal)
     }

@@ -2,7 +2,7 @@ import Coordinator
 import StateMachines
 
 /// A command of Redis, as a function of the value of one key.
-package struct ValueCommand: Sendable {
+package final class ValueCommand: Sendable {
     /// The groups of commands, named as in `COMMAND DOCS`.
     package enum Group: String, Sendable {
         case generic, string, bitmap, hash, list, set
@@ -20,8 +20,19 @@ package struct ValueCommand: Sendable {
     package let isWrite: Bool
     /// The distance between the keys of a command that can name several, such as `DEL`; otherwise 0.
     package let keyStep: Int
-    package private(set) var group = Group.generic
+    package let group: Group
     private let function: Function
+
+    private init(
+        name: String, arity: Int, isWrite: Bool, keyStep: Int, group: Group = .generic, function: @escaping Function
+    ) {
+        self.name = name
+        self.arity = arity
+        self.isWrite = isWrite
+        self.keyStep = keyStep
+        self.group = group
+        self.function = function
+    }
 
     /// All commands, group by group.
     package static let all: [ValueCommand] = [
@@ -44,9 +55,7 @@ package struct ValueCommand: Sendable {
     }
 
     private func placed(in group: Group) -> ValueCommand {
-        var command = self
-        command.group = group
-        return command
+        ValueCommand(name: name, arity: arity, isWrite: isWrite, keyStep: keyStep, group: group, function: function)
     }
 
     /// Returns whether the command takes a number of arguments, including its name.

@@ -125,10 +125,10 @@ struct ContextDecoder {
         CausalContext(vector: VersionVector(sorted: entries), cloud: cloud)
     }
 
-    /// Reads the number of actors, and reserves space for as many as the remaining bytes can hold.
+    /// Reads the number of actors. If there are several, it reserves space for as many as the remaining bytes can hold.
     mutating func decodeActorCount(from reader: inout FieldReader) throws(DecodingFailure) -> Int {
         let count = try reader.decodeCount(limit: limits.actors, "actors")
-        entries.reserveCapacity(min(count, reader.readableBytes / NodeID.byteCount))
+        if count > 1 { entries.reserveCapacity(min(count, reader.readableBytes / NodeID.byteCount)) }
         return count
     }
 
@@ -146,7 +146,9 @@ struct ContextDecoder {
         let count = try reader.decodeCount(limit: limits.cloud - cloud.count, "cloud")
         guard contiguous > 0 || count > 0 else { throw .invalid("actor without a dot") }
         if contiguous > 0 {
-            entries.append(Dot(actor: actor, counter: contiguous))
+            let entry: Dot = Dot(actor: actor, counter: contiguous)
+            // A literal costs half as much as to grow an empty array.
+            if entries.capacity == 0 { entries = [entry] } else { entries.append(entry) }
         }
         let start = cloud.count
         var least = contiguous + 2

@@ -82,14 +82,14 @@ extension Object {
     /// Reads what follows the format of an object without a register.
     @inline(__always)
     init(decodingPlain reader: inout FieldReader, limits: CausalityLimits) throws(DecodingFailure) {
-        var siblings: [Sibling] = []
+        // Nearly always there is one sibling, which then needs one allocation of the exact size.
+        var (first, others): (Dot?, [Dot]) = (nil, [])
         let context = try Self.decodeContext(from: &reader, limits: limits) { dot in
-            // A placeholder until the body is read.
-            siblings.append(Sibling(dot: dot, timestamp: HybridTimestamp(rawValue: 0), content: .tombstone))
+            if first == nil { first = dot } else { others.append(dot) }
         }
-        for index in siblings.indices {
-            siblings[index] = try Self.decodeBody(of: siblings[index].dot, from: &reader, limits: limits)
-        }
+        var siblings: [Sibling] = []
+        if let first { siblings = [try Self.decodeBody(of: first, from: &reader, limits: limits)] }
+        for dot in others { siblings.append(try Self.decodeBody(of: dot, from: &reader, limits: limits)) }
         self.init(context: context, siblings: siblings)
     }
 

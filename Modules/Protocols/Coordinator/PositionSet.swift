@@ -111,7 +111,7 @@ extension PositionSet: Sequence {
 
 extension PositionSet: ExpressibleByArrayLiteral, CustomStringConvertible {
     /// Creates the set of the given positions.
-    @inlinable
+    @inlinable @inline(__always)
     public init(arrayLiteral positions: Int...) {
         self.init()
         for position in positions {

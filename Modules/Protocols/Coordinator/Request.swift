@@ -33,9 +33,13 @@ public enum Request: Equatable, Sendable {
             get.arrival = wall()
             return .get(get)
         }
-        guard case .put(var put) = self, case .after = put.expiry else { return self }
+        guard hasTimeToLive, case .put(var put) = self else { return self }
         put.expiry = .at(milliseconds: put.expiry.time(from: wall()))
         return .put(put)
+    }
+
+    private var hasTimeToLive: Bool {
+        if case .put(let put) = self, case .after = put.expiry { true } else { false }
     }
 }
 

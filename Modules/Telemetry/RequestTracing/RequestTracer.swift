@@ -22,6 +22,9 @@ public final class RequestTracer: Sendable {
         self.cluster = cluster
     }
 
+    /// Whether it traces any requests that come without a trace context.
+    package var drawsSamples: Bool { sampler.fraction > 0 }
+
     /// Returns the context in which to trace a client's request, or `nil` if it is not to be traced.
     ///
     /// - Parameter carrier: The trace context that the client has sent, if any.

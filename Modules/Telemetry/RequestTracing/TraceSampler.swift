@@ -2,7 +2,7 @@ import Synchronization
 
 /// Chooses a fraction of the requests, and limits the number of traces in each second. All threads of a node share it.
 final class TraceSampler: Sendable {
-    private let fraction: Double
+    let fraction: Double
     private let limit: Int
     private let phase = Atomic<UInt32>(0)
     /// The end of the current second, and the traces that have begun in it.

@@ -11,15 +11,13 @@ enum KnownCommand {
         ValueCommand.all.map { .value($0, KeyRouter.Shortcut(rawValue: $0.name)) } + CommandName.allCases.map(other)
 
     /// The commands by the ``place(of:)`` of their names. Hashing a name would take longer than comparing a few.
-    private static let byPlace: [[(name: String, command: KnownCommand)]] = (0..<256).map { index in
-        all.filter { place(of: $0.name) == index }.map { ($0.name, $0) }
-    }
+    private static let byPlace: [[KnownCommand]] = (0..<256).map { index in all.filter { place(of: $0.name) == index } }
 
     private static func place(of name: String) -> Int { (Int(name.utf8.first ?? 0) &* 13 &+ name.utf8.count) & 255 }
 
     /// Returns the command with a name in lower case.
     static func named(_ keyword: String) -> KnownCommand? {
-        byPlace[place(of: keyword)].first { $0.name == keyword }?.command
+        byPlace[place(of: keyword)].first { $0.name == keyword }
     }
 
     var name: String {

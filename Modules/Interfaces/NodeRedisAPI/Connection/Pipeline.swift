@@ -83,7 +83,7 @@ struct Pipeline {
     /// Returns the next thing that may begin.
     mutating func nextWork() -> Work? {
         guard let command = commands.last else { return nil }
-        if commands.count == 1, let query = command.query.take() { return .ask(query) }
+        if command.isBarrier, commands.count == 1, let query = command.query.take() { return .ask(query) }
         while command.hasOperationsToBegin, operations.count < window {
             let step = Step(command: command, index: command.beginOperation())
             if operations.append(step) { return .serve(step) }

@@ -14,7 +14,9 @@ extension RedisConnection {
     private static let smallValueBytes = 4 << 10
 
     /// A request that the node is serving.
-    private struct Call {
+    // Unchecked, because other threads only pass it back to its event loop.
+    private struct Call: @unchecked Sendable {
+        let connection: RedisConnection
         let step: Pipeline.Step
         let isProbe: Bool
         /// A time before the node got it, in milliseconds since 1970.
@@ -83,15 +85,13 @@ extension RedisConnection {
     /// Sends the request of a step, or as a probe, a read of its key.
     private func send(_ step: Pipeline.Step, isProbe: Bool, on eventLoop: any EventLoop) {
         let request = isProbe ? .get(GetRequest(key: step.request.key)) : step.request
-        let call = Call(step: step, isProbe: isProbe, sent: api.wallClock())
-        let bound = NIOLoopBound((connection: self, call: call), eventLoop: eventLoop)
+        let call = Call(connection: self, step: step, isProbe: isProbe, sent: api.wallClock())
         step.inSpan {
             api.gate.serve(request, in: RequestContext(via: .redis, by: step.caller, in: line)) { response in
                 if eventLoop.inEventLoop {
-                    let (connection, call) = bound.value
-                    connection.receive(response, to: call)
+                    call.connection.receive(response, to: call)
                 } else {
-                    eventLoop.execute { bound.value.connection.receive(response, to: bound.value.call) }
+                    eventLoop.execute { call.connection.receive(response, to: call) }
                 }
             }
         }

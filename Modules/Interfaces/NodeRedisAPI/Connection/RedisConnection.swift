@@ -157,7 +157,7 @@ final class RedisConnection: ChannelDuplexHandler {
                 if parser.awaitedLength >= WaitingLine.largeBodyBytes { announceLargeCommand() }
                 return false
             }
-            largeCommand = .none
+            (largeCommand, needsInput) = (.none, parser.byteCount == 0)
             burst += 1 + (byteCount - parser.byteCount) / 64
             let command = session.interpret(arguments)
             // EXEC takes over the commands of its transaction.

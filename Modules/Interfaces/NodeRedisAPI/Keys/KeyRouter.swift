@@ -109,6 +109,9 @@ struct KeyRouter {
 
     /// `SET key value [option …]`
     private func set(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
+        guard arguments.count > 3 else {
+            return .keys([try write(arguments[2], to: arguments[1], expiry: .never)], .any)
+        }
         let options = try SetOptions(arguments.dropFirst(3))
         let keepsExpiry = options.expiry.hasAlternative
         let expiry = try options.expiry.expiry(of: "set", at: wallClock()) ?? .never

@@ -60,11 +60,11 @@ extension Int {
     /// Parses a number as strictly as Redis does: without a plus sign, blanks or leading zeros.
     package init?(decimal bytes: UnsafeRawBufferPointer) {
         let isNegative = bytes.first == UInt8(ascii: "-")
-        let digits = bytes.dropFirst(isNegative ? 1 : 0)
-        guard let first = digits.first, first != UInt8(ascii: "0") || bytes.count == 1 else { return nil }
+        let start: Int = isNegative ? 1 : 0
+        guard start < bytes.count, bytes[start] != UInt8(ascii: "0") || bytes.count == 1 else { return nil }
         self = 0
-        for byte in digits {
-            let digit = Int(byte &- UInt8(ascii: "0"))
+        for index in start..<bytes.count {
+            let digit = Int(bytes[index] &- UInt8(ascii: "0"))
             let shifted = multipliedReportingOverflow(by: 10)
             let sum = shifted.partialValue.addingReportingOverflow(isNegative ? -digit : digit)
             guard digit <= 9, !shifted.overflow, !sum.overflow else { return nil }

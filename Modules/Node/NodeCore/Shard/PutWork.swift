@@ -42,6 +42,13 @@ final class ReceivedPut: Sendable {
     var isRead: Bool { request.atomic?.change == AtomicOperation.Change.none }
 }
 
+/// What follows when the outcome of a write is known.
+enum PutConclusion {
+    case respond(Response, to: ReceivedPut)
+    /// Replicas have reported dots that a second write has to replace (``UnseenReports``).
+    case writeAgain(ReceivedPut)
+}
+
 /// A write that this node coordinates.
 struct PutWork {
     let put: ReceivedPut
@@ -88,4 +95,30 @@ struct PutWork {
             effects.emit(.observe(.hinted(recipient: recipient, key: key, dot: dot)))
         }
     }
+
+    func conclude(_ outcome: PutOutcome) -> PutConclusion {
+        if outcome == .written, let object = local.made?.object, let second = reports.second(after: put, made: object) {
+            return .writeAgain(second)
+        }
+        return .respond(response(for: outcome), to: put)
+    }
+
+    private func response(for outcome: PutOutcome) -> Response {
+        switch outcome {
+        case .written:
+            local.made.map { .written(dot: $0.dot, object: put.request.returnsObject ? $0.object.visible : nil) }
+                ?? .failed(.storage("the write has no dot", outcome: .unknown))
+        case .unavailable(let required, let available, let outcome):
+            // If one acknowledgement is enough, the cause is this node's disk rather than a missing member.
+            if let failure = local.failure, required <= 1 {
+                .failed(.storage(failure.description, outcome: outcome))
+            } else {
+                .failed(.unavailable(required: required, available: available, missing: missing, outcome: outcome))
+            }
+        case .timeout(let required, let available):
+            .failed(.timeout(required: required, available: available, missing: missing, outcome: .unknown))
+        }
+    }
+
+    private var missing: [MissingMember] { plan.members(at: coordination.missing) }
 }

@@ -13,25 +13,17 @@ extension RequestShard {
         guard let step, !step.isEmpty else { return }
         let isTraced: Bool = configuration.isTraced
         puts.change(slot) { $0.send(step, as: slot, isTraced: isTraced, into: &effects) }
-        guard step.isFinished || step.reply != nil, let work = step.isFinished ? puts.remove(slot) : puts[slot],
-            let outcome = step.reply
-        else { return }
-        replyOrWriteAgain(after: outcome, of: work, at: now, into: &effects)
-    }
-
-    /// Responds to a write whose outcome is known, unless replicas have reported dots that a second write has to
-    /// replace (``UnseenReports``).
-    private mutating func replyOrWriteAgain(
-        after outcome: PutOutcome, of work: PutWork, at now: Instant, into effects: inout Effects<ShardEffect>
-    ) {
-        if outcome == .written, let object = work.local.made?.object,
-            let second = work.reports.second(after: work.put, made: object)
-        {
+        let conclusion: PutConclusion? = step.reply.flatMap { outcome in puts.change(slot) { $0.conclude(outcome) } }
+        if step.isFinished { puts.remove(slot) }
+        switch conclusion {
+        case .writeAgain(let second):
             // The first write keeps its entry until its other replicas have answered or got their hints.
             coordinate(second: second, at: now, into: &effects)
-        } else {
+        case .respond(let response, let put):
             load.countRequest(at: now, into: &effects)
-            reply(response(for: outcome, of: work), to: work.put, at: now, into: &effects)
+            reply(response, to: put, at: now, into: &effects)
+        case nil:
+            break
         }
     }
 
@@ -57,30 +49,5 @@ extension RequestShard {
         _ failure: RequestFailure, _ put: ReceivedPut, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         reply(.failed(failure), to: put, at: now, into: &effects)
-    }
-
-    private func response(for outcome: PutOutcome, of work: PutWork) -> Response {
-        switch outcome {
-        case .written:
-            work.local.made.map {
-                .written(dot: $0.dot, object: work.put.request.returnsObject ? $0.object.visible : nil)
-            }
-                ?? .failed(.storage("the write has no dot", outcome: .unknown))
-        case .unavailable(let required, let available, let outcome):
-            // If one acknowledgement is enough, the cause is this node's disk rather than a missing member.
-            if let failure = work.local.failure, required <= 1 {
-                .failed(.storage(failure.description, outcome: outcome))
-            } else {
-                .failed(
-                    .unavailable(
-                        required: required, available: available,
-                        missing: work.plan.members(at: work.coordination.missing), outcome: outcome))
-            }
-        case .timeout(let required, let available):
-            .failed(
-                .timeout(
-                    required: required, available: available,
-                    missing: work.plan.members(at: work.coordination.missing), outcome: .unknown))
-        }
     }
 }

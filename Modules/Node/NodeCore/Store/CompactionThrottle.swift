@@ -10,6 +10,8 @@ struct CompactionThrottle {
     /// After a step, a busy store rests this many times as long, but at most for ``longestRest``.
     private static let restFactor: Int64 = 49
     private static let longestRest = Duration.seconds(1)
+    /// Each search for garbage asks the file system for its free space.
+    private static let restWithoutWork: Duration = .milliseconds(100)
 
     /// The commits in the last whole second, and since.
     private var commits = (earlier: 0, recent: 0)
@@ -29,9 +31,9 @@ struct CompactionThrottle {
     /// Returns whether a step may begin.
     func allowsStep(at now: Instant) -> Bool { !isBusy || readyAt <= now }
 
-    /// Records a step.
-    mutating func charge(from began: Instant, to now: Instant) {
+    /// Records a step, and whether it has left work.
+    mutating func charge(from began: Instant, to now: Instant, hasMore: Bool) {
         let rest = min(began.nanoseconds(to: now) * Self.restFactor, Self.longestRest.nanoseconds)
-        readyAt = now.advanced(byNanoseconds: rest)
+        readyAt = now.advanced(byNanoseconds: hasMore ? rest : max(rest, Self.restWithoutWork.nanoseconds))
     }
 }

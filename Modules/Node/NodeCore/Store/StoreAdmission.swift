@@ -50,22 +50,15 @@ public struct StoreAdmission: Sendable {
     }
 }
 
-extension ClientWrite {
-    var byteCount: Int {
-        let known: Int = (replicatedObject ?? recovered)?.context.entryCount ?? 0
-        return StoreOperation.overhead + key.readableBytes + content.byteCount + known * 32
-    }
-}
-
 extension StoreOperation {
-    fileprivate static let overhead: Int = 128
+    private static let overhead: Int = 128
 
     /// The approximate size of the operation in memory, in bytes. O(siblings).
     var byteCount: Int {
         let overhead = Self.overhead
         switch self {
         case .write(let write):
-            return write.byteCount
+            return overhead + write.variableByteCount
         case .merge(_, let key, let object, _):
             return object.siblings.reduce(overhead + key.readableBytes + object.context.entryCount * 32) {
                 $0 + overhead + $1.content.byteCount

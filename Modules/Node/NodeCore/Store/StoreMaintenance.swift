@@ -86,7 +86,7 @@ public struct StoreMaintenance {
         while case let began = clock(), throttle.allowsStep(at: began) {
             let step = throttle.isBusy ? policy.shortCompactionStep : policy.compactionStep
             let progress = compact(step, into: &observations)
-            if !progress.isUrgent { throttle.charge(from: began, to: clock()) }
+            if !progress.isUrgent { throttle.charge(from: began, to: clock(), hasMore: progress.hasMore) }
             guard progress.hasMore, isIdle() else { break }
         }
         reportDamage(into: &observations)

@@ -233,12 +233,6 @@ public struct StorePass {
 extension ObjectStore {
     /// Prefetches a group of operations whenever the rest of an array starts with one.
     fileprivate func prefetch<Operation>(startOf rest: ArraySlice<Operation>, token: (Operation) -> UInt64?) {
-        guard rest.startIndex.isMultiple(of: Self.prefetchCount), rest.count > 1 else { return }
-        var tokens: [UInt64] = []
-        tokens.reserveCapacity(Self.prefetchCount)
-        for index in rest.indices.prefix(Self.prefetchCount) {
-            if let token = token(rest[index]) { tokens.append(token) }
-        }
-        prefetch(tokens)
+        if let tokens = rest.indices.prefetchGroup({ token(rest[$0]) }) { prefetch(tokens) }
     }
 }

@@ -28,12 +28,8 @@ public struct StoreQueue: Sendable {
         public init(call: CallID, operation: StoreOperation) {
             self.call = call
             self.operation = operation
-            (byteCount, latest) =
-                if case .write(let write) = operation {
-                    (write.byteCount, write.latest)
-                } else {
-                    (operation.byteCount, .distantFuture)
-                }
+            byteCount = operation.byteCount
+            latest = if case .write(let write) = operation { write.latest } else { .distantFuture }
         }
     }
 

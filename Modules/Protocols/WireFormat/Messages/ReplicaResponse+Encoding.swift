@@ -94,6 +94,7 @@ extension ReplicaResponse {
         case .busy: self = .busy
         case .failed: self = .failed
         }
+        guard buffer.readableBytes > 0 else { return }
         try buffer.decodeExtensions("replica response") { (tag, _) throws(DecodingFailure) in
             if tag == .damagedCopy, self == .failed { self = .damaged }
         }

@@ -24,6 +24,14 @@ struct SpaceIndexes: ~Copyable {
         }
     }
 
+    /// Passes each index to `body`.
+    func forEach(_ body: (borrowing TokenIndex) -> Void) {
+        body(objects)
+        body(hints)
+        body(meta)
+        body(quarantine)
+    }
+
     /// Passes every slot of a token to `body`, in the order of their sequence numbers. This does not use the subscript,
     /// which allocates a coroutine frame on each read: too expensive for something that every request does.
     func forEachSlot(of token: UInt64, in space: Space, _ body: (Slot) -> Void) {

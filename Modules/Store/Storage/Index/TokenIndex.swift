@@ -17,6 +17,8 @@ struct TokenIndex: ~Copyable {
     /// The summaries of the partitions, once they were asked for.
     var summaries: PartitionSummaries?
 
+    var exceedsCaches: Bool { usage.records >= Self.cachedRecordLimit }
+
     /// Returns the entry at a position, or `nil` at the end.
     func entry(at position: Position) -> Entry? {
         tree.entry(at: position)
@@ -51,7 +53,7 @@ struct TokenIndex: ~Copyable {
 
     /// Starts to load what searches for these tokens will read. O(log n) for each token.
     func prefetch(_ tokens: [UInt64]) {
-        if usage.records >= Self.cachedRecordLimit { tree.prefetch(tokens) }
+        if exceedsCaches { tree.prefetch(tokens) }
     }
 
     // MARK: - Changes

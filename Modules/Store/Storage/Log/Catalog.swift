@@ -75,10 +75,13 @@ struct Catalog: ~Copyable {
         _modify { yield &indexes[space] }
     }
 
+    /// Whether the index has drops of objects.
+    var hasDrops: Bool { indexes.objects.dropCount > 0 }
+
     /// The number of records and drops in all spaces.
     var entryCount: Int {
         var count = 0
-        for space in Space.allCases { count += self[space].usage.records + self[space].dropCount }
+        indexes.forEach { count += $0.usage.records + $0.dropCount }
         return count
     }
 
@@ -95,12 +98,11 @@ struct Catalog: ~Copyable {
     /// Prefetches the objects' index in a loop over `count` items. Call it with each index before its item is used.
     @inline(__always)
     func prefetch(at index: Int, of count: Int, token: (_ index: Int) -> UInt64?) {
-        guard index.isMultiple(of: TokenIndex.prefetchCount), count - index > 1 else { return }
-        var tokens: [UInt64] = []
-        tokens.reserveCapacity(TokenIndex.prefetchCount)
-        for next in (index..<count).prefix(TokenIndex.prefetchCount) {
-            if let token = token(next) { tokens.append(token) }
-        }
+        guard indexes.objects.exceedsCaches else { return }
+        if let tokens = (index..<count).prefetchGroup(token) { prefetch(tokens) }
+    }
+
+    func prefetch(_ tokens: [UInt64]) {
         indexes.objects.prefetch(tokens)
     }
 
@@ -213,9 +215,7 @@ struct Catalog: ~Copyable {
 
     var statistics: StorageStatistics {
         var statistics = StorageStatistics()
-        for space in Space.allCases {
-            statistics.records += self[space].usage.records
-        }
+        indexes.forEach { statistics.records += $0.usage.records }
         for segment in segments {
             statistics.liveBytes += segment.liveBytes - segment.endedBytes(by: endedBy)
             statistics.logBytes += segment.end

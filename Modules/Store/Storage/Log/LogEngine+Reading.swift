@@ -144,7 +144,7 @@ extension LogEngine {
 
     /// Loads parts of the index into the processor's caches (``StorageEngine/prefetchIndex(_:)``).
     public func prefetchIndex(_ tokens: [UInt64]) {
-        catalog.withLock { $0[.objects].prefetch(tokens) }
+        catalog.withLock { $0.prefetch(tokens) }
     }
 
     /// Returns where the entries are now, sorted by their place on disk.

@@ -130,7 +130,7 @@ extension LogEngine {
         catalog.withLock { catalog in
             // A damaged segment may hold an older record of any key.
             floor = min(floor, catalog.oldestDamaged ?? active)
-            let hasDrops = catalog[.objects].dropCount > 0
+            let hasDrops: Bool = catalog.hasDrops
             for index in batch.operations.indices {
                 plans.append(Plan(replaced: nil, oldest: floor))
                 catalog.prefetch(at: index, of: batch.count) {

@@ -7,7 +7,7 @@ public enum StoreOperation: Sendable {
     /// A client's write, at the node that coordinates it. The store adds it to the local copy, with a new dot.
     ///
     /// This case also carries a replica's merge of such a write, if that has to report what the coordinator has missed.
-    indirect case write(ClientWrite)
+    case write(ClientWrite)
     /// A copy from another replica, to be merged into the local one, and the generation under which it was read.
     case merge(token: UInt64, key: ByteBuffer, object: Object, generation: ReapGeneration = .first)
     /// A hint: this recipient lacks the local copy of the key.
@@ -46,62 +46,6 @@ public enum StoreOperation: Sendable {
         case .merge(let token, _, _, _), .dropIfUnchanged(let token, _): token
         case .hint, .dropHint, .clearDirty, .reaping: nil
         }
-    }
-}
-
-/// A client's write, as a node passes it to its store: the coordinator, or a replica that has to report on its merge.
-public struct ClientWrite: Sendable {
-    /// What a store does with a write. Only writes without a context have more than the first stage.
-    package enum Stage: Sendable {
-        /// The coordinator checks the write, and gives it a dot and a timestamp.
-        case first
-        /// A replica merges the coordinator's object. If its copy knew more, the result has that as
-        /// ``PreparedOperation/unseen``.
-        case replicated(Object)
-        /// The coordinator gives the write another dot, to replace what replicas have reported. It keeps its
-        /// timestamp, so that it hides no later write.
-        case second(HybridTimestamp)
-    }
-
-    package var stage = Stage.first
-    /// At another replica than the coordinator, the object to merge.
-    package var replicatedObject: Object? { if case .replicated(let object) = stage { object } else { nil } }
-    /// The key's token.
-    public var token: UInt64
-    /// The key.
-    public var key: ByteBuffer
-    /// The new value, or a tombstone.
-    public var content: Sibling.Content
-    /// The writes that the client has seen.
-    public var seeing: WriteContext
-    /// The condition that the local copy has to meet.
-    public var precondition: Precondition
-    /// When the value expires.
-    public var expiry: Expiry
-    /// What other replicas have of the key. If the local copy is damaged or lost, the write is rejected without this:
-    /// the new copy would lack earlier writes, but look complete.
-    public var recovered: Object?
-    /// The generation under which ``recovered`` was read, or the object that a replica is to merge.
-    public var generation: ReapGeneration
-    /// The last instant at which the write may be prepared. After it, the client may have been told that the outcome is
-    /// unknown, and other writes may have followed. The caller of ``ObjectStore/prepare(_:wall:)`` checks it.
-    public var latest: Instant
-
-    /// Creates a write from its parts.
-    public init(
-        token: UInt64, key: ByteBuffer, content: Sibling.Content, seeing: WriteContext,
-        precondition: Precondition = .none, expiry: Expiry = .never, recovered: Object? = nil,
-        generation: ReapGeneration = .first, latest: Instant = .distantFuture
-    ) {
-        self.token = token
-        self.key = key
-        self.content = content
-        self.seeing = seeing
-        self.precondition = precondition
-        self.expiry = expiry
-        self.recovered = recovered
-        self.generation = generation
-        self.latest = latest
     }
 }
 

@@ -1,0 +1,119 @@
+public import Causality
+public import StateMachines
+
+/// A client's write, as a node passes it to its store: the coordinator, or a replica that has to report on its merge.
+public struct ClientWrite: Sendable {
+    /// What a store does with a write. Only writes without a context have more than the first stage.
+    package enum Stage: Sendable {
+        /// The coordinator checks the write, and gives it a dot and a timestamp.
+        case first
+        /// A replica merges the coordinator's object. If its copy knew more, the result has that as
+        /// ``PreparedOperation/unseen``.
+        case replicated(Object)
+        /// The coordinator gives the write another dot, to replace what replicas have reported. It keeps its
+        /// timestamp, so that it hides no later write.
+        case second(HybridTimestamp)
+    }
+
+    private struct Fields {
+        var token: UInt64
+        var key: ByteBuffer
+        var content: Sibling.Content
+        var seeing: WriteContext
+        var precondition: Precondition
+        var expiry: Expiry
+        var recovered: Object?
+        var generation: ReapGeneration
+        var latest: Instant
+        var stage: Stage = .first
+    }
+
+    /// Copies of a write share their fields until one changes, so that a copy counts only one reference.
+    // Unchecked, because a write changes its box only if no other has it.
+    private final class Box: @unchecked Sendable {
+        var fields: Fields
+
+        init(_ fields: consuming Fields) {
+            self.fields = fields
+        }
+    }
+
+    private var box: Box
+
+    package var stage: Stage {
+        get { box.fields.stage }
+        set { ownBox().fields.stage = newValue }
+    }
+    /// At another replica than the coordinator, the object to merge.
+    package var replicatedObject: Object? { if case .replicated(let object) = stage { object } else { nil } }
+    /// The key's token.
+    public var token: UInt64 {
+        get { box.fields.token }
+        set { ownBox().fields.token = newValue }
+    }
+    /// The key.
+    public var key: ByteBuffer {
+        get { box.fields.key }
+        set { ownBox().fields.key = newValue }
+    }
+    /// The new value, or a tombstone.
+    public var content: Sibling.Content {
+        get { box.fields.content }
+        set { ownBox().fields.content = newValue }
+    }
+    /// The writes that the client has seen.
+    public var seeing: WriteContext {
+        get { box.fields.seeing }
+        set { ownBox().fields.seeing = newValue }
+    }
+    /// The condition that the local copy has to meet.
+    public var precondition: Precondition {
+        get { box.fields.precondition }
+        set { ownBox().fields.precondition = newValue }
+    }
+    /// When the value expires.
+    public var expiry: Expiry {
+        get { box.fields.expiry }
+        set { ownBox().fields.expiry = newValue }
+    }
+    /// What other replicas have of the key. If the local copy is damaged or lost, the write is rejected without this:
+    /// the new copy would lack earlier writes, but look complete.
+    public var recovered: Object? {
+        get { box.fields.recovered }
+        set { ownBox().fields.recovered = newValue }
+    }
+    /// The generation under which ``recovered`` was read, or the object that a replica is to merge.
+    public var generation: ReapGeneration {
+        get { box.fields.generation }
+        set { ownBox().fields.generation = newValue }
+    }
+    /// The last instant at which the write may be prepared. After it, the client may have been told that the outcome is
+    /// unknown, and other writes may have followed. The caller of ``ObjectStore/prepare(_:wall:)`` checks it.
+    public var latest: Instant {
+        get { box.fields.latest }
+        set { ownBox().fields.latest = newValue }
+    }
+
+    /// The size of the key, the value and the context that comes with them in memory, in bytes.
+    package var variableByteCount: Int {
+        let known: Int = (replicatedObject ?? recovered)?.context.entryCount ?? 0
+        return key.readableBytes + content.byteCount + known * 32
+    }
+
+    /// Creates a write from its parts.
+    public init(
+        token: UInt64, key: ByteBuffer, content: Sibling.Content, seeing: WriteContext,
+        precondition: Precondition = .none, expiry: Expiry = .never, recovered: Object? = nil,
+        generation: ReapGeneration = .first, latest: Instant = .distantFuture
+    ) {
+        box = Box(
+            Fields(
+                token: token, key: key, content: content, seeing: seeing, precondition: precondition, expiry: expiry,
+                recovered: recovered, generation: generation, latest: latest))
+    }
+
+    private mutating func ownBox() -> Box {
+        if !isKnownUniquelyReferenced(&box) { box = Box(box.fields) }
+        return box
+    }
+}
