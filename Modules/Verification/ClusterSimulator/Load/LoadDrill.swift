@@ -112,6 +112,9 @@ struct LoadDrill {
     private func phase(
         of connections: Int, for milliseconds: Int64, stalling stall: Int64 = 0, in cluster: LoadedCluster
     ) -> Phase {
+        // A new connection cannot be told from one that has stalled.
+        let early: LoadedCluster.Tally? = stall > 0 ? cluster.connect(3, Self.polite) : nil
+        cluster.run(for: stall > 0 ? 500 : 0)
         let tenths: [Int] = flood == .tokens ? [1, 2, 3, 4] : [10]
         let greedy: [LoadedCluster.Tally] = tenths.enumerated().map { principal, tenths in
             var habit: LoadedCluster.Habit = load.habit
@@ -121,7 +124,8 @@ struct LoadDrill {
         // The window takes a moment to follow a step.
         cluster.run(for: connections > 0 ? 1000 : 0)
         let (before, began) = (greedy.map(\.latencies.count), cluster.busyTime)
-        let polite: LoadedCluster.Tally = cluster.connect(3, Self.polite)
+        let polite: LoadedCluster.Tally = early ?? cluster.connect(3, Self.polite)
+        polite.latencies = []
         cluster.run(for: milliseconds)
         let counts: [Int] = zip(greedy, before).map { $0.latencies.count - $1 }
         let phase = Phase(greedy: greedy, polite: polite, counts: counts, busyTime: cluster.busyTime - began)
