@@ -31,7 +31,7 @@ import Tracing
 
     @Test func `a fraction of the commands is traced`() throws {
         let connection = try traced(.fraction(0.25))
-        for _ in 0..<40 { try connection.send("GET key") }
+        for _ in 0..<40 { connection.send("GET key") }
         #expect((9...11).contains(summaries.count))
     }
 
