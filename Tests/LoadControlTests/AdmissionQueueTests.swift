@@ -83,9 +83,32 @@ extension AdmissionQueue.Decision {
 
     @Test func `a moment in which all clients stall hardly raises the price of a pause`() {
         var price = PausePrice()
-        for _ in 0..<5000 { price.note(12_000_000, cost: 1) }
-        for _ in 0..<100 { price.note(100_000_000, cost: 1) }
+        for _ in 0..<5000 { price.note(12_000_000, cost: 1, at: .zero) }
+        for _ in 0..<100 { price.note(100_000_000, cost: 1, at: .zero) }
         #expect((13_000_000..<16_000_000).contains(price.nanoseconds))
+    }
+
+    @Test(arguments: [(milliseconds: 1000, passes: true), (milliseconds: 8000, passes: false)])
+    func `longer pauses of the others displace a client that has always paused only if they last`(
+        delay: (milliseconds: Int, passes: Bool)
+    ) throws {
+        var bench = Bench()
+        let polite = bench.greedy()
+        func passes() -> Bool {
+            _ = bench.turn(after: 20, lasting: 20)
+            let ticket = bench.enter(polite, patience: 60_000).begun
+            if let ticket { bench.leave(ticket) }
+            return ticket != nil
+        }
+        #expect((0..<8).allSatisfy { _ in passes() })
+        let delayed = (0..<5000).map { _ in bench.greedy() }
+        _ = try bench.block(cost: 10_000)
+        #expect(bench.enter(bench.queue.open(), bytes: 100 << 13, patience: 60_000).waiting != nil)
+        _ = bench.turn(after: 70)
+        #expect(passes())
+        // These hold the reserve only for a moment, and raise the price to about 100 ms.
+        for id in delayed { bench.enter(id, patience: 60_000).begun.map { bench.leave($0) } }
+        #expect((0..<delay.milliseconds / 20).allSatisfy { _ in passes() } == delay.passes)
     }
 
     @Test func `a pause does not count if those that wait have had the same`() throws {
@@ -141,29 +164,28 @@ extension AdmissionQueue.Decision {
     @Test func `a client that always pauses waits ahead of those that have stalled once`() throws {
         var bench = Bench()
         let (stalled, steady) = (bench.greedy(), bench.greedy())
-        for _ in 0..<5 {
-            _ = bench.turn(after: 20)
-            bench.leave(try #require(bench.enter(steady).begun))
-        }
+        bench.leave(try #require(bench.enter(stalled).begun))
         let blocker = try bench.block()
         #expect(bench.enter(bench.queue.open(), bytes: 31 << 13).begun != nil)
-        _ = bench.turn(after: 20, lasting: 20)
+        _ = bench.turn(after: 200, lasting: 20)
         let (first, second) = (bench.enter(stalled).waiting, bench.enter(steady).waiting)
         bench.leave(blocker)
         #expect(bench.turn().map(\.ticket) == [second, first])
     }
 
-    @Test func `six pauses in a row make a connection steady, and two requests without one end that`() {
+    @Test func `pauses in a row raise the lead of a connection, and a request without one lowers it`() {
         var (pauses, now) = (Pauses(), Instant.zero)
-        func isSteady(after milliseconds: Int64) -> Bool {
+        func lead(after milliseconds: Int64) -> Int {
             now = now.advanced(byNanoseconds: milliseconds * 1_000_000)
             _ = pauses.begin(at: now, price: PausePrice.least)
             pauses.end(idleFrom: now)
-            return pauses.isSteady
+            return pauses.lead
         }
-        #expect([0, 10, 500, 10, 10, 10, 10].map(isSteady) == [false, false, false, false, false, false, true])
-        #expect(Array(repeating: 20, count: 40).allSatisfy(isSteady))
-        #expect([9, 0].map(isSteady) == [true, false])
+        #expect(
+            [0, 9, 0, 10, 500, 10, 10, 10].map(lead) == [2, 1, 1, 1, 1, 1, 1, 2])
+        #expect(
+            Array(repeating: 20, count: 40).map(lead) == Array(repeating: 2, count: 5) + Array(repeating: 3, count: 35))
+        #expect([9, 0].map(lead) == [2, 1])
     }
 
     @Test func `a write keeps the part of the reserve that its body has had`() throws {

@@ -97,11 +97,10 @@ package struct AdmissionQueue: Sendable {
         let followsBody: Bool = demand.kind == .write && connection.body.map { 2 * byteCount >= $0.byteCount } == true
         ticket.isInReserve = followsBody && connection.body?.isInReserve == true
         if followsBody || demand.kind == .body { endBody(of: id, at: now) }
-        price.note(room.count > 0 ? connection.pauses.idleTime(at: now) : 0, cost: ticket.cost)
+        price.note(room.count > 0 ? connection.pauses.idleTime(at: now) : 0, cost: ticket.cost, at: now)
+        let pause: Int64 = connection.pauses.hasAlwaysPaused ? price.lasting : price.nanoseconds
         let hasPaused: Bool =
-            connections.change(id) { [price] in
-                followsBody ? $0.pauses.goOn() : $0.pauses.begin(at: now, price: price.nanoseconds)
-            } ?? false
+            connections.change(id) { followsBody ? $0.pauses.goOn() : $0.pauses.begin(at: now, price: pause) } ?? false
         // Small requests pass those that only wait because too many bytes are in service.
         if !followsBody, !fits(ticket) || room.count > 0 && !(ticket.isSmall && room.first.map(fits) == false) {
             guard hasPaused, costInReserve + ticket.cost <= window.limit / 4, !PlantedBug.pausesDoNotCount.isPlanted
@@ -175,9 +174,8 @@ package struct AdmissionQueue: Sendable {
             noteRefusal(of: id, at: now)
             return .refuse
         }
-        // A client that pauses does not wait a whole round if others have filled the reserve. A steady one is a
-        // further round ahead, and not more, because steady clients can be the overload too.
-        let lead: Int = connections[id]?.pauses.isSteady == true ? 3 : 2
+        // A client that pauses does not wait a whole round if others have filled the reserve.
+        let lead: Int = connections[id]?.pauses.lead ?? 0
         let debt: Int = hasPaused && ticket.isSmall ? -lead : connection.debt
         room.add(
             ticket, of: demand.principal, debt: debt, until: now.advanced(byNanoseconds: demand.patience))
