@@ -112,7 +112,7 @@ struct LoadDrill {
     private func phase(
         of connections: Int, for milliseconds: Int64, stalling stall: Int64 = 0, in cluster: LoadedCluster
     ) -> Phase {
-        // A new connection cannot be told from one that has stalled.
+        // Until it has paused six times, a connection cannot be told from the new ones of the flood.
         let early: LoadedCluster.Tally? = stall > 0 ? cluster.connect(3, Self.polite) : nil
         cluster.run(for: stall > 0 ? 500 : 0)
         let tenths: [Int] = flood == .tokens ? [1, 2, 3, 4] : [10]
