@@ -10,7 +10,7 @@ import socket
 import ssl
 from collections import Counter
 from pathlib import Path
-from time import monotonic
+from time import clock_gettime, monotonic
 
 from protocols import PROTOCOLS
 
@@ -38,8 +38,8 @@ def read_options() -> argparse.Namespace:
 
 
 def processor_seconds(pids: list[int]) -> float:
-    threads = (thread for pid in pids for thread in Path(f"/proc/{pid}/task").glob("*/schedstat"))
-    return sum(int(thread.read_text().split()[0]) for thread in threads) / 1e9
+    # The clocks of whole processes, as clock_getcpuclockid(3) names them. They include the threads that have ended.
+    return sum(clock_gettime(~pid << 3 | 2) for pid in pids)
 
 
 class Connection:
