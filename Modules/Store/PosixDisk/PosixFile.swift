@@ -28,8 +28,8 @@ final class PosixFile: StorageFile {
     func preallocate(_ byteCount: Int) throws(StorageFailure) {
         var offset = try self.byteCount()
         // Zeros are written, because `fallocate` leaves unwritten extents, and the first write to such an
-        // extent changes metadata.
-        let zeros = ByteBuffer(repeating: 0, count: min(1 << 20, max(0, byteCount - offset)))
+        // extent changes metadata. Linux caches a large write in large folios, and each later sync walks a whole one.
+        let zeros = ByteBuffer(repeating: 0, count: min(64 << 10, max(0, byteCount - offset)))
         while offset < byteCount {
             let count = min(zeros.readableBytes, byteCount - offset)
             guard let piece = zeros.getSlice(at: zeros.readerIndex, length: count) else { return }
