@@ -67,6 +67,24 @@ extension AdmissionQueue.Decision {
         #expect(bench.turn() == [.begin(waiting[1]), .begin(late)] && !bench.queue.needsTicks)
     }
 
+    @Test(arguments: [(1, 96), (33, 192)])
+    func `slow turns shrink the window for clients that always pause, if they pass the others`(count: Int, limit: Int)
+        throws
+    {
+        var bench = Bench()
+        let ids = (0..<count).map { _ in bench.queue.open() }
+        for _ in 0..<8 {
+            for id in ids { bench.leave(try #require(bench.enter(id).begun)) }
+            _ = bench.turn(after: 50)
+        }
+        let greedy = bench.greedy()
+        _ = try bench.block()
+        #expect(ids.compactMap { bench.enter($0).begun }.count == min(count, 32))
+        #expect(bench.enter(greedy).waiting != nil)
+        for _ in 0..<10 { _ = bench.turn(after: 5, lasting: 3) }
+        #expect(bench.queue.limit == limit)
+    }
+
     @Test func `one pause does not make up for many requests without one`() {
         var (pauses, now) = (Pauses(), Instant.zero)
         func ask(after milliseconds: Int64) -> Bool {

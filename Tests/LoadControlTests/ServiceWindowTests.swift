@@ -50,6 +50,23 @@ import Testing
         #expect(limits(rounds: 1, turns: [(.eventLoop(answers), 1)]) == [limit] && !window.isCongested)
     }
 
+    @Test(arguments: [loop, .store])
+    func `turns of 2 ms shrink the window only while it hurries, and not to its floor`(busy: Turn) {
+        let turns = Array(repeating: (busy, 2 as Int64), count: 10)
+        #expect(limits(rounds: 1, turns: turns) == [192] && !window.isCongested)
+        window.noteSteadyClient(after: 500_000_000, passes: true, at: now)
+        #expect(limits(rounds: 1, turns: turns) == [288])
+        window.noteSteadyClient(after: 20_000_000, passes: true, at: now)
+        #expect(limits(rounds: 9, turns: turns) == [216, 162, 121, 90, 67, 50, 37, 32, 32] && window.isCongested)
+        #expect(limits(rounds: 2, turns: turns) == [32, 36])
+    }
+
+    @Test func `a window that hurries returns from its floor`() {
+        #expect(limits(rounds: 8, turns: [(Self.loop, 20)]).last == 16)
+        window.noteSteadyClient(after: 20_000_000, passes: true, at: now)
+        #expect(limits(rounds: 4, turns: Array(repeating: (Self.loop, 2), count: 10)) == [16, 18, 20, 22])
+    }
+
     @Test func `a turn that is longer than a round halves the window`() {
         #expect(limits(rounds: 2, turns: [(Self.loop, 50)]) == [64, 32])
     }

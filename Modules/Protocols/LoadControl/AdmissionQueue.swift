@@ -103,8 +103,12 @@ package struct AdmissionQueue: Sendable {
             connections.change(id) { followsBody ? $0.pauses.goOn() : $0.pauses.begin(at: now, price: pause) } ?? false
         // Small requests pass those that only wait because too many bytes are in service.
         if !followsBody, !fits(ticket) || room.count > 0 && !(ticket.isSmall && room.first.map(fits) == false) {
-            guard hasPaused, costInReserve + ticket.cost <= window.limit / 4, !PlantedBug.pausesDoNotCount.isPlanted
-            else { return queue(ticket, for: demand, of: connection, hasPaused: hasPaused) }
+            let passes: Bool =
+                hasPaused && costInReserve + ticket.cost <= window.limit / 4 && !PlantedBug.pausesDoNotCount.isPlanted
+            if connection.pauses.hasAlwaysPaused, ticket.isSmall {
+                window.noteSteadyClient(after: connection.pauses.idleTime(at: now), passes: passes, at: now)
+            }
+            guard passes else { return queue(ticket, for: demand, of: connection, hasPaused: hasPaused) }
             ticket.isInReserve = true
         }
         if connection.debt != 0 { connections.change(id) { $0.debt = 0 } }

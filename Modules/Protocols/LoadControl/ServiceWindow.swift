@@ -10,19 +10,30 @@ struct ServiceWindow {
     private static let roundTime: Int64 = 50_000_000
     /// The time from which a turn is long, in nanoseconds. Shorter ones already share most system calls.
     private static let longTurn: Int64 = 4_000_000
+    /// The time from which a turn is long for a client that pauses, whose request takes about ten. A node's own slow
+    /// turns leave it twice the least limit, because they may be for the clients of other nodes.
+    private static let slowTurn: Int64 = 2_000_000
+    /// For how long such a request keeps the turns shorter than that.
+    private static let hurryTime: Int64 = 10 * roundTime
     /// A commit is long if it reaches both. A small one only waits for its sync, which more work can share.
     private static let longCommit: (nanoseconds: Int64, byteCount: Int) = (50_000_000, 2 << 20)
 
     /// The time that one kind of threads has worked, in nanoseconds.
     private struct Times {
-        var short: Int64 = 0
+        var all: Int64 = 0
+        var slow: Int64 = 0
         var long: Int64 = 0
 
         mutating func add(_ time: Int64) {
-            if time < ServiceWindow.longTurn { short += time } else { long += time }
+            all += time
+            if time >= ServiceWindow.slowTurn { slow += time }
+            if time >= ServiceWindow.longTurn { long += time }
         }
 
-        var areLong: Bool { long > short && long > ServiceWindow.roundTime / 4 }
+        var areSlow: Bool { isMost(slow) }
+        var areLong: Bool { isMost(long) }
+
+        private func isMost(_ part: Int64) -> Bool { 2 * part > all && part > ServiceWindow.roundTime / 4 }
     }
 
     private struct Round {
@@ -49,6 +60,8 @@ struct ServiceWindow {
     /// so a round without a long one proves little.
     private var steadyUntil: Instant = .zero
     private var congestedUntil: Instant = .zero
+    /// Until when the latency of clients that pause counts for more than large batches.
+    private var hurriesUntil: Instant = .zero
 
     init(eventLoops: Int) {
         bounds = 16 * eventLoops...4096 * eventLoops
@@ -80,22 +93,34 @@ struct ServiceWindow {
         holdSteady(for: min(2 * nanoseconds, 20 * Self.roundTime), at: now)
     }
 
+    /// Notes a small request under overload, from a client that always pauses. If such clients have to wait anyway,
+    /// they gain more from large batches. One that asks rarely would find the window grown again.
+    mutating func noteSteadyClient(after pause: Int64, passes: Bool, at now: Instant) {
+        if pause < Self.hurryTime { hurriesUntil = passes ? now.advanced(byNanoseconds: Self.hurryTime) : now }
+    }
+
     /// Adjusts the limit if a round has ended.
     mutating func adjust(at now: Instant) {
         guard round.end <= now else { return }
         let isOwnWork: Bool = round.loops.areLong || round.store.areLong || round.hasLongCommit
-        if isOwnWork { congestedUntil = now.advanced(byNanoseconds: 2 * Self.roundTime) }
+        let isTooSlow: Bool = now < hurriesUntil && (round.loops.areSlow || round.store.areSlow)
+        if isOwnWork || isTooSlow { congestedUntil = now.advanced(byNanoseconds: 2 * Self.roundTime) }
         isCongested = now < congestedUntil
         if isOwnWork || round.answers.areCongested && !PlantedBug.congestionOfPeersIsIgnored.isPlanted {
-            // With less in service than the least limit, the clients of this node are not the cause.
-            if round.peak > bounds.lowerBound {
-                limit = max(min(limit, round.peak) * (round.isFarBehind ? 2 : 3) / 4, bounds.lowerBound)
-                holdSteady(for: 3 * Self.roundTime, at: now)
-            }
+            shrink(toAtLeast: bounds.lowerBound, at: now)
+        } else if isTooSlow, limit >= 2 * bounds.lowerBound {
+            shrink(toAtLeast: 2 * bounds.lowerBound, at: now)
         } else if steadyUntil <= now {
             grow(isCalm: steadyUntil.nanoseconds(to: now) >= 10 * Self.roundTime)
         }
         round = Round(end: now.advanced(byNanoseconds: Self.roundTime), peak: inService)
+    }
+
+    private mutating func shrink(toAtLeast least: Int, at now: Instant) {
+        // With less in service, the clients of this node are not the cause.
+        guard round.peak > least else { return }
+        limit = max(min(limit, round.peak) * (round.isFarBehind ? 2 : 3) / 4, least)
+        holdSteady(for: 3 * Self.roundTime, at: now)
     }
 
     private mutating func grow(isCalm: Bool) {
