@@ -18,7 +18,7 @@ public struct FieldWriter: ~Copyable {
     }
 
     /// Reserves the next `count` bytes and returns their offset.
-    @inlinable
+    @inlinable @inline(__always)
     mutating func claim(_ count: Int) -> Int {
         let offset = written
         precondition(
@@ -29,15 +29,20 @@ public struct FieldWriter: ~Copyable {
     }
 
     /// Writes a big-endian integer of fixed width.
-    @inlinable
+    @inlinable @inline(__always)
     public mutating func writeInteger<Value: FixedWidthInteger>(_ value: Value) {
         let offset = claim(MemoryLayout<Value>.size)
         bytes.storeBytes(of: value.bigEndian, toByteOffset: offset, as: Value.self)
     }
 
     /// Writes an unsigned LEB128 varint: seven bits per byte, the least significant first; 1 to 10 bytes.
-    @inlinable
+    @inlinable @inline(__always)
     public mutating func writeVarint(_ value: UInt64) {
+        if value < 0x80 { writeInteger(UInt8(truncatingIfNeeded: value)) } else { writeLongVarint(value) }
+    }
+
+    @usableFromInline
+    mutating func writeLongVarint(_ value: UInt64) {
         var rest = value
         while rest >= 0x80 {
             writeInteger(UInt8(truncatingIfNeeded: rest) | 0x80)
@@ -55,10 +60,11 @@ public struct FieldWriter: ~Copyable {
     }
 
     /// Writes bytes without a length.
-    @inlinable
+    @inlinable @inline(__always)
     public mutating func writeBytes(_ source: UnsafeRawBufferPointer) {
         let offset = claim(source.count)
-        UnsafeMutableRawBufferPointer(rebasing: bytes[offset..<offset &+ source.count]).copyMemory(from: source)
+        guard let start = source.baseAddress else { return }
+        bytes.baseAddress?.advanced(by: offset).copyMemory(from: start, byteCount: source.count)
     }
 
     /// Writes a buffer's readable bytes without a length.
@@ -86,6 +92,7 @@ public struct FieldWriter: ~Copyable {
     /// Writes text as UTF-8, preceded by its length as a varint.
     @inlinable
     public mutating func writePrefixed(_ text: String) {
+        guard !text.isEmpty else { return writeVarint(0) }
         var text = text
         text.withUTF8 { source in
             writeVarint(UInt64(source.count))

@@ -22,7 +22,7 @@ package final class Gate: Sendable {
     /// `nil` for a service of another program, whose requests never wait here.
     package let traffic: Traffic?
     /// The line of all requests without a connection.
-    fileprivate let ownLine: WaitingLine?
+    private let ownLine: WaitingLine?
     private let policy: Policy?
     private let isClosed = Atomic(false)
 
@@ -87,9 +87,44 @@ package final class Gate: Sendable {
         _ request: Request, in context: RequestContext, completion: @escaping @Sendable (Response) -> Void
     ) {
         do {
-            try admit(request, in: context).serve(completion: completion)
+            try admit(ClientOperation(request), in: context)
+            guard writeTerms == nil else { return pass(request, in: context, completion: completion) }
+            pass(try understandable(request), in: context, completion: completion)
         } catch {
             completion(.failed(error.failure))
+        }
+    }
+
+    /// Passes an admitted request to the node when that has room.
+    fileprivate func pass(
+        _ request: Request, in context: RequestContext, completion: @escaping @Sendable (Response) -> Void
+    ) {
+        let interface: ClientInterface = context.interface
+        guard let line = context.line ?? ownLine else {
+            return node.serve(request, via: interface, completion: completion)
+        }
+        let passage = line.enter(request, in: context) {
+            { [trace = ServiceContext.current] passage, request in
+                ServiceContext.$current.withValue(trace) {
+                    self.pass(request, via: interface, by: passage, completion: completion)
+                }
+            }
+        }
+        if let passage { pass(request, via: interface, by: passage, completion: completion) }
+    }
+
+    private func pass(
+        _ request: Request, via interface: ClientInterface, by passage: WaitingLine.Passage<WaitingLine.Pass>,
+        completion: @escaping @Sendable (Response) -> Void
+    ) {
+        switch passage {
+        case .refused(let failure):
+            completion(.failed(failure))
+        case .open(let pass):
+            node.serve(request, via: interface) { response in
+                pass.finish(with: response)
+                completion(response)
+            }
         }
     }
 
@@ -123,30 +158,7 @@ package struct AdmittedRequest: Sendable {
 
     /// Passes the request to the node when it has room. Calls `completion` once, on any thread.
     package func serve(completion: @escaping @Sendable (Response) -> Void) {
-        guard let line = context.line ?? gate.ownLine else {
-            return gate.node.serve(request, via: context.interface, completion: completion)
-        }
-        let passage = line.enter(request, in: context) {
-            { [trace = ServiceContext.current] passage, request in
-                ServiceContext.$current.withValue(trace) { serve(request, by: passage, completion: completion) }
-            }
-        }
-        if let passage { serve(request, by: passage, completion: completion) }
-    }
-
-    private func serve(
-        _ request: Request, by passage: WaitingLine.Passage<WaitingLine.Pass>,
-        completion: @escaping @Sendable (Response) -> Void
-    ) {
-        switch passage {
-        case .refused(let failure):
-            completion(.failed(failure))
-        case .open(let pass):
-            gate.node.serve(request, via: context.interface) { response in
-                pass.finish(with: response)
-                completion(response)
-            }
-        }
+        gate.pass(request, in: context, completion: completion)
     }
 }
 

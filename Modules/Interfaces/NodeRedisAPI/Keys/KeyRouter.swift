@@ -109,14 +109,12 @@ struct KeyRouter {
 
     /// `SET key value [option …]`
     private func set(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
-        guard arguments.count > 3 else {
-            return .keys([try write(arguments[2], to: arguments[1], expiry: .never)], .any)
-        }
+        guard arguments.count > 3 else { return try set(arguments[1], to: arguments[2], expiry: .never) }
         let options = try SetOptions(arguments.dropFirst(3))
         let keepsExpiry = options.expiry.hasAlternative
         let expiry = try options.expiry.expiry(of: "set", at: wallClock()) ?? .never
         let isPlain = !keepsExpiry && options.condition == .always && !options.returnsOldValue
-        if isPlain { return .keys([try write(arguments[2], to: arguments[1], expiry: expiry)], .any) }
+        if isPlain { return try set(arguments[1], to: arguments[2], expiry: expiry) }
         let change = AtomicOperation.Change.set(try value(arguments[2]), contentType: "", keepsExpiry ? nil : expiry)
         // A plain write cannot stand in for one with a condition.
         guard options.condition == .always else { return try program(arguments) }
@@ -128,7 +126,11 @@ struct KeyRouter {
         -> Command
     {
         let expiry = try format.expiry(arguments[2], of: name, at: wallClock())
-        return .keys([try write(arguments[3], to: arguments[1], expiry: expiry)], .any)
+        return try set(arguments[1], to: arguments[3], expiry: expiry)
+    }
+
+    private func set(_ name: ByteBuffer, to bytes: ByteBuffer, expiry: Expiry) throws(CommandError) -> Command {
+        .keys([try write(bytes, to: name, expiry: expiry)], .any)
     }
 
     /// `MSET key value [key value …]`

@@ -138,9 +138,14 @@ extension FieldWriter {
 
     fileprivate mutating func writeLine(_ type: Unicode.Scalar, _ number: Int) {
         writeInteger(UInt8(ascii: type))
-        var digits: String = String(number)
-        digits.withUTF8 { writeBytes(UnsafeRawBufferPointer($0)) }
+        if number < 0 { writeInteger(UInt8(ascii: "-")) }
+        writeDigits(of: number.magnitude)
         endLine()
+    }
+
+    private mutating func writeDigits(of number: UInt) {
+        if number >= 10 { writeDigits(of: number / 10) }
+        writeInteger(UInt8(ascii: "0") + UInt8(number % 10))
     }
 
     fileprivate mutating func endLine() {
