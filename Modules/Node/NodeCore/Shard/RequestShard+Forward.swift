@@ -75,14 +75,17 @@ extension RequestShard {
 
     /// Sends the write to its current coordinator if that was heard from just now. Otherwise asks for its time first.
     private mutating func contact(_ slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>) {
-        guard let work = forwards[slot] else { return }
-        let node = work.plan.node(at: work.current)
-        guard configuration.leaseDuration > 0, work.plan.understandsLeases(at: work.current),
+        guard
+            let (node, understandsLeases) = forwards.change(
+                slot, { ($0.plan.node(at: $0.current), $0.plan.understandsLeases(at: $0.current)) })
+        else { return }
+        guard configuration.leaseDuration > 0, understandsLeases,
             !clocks.hasReplied(node, since: now.advanced(byNanoseconds: -configuration.leaseFreshness))
         else {
             send(slot, at: now, into: &effects)
             return
         }
+        guard let work = forwards[slot] else { return }
         let patience = clocks.patience(with: node, within: configuration.coordinatorPatience) << min(work.rounds, 8)
         forwards.change(slot) { work in
             work.state = .asking

@@ -14,14 +14,16 @@ extension RequestShard {
     mutating func forwardAnswered(
         _ call: CallID, _ response: ReplicaResponse, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        guard let work = forwards[call.slot] else {
+        guard
+            let (node, current, contacted) = forwards.change(
+                call.slot, { ($0.plan.node(at: call.position), $0.current, $0.contacted) })
+        else {
             if case .time(let time) = response {
                 clocks.record(time) { node in view.ring.index(of: node).map { view.ring.members[Int($0)].bootID } }
             }
             return
         }
-        let node = work.plan.node(at: call.position)
-        guard work.current == call.position else {
+        guard current == call.position else {
             guard case .time(let time) = response else { return }
             // It is running, and only slower than expected.
             clocks.record(lateTime: time, of: node, at: now)
@@ -30,18 +32,18 @@ extension RequestShard {
         }
         switch response {
         case .coordinated(_, let time?), .time(let time), .tooLate(let time):
-            clocks.record(time, of: node, sent: work.contacted, at: now)
+            clocks.record(time, of: node, sent: contacted, at: now)
         default:
             clocks.markResponsive(node)
         }
         switch response {
         case .time:
-            if case .asking = work.state {
+            if case .asking = forwards[call.slot]?.state {
                 send(call.slot, at: now, into: &effects)
             }
         case .tooLate:
             // It is running, but its disk or the network is slow: the next lease is longer.
-            let lateCount = work.delivery?.lateCount ?? 0
+            let lateCount = forwards[call.slot]?.delivery?.lateCount ?? 0
             guard lateCount < Self.lateLimit else {
                 forwardFailed(call.slot, call.position, mayBeApplied: false, at: now, into: &effects)
                 return
@@ -54,14 +56,15 @@ extension RequestShard {
         case .coordinated(.failed(.storage(let what, outcome: .notApplied)), _):
             coordinatorRejected(call, .storage(what, outcome: .notApplied), at: now, into: &effects)
         case .coordinated(let response, _):
-            forwards.remove(call.slot)
+            guard let put = forwards.remove(call.slot)?.put else { return }
             load.countRequest(at: now, into: &effects)
-            reply(response, to: work.put, at: now, into: &effects)
+            reply(response, to: put, at: now, into: &effects)
         case .differentView:
+            guard let put = forwards[call.slot]?.put else { return }
             effects.emit(.observe(.disagreed))
             effects.emit(.exchangeNeeded(with: node))
             forwards.change(call.slot) { $0.state = .disagreed }
-            forwards.setAlarm(retryTime(of: work.put.began, before: work.put.deadline, now: now), of: call.slot)
+            forwards.setAlarm(retryTime(of: put.began, before: put.deadline, now: now), of: call.slot)
         case .failed, .damaged, .copy, .stored:
             forwardFailed(call.slot, call.position, mayBeApplied: true, at: now, into: &effects)
         }

@@ -38,9 +38,8 @@ struct WorkTable<Work> {
 
     @discardableResult
     mutating func remove(_ slot: SlotID) -> Work? {
-        guard let work = slots.remove(slot) else { return nil }
-        alarms.remove(slot.index)
-        return work
+        if slots.contains(slot) { alarms.remove(slot.index) }
+        return slots.remove(slot)
     }
 
     /// Removes the earliest alarm if it is due, and returns the slot of its request.

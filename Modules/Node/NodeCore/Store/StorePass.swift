@@ -107,7 +107,9 @@ public struct StorePass {
                 registers = left.isEmpty ? nil : (left, receiver)
             } else if var writing = task {
                 while !isFull(count), !writing.rest.isEmpty {
-                    store.prefetch(startOf: writing.rest) { $0.objectToken }
+                    if let tokens = writing.rest.indices.prefetchGroup({ writing.rest[$0].objectToken }) {
+                        store.prefetch(tokens)
+                    }
                     if case .refused = store.prepare(writing.rest.removeFirst(), wall: wall) { writing.isDone = false }
                     count += 1
                 }
@@ -147,29 +149,34 @@ public struct StorePass {
         wall: UInt64, clock: () -> Instant,
         isFull: (Int) -> Bool
     ) -> ArraySlice<StoreQueue.Operation> {
-        var rest = operations
+        var next: Int = operations.startIndex
         var prepared: [(CallID, PreparedOperation)] = []
         var calls: [CallID] = []
-        calls.reserveCapacity(rest.count)
-        while !isFull(count), !rest.isEmpty {
-            store.prefetch(startOf: rest) { $0.operation.objectToken }
-            let operation = rest.removeFirst()
-            let result =
-                isLate(operation, clock) ? .refused(.tooLate) : store.prepare(operation.operation, wall: wall)
-            if result != .accepted {
-                prepared.reserveCapacity(operations.count)
-                prepared.append((operation.call, result))
+        calls.reserveCapacity(operations.count)
+        while !isFull(count), next < operations.endIndex {
+            if let tokens = (next..<operations.endIndex).prefetchGroup({ operations[$0].objectToken }) {
+                store.prefetch(tokens)
             }
-            calls.append(operation.call)
+            let call: CallID = operations[next].call
+            let result: PreparedOperation =
+                isLate(for: operations[next].latest, clock)
+                ? .refused(.tooLate)
+                : store.prepare(operations[next].operation, wall: wall)
+            if !result.isAccepted {
+                prepared.reserveCapacity(operations.count)
+                prepared.append((call, result))
+            }
+            calls.append(call)
             count += 1
             admitted.operations += 1
-            admitted.bytes += operation.byteCount
+            admitted.bytes += operations[next].byteCount
+            next += 1
         }
         if !prepared.isEmpty {
             receiver.prepared(prepared)
         }
         stored.append((receiver, calls))
-        return rest
+        return operations[next...]
     }
 
     private mutating func perform(
@@ -190,9 +197,9 @@ public struct StorePass {
         return rest
     }
 
-    private func isLate(_ operation: StoreQueue.Operation, _ clock: () -> Instant) -> Bool {
+    private func isLate(for latest: Instant, _ clock: () -> Instant) -> Bool {
         if PlantedBug.lateWritesAreApplied.isPlanted { return false }
-        return operation.latest != .distantFuture && operation.latest < clock()
+        return latest != .distantFuture && latest < clock()
     }
 
     /// Reports the batch's commit, and begins the next batch. Returns the reads that were submitted before the commit;
@@ -230,9 +237,6 @@ public struct StorePass {
     }
 }
 
-extension ObjectStore {
-    /// Prefetches a group of operations whenever the rest of an array starts with one.
-    fileprivate func prefetch<Operation>(startOf rest: ArraySlice<Operation>, token: (Operation) -> UInt64?) {
-        if let tokens = rest.indices.prefetchGroup({ token(rest[$0]) }) { prefetch(tokens) }
-    }
+extension PreparedOperation {
+    fileprivate var isAccepted: Bool { if case .accepted = self { true } else { false } }
 }

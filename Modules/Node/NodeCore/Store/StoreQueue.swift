@@ -23,13 +23,15 @@ public struct StoreQueue: Sendable {
         let byteCount: Int
         /// The last instant at which it may be prepared.
         let latest: Instant
+        let objectToken: UInt64?
 
         /// Creates an operation, and computes its size.
         public init(call: CallID, operation: StoreOperation) {
             self.call = call
-            self.operation = operation
             byteCount = operation.byteCount
             latest = if case .write(let write) = operation { write.latest } else { .distantFuture }
+            objectToken = operation.objectToken
+            self.operation = operation
         }
     }
 
