@@ -15,7 +15,7 @@ struct LocalReads {
     }
 
     /// The most reads whose results are in memory at once.
-    private static let groupLimit: Int = 32
+    private static let groupLimit: Int = ObjectStore.prefetchCount
 
     private var waiting: [Read] = []
     private var next: Int = 0
@@ -29,6 +29,7 @@ struct LocalReads {
     /// Performs the next few reads. Those that would wait for the disk are passed to `slow`.
     mutating func performSome(on reader: ObjectReader, into events: inout Effects<ShardEvent>, slow: (Read) -> Void) {
         let end: Int = min(next + Self.groupLimit, waiting.count)
+        if let tokens = (next..<end).prefetchGroup({ waiting[$0].token }) { reader.prefetch(tokens) }
         for index in next..<end {
             let call: CallID = waiting[index].call
             do throws(StorageFailure) {

@@ -98,8 +98,7 @@ struct Catalog: ~Copyable {
     /// Prefetches the objects' index in a loop over `count` items. Call it with each index before its item is used.
     @inline(__always)
     func prefetch(at index: Int, of count: Int, token: (_ index: Int) -> UInt64?) {
-        guard indexes.objects.exceedsCaches else { return }
-        if let tokens = (index..<count).prefetchGroup(token) { prefetch(tokens) }
+        if indexes.objects.exceedsCaches, let tokens = (index..<count).prefetchGroup(token) { prefetch(tokens) }
     }
 
     func prefetch(_ tokens: [UInt64]) {

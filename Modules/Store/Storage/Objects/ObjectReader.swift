@@ -90,6 +90,11 @@ public struct ObjectReader: Sendable {
         }
     }
 
+    /// Speeds up the next reads of these tokens (``StorageEngine/prefetchIndex(_:)``).
+    package func prefetch(_ tokens: [UInt64]) {
+        engine.prefetchIndex(tokens)
+    }
+
     /// Returns the entries of one token in the index, at most 64. Nearly always, there is at most one.
     public func entries(of token: UInt64) -> [IndexEntry] {
         engine.scan(.objects, tokens: token...token, after: nil, limit: 64)
