@@ -27,4 +27,32 @@ import Testing
         #expect(Object([("a", 2, ["value", "older"])]).hash(key: Self.key) != hash)
         #expect(Object([("a", 2, ["other"])]).hash(key: Self.key) == hash)
     }
+
+    @Test func `an object covers every copy with the hash before its last write, and is all of their merge`() {
+        // Each dot is unknown, replaced or a sibling.
+        let objects = [dot("a", 1), dot("a", 2), dot("a", 3), dot("b", 1), dot("b", 2)].reduce([Object()]) {
+            objects, dot in
+            let states = [
+                Object(), Object(carrying: CausalContext([dot])),
+                Object(Sibling(dot: dot, timestamp: .zero, content: .tombstone)),
+            ]
+            return objects.flatMap { object in
+                states.map { state in
+                    var merged = object
+                    merged.merge(state)
+                    return merged
+                }
+            }
+        }
+        let copies = Dictionary(uniqueKeysWithValues: objects.map { ($0.hash(key: Self.key), $0) })
+        var matches = 0
+        for object in objects {
+            guard let hash = object.hashBeforeLastWrite(key: Self.key) else { continue }
+            var copy = copies[hash]
+            copy?.merge(object)
+            #expect(copy == object)
+            matches += 1
+        }
+        #expect(matches == 2 * 3 + 4)
+    }
 }

@@ -26,6 +26,8 @@
     case clockDecidesBetweenSiblings
     /// Version vectors are pruned to a few entries (riak_core#613, riak_kv#283, #1866).
     case clocksArePruned
+    /// A replica overwrites its copy with another's unread, although that has not seen all of it.
+    case copyIsOverwrittenUnread
     /// The context that a write returns covers siblings that the client has not read (version vectors with one entry
     /// per server).
     case answerCoversTheUnseen

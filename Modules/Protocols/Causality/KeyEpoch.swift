@@ -14,6 +14,8 @@ public import StateMachines
 /// 2,887 without epochs, in 7 with the rule at coordinated writes alone, and in none with this rule (riak_kv#679,
 /// #1094, #1643). `AmnesiaTests` repeats the experiment.
 ///
+/// A record that is overwritten unread gets the epoch 0, which only puts off the fresh one.
+///
 /// The epoch is local metadata of the record. It is not part of the object's canonical form, hash or wire format, and
 /// appears in the context only once the node has issued a dot in it. Compaction keeps it; transfers do not include it.
 @frozen

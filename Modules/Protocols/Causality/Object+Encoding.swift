@@ -104,18 +104,19 @@ extension Object {
         }
     }
 
-    /// Writes the context and the dots of the siblings, which identify one state of a key.
-    func encodeClock(into writer: inout FieldWriter) {
+    /// Writes the context and the dots of the siblings, which identify one state of a key. The counters of actors with
+    /// siblings are lower by `stepsBack`.
+    func encodeClock(into writer: inout FieldWriter, stepsBack: UInt64 = 0) {
         writer.writeVarint(UInt64(context.actorCount))
         var start = 0
         context.forEachActor { actor, contiguous, beyond in
-            CausalContext.encode(actor, contiguous, beyond, into: &writer)
             var end = start
             while end < siblings.count, siblings[end].dot.actor == actor {
                 end += 1
             }
+            CausalContext.encode(actor, end > start ? contiguous - stepsBack : contiguous, beyond, into: &writer)
             writer.writeVarint(UInt64(end - start))
-            var least: UInt64 = 1
+            var least: UInt64 = 1 + stepsBack
             for index in start..<end {
                 writer.writeVarint(siblings[index].dot.counter - least)
                 least = siblings[index].dot.counter + 1
@@ -124,7 +125,7 @@ extension Object {
         }
     }
 
-    /// An upper bound on the number of bytes that ``encodeClock(into:)`` writes.
+    /// An upper bound on the number of bytes that ``encodeClock(into:stepsBack:)`` writes.
     var clockByteLimit: Int {
         context.encodedByteLimit + (context.entryCount + siblings.count) * ByteBuffer.varintByteLimit
     }

@@ -9,31 +9,36 @@ extension Object {
     /// Equal copies of a key have the same hash, and different ones do with a probability of 2⁻⁶⁴. Values are not
     /// hashed, because a dot identifies one write. Expiry does not change the hash.
     ///
-    /// - Parameters:
-    ///   - key: The key.
-    ///   - scratch: Working memory, so that a store that hashes every write allocates only once. Its content is lost.
     /// - Complexity: O(key bytes + entries + siblings).
-    public func hash(key: ByteBuffer, using scratch: inout ByteBuffer) -> UInt64 {
-        scratch.clear()
-        if let register {
-            register.plain.writeClock(after: key, into: &scratch)
-            scratch.writeFields(byteLimit: Register.ballotsByteLimit) { register.encodeBallots(into: &$0) }
-        } else {
-            writeClock(after: key, into: &scratch)
-        }
-        return scratch.withUnsafeReadableBytes { Murmur3.hash128($0).0 }
-    }
-
-    private func writeClock(after key: ByteBuffer, into buffer: inout ByteBuffer) {
-        buffer.writeFields(byteLimit: ByteBuffer.prefixedByteLimit(key.readableBytes) + clockByteLimit) { writer in
-            writer.writePrefixed(key)
-            encodeClock(into: &writer)
-        }
-    }
-
-    /// Returns the same as ``hash(key:using:)``, with working memory of its own.
     public func hash(key: ByteBuffer) -> UInt64 {
-        var scratch = ByteBuffer()
-        return hash(key: key, using: &scratch)
+        guard let register else { return hash(key: key, byteLimit: clockByteLimit) { encodeClock(into: &$0) } }
+        return hash(key: key, byteLimit: register.plain.clockByteLimit + Register.ballotsByteLimit) { writer in
+            register.plain.encodeClock(into: &writer)
+            register.encodeBallots(into: &writer)
+        }
+    }
+
+    /// Returns the same as ``hash(key:)``. It does not need `scratch`.
+    public func hash(key: ByteBuffer, using scratch: inout ByteBuffer) -> UInt64 {
+        hash(key: key)
+    }
+
+    /// Returns the hash of the state that most writes replace, in which the actor's previous write is its last one, and
+    /// the only sibling. This object covers a copy with that hash. Returns `nil` unless it has that form itself.
+    package func hashBeforeLastWrite(key: ByteBuffer) -> UInt64? {
+        guard !hasRegister, siblings.count == 1, context.cloud.isEmpty else { return nil }
+        let dot: Dot = siblings[0].dot
+        guard dot.counter > 1, dot.counter == context.vector[dot.actor] else { return nil }
+        return hash(key: key, byteLimit: clockByteLimit) { encodeClock(into: &$0, stepsBack: 1) }
+    }
+
+    private func hash(key: ByteBuffer, byteLimit: Int, _ writeState: (inout FieldWriter) -> Void) -> UInt64 {
+        let byteCount: Int = ByteBuffer.prefixedByteLimit(key.readableBytes) + byteLimit
+        return withUnsafeTemporaryAllocation(byteCount: byteCount, alignment: 8) { bytes in
+            var writer = FieldWriter(over: bytes)
+            writer.writePrefixed(key)
+            writeState(&writer)
+            return writer.withBytes(from: 0) { Murmur3.hash128($0).0 }
+        }
     }
 }

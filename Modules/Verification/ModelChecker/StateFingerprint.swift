@@ -60,8 +60,6 @@ struct StateFingerprint {
     private static let leftOutOfBatch: Set<String> = [
         // Only the result of the batch counts, which ``addStore(_:)`` adds.
         "records", "byteCount", "lastOperations",
-        // Working memory.
-        "scratch",
         // Only for handoff.
         "hints", "hintKeys", "marks",
     ]

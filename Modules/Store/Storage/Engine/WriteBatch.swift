@@ -55,8 +55,8 @@ public struct WriteBatch: Sendable {
     ///   - hash: A hash that the index keeps, so that records can be compared without the disk.
     ///   - state: The state that the head and the index keep, so that records can be counted without reading their
     ///     values.
-    ///   - replacing: The ``Record/sequence`` that the caller has just read under this key. It saves the engine from
-    ///     reading the key of the old record, and changes nothing else.
+    ///   - replacing: The ``Record/sequence`` that the caller has just found under this key. It saves the engine
+    ///     from reading the key of the old record, and changes nothing else.
     ///   - mayRepeat: What to do if the disk fails to read an older record that may have this key: keep it beside the
     ///     new one, or fail the batch.
     public mutating func put(

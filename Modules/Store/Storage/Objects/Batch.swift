@@ -54,8 +54,6 @@ struct Batch {
     private var lastOperations: [Name: Int] = [:]
     /// The size up to which the batch is known to fit on the disk.
     private var confirmedRoom = 0
-    /// The buffer in which objects are encoded for hashing.
-    private var scratch = ByteBuffer()
 
     init(reader: ObjectReader) {
         self.reader = reader
@@ -93,6 +91,19 @@ struct Batch {
             isKnown: ObjectReader.isNewest(stored.object, sequence: record.sequence, loss: loss))
     }
 
+    /// Returns the sequence number of the key's record if the index shows that `object` has replaced just that state.
+    func record(replacedBy object: Object, token: UInt64, key: ByteBuffer) -> UInt64? {
+        // Under pressure, the size of the old copy matters. After a loss, the index may lack a newer one.
+        guard memoryPressure == .none, reader.engine.lossSequence == 0, let hash = object.hashBeforeLastWrite(key: key),
+            lastOperations[Name(token: token, key: key)] == nil
+        else { return nil }
+        let entries: [IndexEntry] = reader.engine.scan(.objects, tokens: token...token, after: nil, limit: 2)
+        guard entries.count == 1, entries[0].hash == hash || PlantedBug.copyIsOverwrittenUnread.isPlanted else {
+            return nil
+        }
+        return entries[0].sequence
+    }
+
     /// Returns whether the disk has space for `more` bytes in addition to the batch.
     mutating func hasRoom(for more: Int, _ use: SpaceUse) -> Bool {
         // The framing of a record takes less than 128 bytes.
@@ -114,10 +125,6 @@ struct Batch {
         return use == .delete || !(reader.engine is MemoryEngine) || byteCount() <= copy.object?.encodedByteLimit ?? 0
     }
 
-    mutating func hash(of object: Object, key: ByteBuffer) -> UInt64 {
-        object.hash(key: key, using: &scratch)
-    }
-
     /// Adds an object, and returns its hash.
     @discardableResult
     mutating func put(
@@ -126,7 +133,7 @@ struct Batch {
     ) -> UInt64 {
         if object.hasRegister { hasRegisters = true }
         let record = ObjectRecord(epoch: epoch, object: object)
-        let hash = hash(of: object, key: key)
+        let hash = object.hash(key: key)
         records.put(
             .objects, token: token, key: key, value: ByteBuffer(), hash: hash, state: record.state, replacing: sequence)
         records.operations[records.count - 1].isNew = isNew

@@ -78,6 +78,16 @@ struct ObjectWriter {
         _ incoming: Object, token: UInt64, key: ByteBuffer, wall: UInt64, reportsUnseen: Bool = false,
         into batch: inout Batch
     ) throws(StorageFailure) -> PreparedOperation {
+        // The record's epoch ends with it. If this node has dots in the context, its next one would add an actor.
+        if !incoming.context.vector.entries.contains(where: { $0.actor.node == epochs.actor }),
+            let sequence = batch.record(replacedBy: incoming, token: token, key: key)
+        {
+            if let refusal = admit(incoming, key: key, replacing: Batch.LocalCopy(), wall: wall, in: &batch) {
+                return .refused(refusal)
+            }
+            batch.put(incoming, epoch: 0, token: token, key: key, replacing: sequence)
+            return .accepted
+        }
         let copy = try batch.localCopy(token: token, key: key)
         var result = PreparedOperation.accepted
         if reportsUnseen, let unseen = copy.object?.unseen(by: incoming), let dot = incoming.siblings.last?.dot {
@@ -86,22 +96,27 @@ struct ObjectWriter {
         if let object = copy.object, object.covers(incoming), !object.lacksBytes(of: incoming, at: wall) {
             return result
         }
-        let isDelete = incoming.siblings.allSatisfy { $0.content == .tombstone }
-        guard batch.hasRoom(for: key.readableBytes + incoming.encodedByteLimit, isDelete ? .delete : .copy) else {
-            return .refused(.storage(.full))
-        }
-        guard batch.hasMemory(for: incoming.encodedByteLimit, replacing: copy, isDelete ? .delete : .copy) else {
-            return .refused(.storage(.outOfMemory))
-        }
-        for sibling in incoming.siblings {
-            _ = clock.observe(sibling.timestamp, wall: wall)
-        }
+        if let refusal = admit(incoming, key: key, replacing: copy, wall: wall, in: &batch) { return .refused(refusal) }
         var object = copy.object ?? Object()
         object.merge(PlantedBug.promiseStaysBehind.isPlanted ? incoming.withoutPromise : incoming)
         guard let epoch = epochs.epoch(after: copy, merging: incoming, into: object) else { return .refused(.busy) }
         if !copy.isKnown { countRebuiltCopy() }
         batch.put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence, isNew: copy.isNew)
         return result
+    }
+
+    /// Returns why there is no room for another replica's copy. If there is, the clock follows its timestamps.
+    private mutating func admit(
+        _ incoming: Object, key: ByteBuffer, replacing copy: Batch.LocalCopy, wall: UInt64, in batch: inout Batch
+    ) -> StoreRefusal? {
+        let use: SpaceUse = incoming.siblings.allSatisfy { $0.content == .tombstone } ? .delete : .copy
+        let byteCount: Int = incoming.encodedByteLimit
+        guard batch.hasRoom(for: key.readableBytes + byteCount, use) else { return .storage(.full) }
+        guard batch.hasMemory(for: byteCount, replacing: copy, use) else { return .storage(.outOfMemory) }
+        for index in incoming.siblings.indices {
+            _ = clock.observe(incoming.siblings[index].timestamp, wall: wall)
+        }
+        return nil
     }
 
     /// Merges a copy into the local one, and lets `change` go on with it. A damaged copy is not rebuilt.
@@ -123,7 +138,7 @@ struct ObjectWriter {
         let outcome = change(&object, ActorID(node: epochs.actor, epoch: epoch))
         batch.isVote = true
         guard isMerged || !object.isSameState(as: before) else {
-            return (outcome, object, batch.hash(of: object, key: key))
+            return (outcome, object, object.hash(key: key))
         }
         let byteCount = object.encodedByteLimit
         // A promise may be that of a delete, which a full store has to accept.

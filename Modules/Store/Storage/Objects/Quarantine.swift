@@ -20,7 +20,7 @@ struct Quarantine {
         merged.merge(object)
         batch.quarantined[key] = merged
         let value = ObjectRecord(epoch: 0, object: merged).encoded()
-        let hash = batch.hash(of: merged, key: key)
+        let hash = merged.hash(key: key)
         batch.byteCount += key.readableBytes + value.readableBytes
         batch.records.put(.quarantine, token: token, key: key, value: value, hash: hash)
     }
