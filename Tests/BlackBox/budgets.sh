@@ -67,8 +67,8 @@ start_counted() {
 }
 
 start_counted 1
-within put 37 8.5
-within get 15.2 3.5
+within put 31 8.5
+within get 14.2 3.5
 start_counted 3
-within put 94 29
-within get 33 14
+within put 77 29
+within get 32 14
