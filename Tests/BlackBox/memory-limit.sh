@@ -36,13 +36,16 @@ prlimit --pid "${pids[1]}" --data=unlimited: || exit 1
 eventually answers 204 PUT after "$folder/small"
 says n1 'accepts writes again' 10
 
-# A start with a limit that it has reached already.
-stop_node 1
+# A start with a limit that it has reached already, and with 50 MB of the log to replay.
+for key in {1..100}; do answers 204 PUT "large-$key" "$folder/large" || fail "a value is refused" "$folder/body"; done
+kill_now "${pids[1]}"
 (ulimit -Sd $((data / 1024 + 16384)) && exec "$node_program" --name n1 --port "${ports[1]}" --data-dir "$folder/n1") \
     >"$folder/n1.log" 2>&1 </dev/null &
 pids[1]=$!
 started+=("$!")
 says n1 '^ready ' 60
+extra=$(awk '/^VmHWM/ { most = $2 } /^VmRSS/ { print int((most - $2) / 1024) }' "/proc/${pids[1]}/status")
+((extra < 8)) || fail "the start has taken $extra MiB more than the node needs afterwards"
 eventually refuses_new_keys
 serves_the_rest 2
 stop_node 1

@@ -6,10 +6,12 @@ extension Recovery {
     /// it had been durable. Any other gap is damage.
     mutating func replay(_ index: Int, from start: Int, isOpen: Bool) {
         let state = catalog.segments[index]
-        let (image, hasHoles) = read(state, from: start)
+        let intact: (end: Int, durable: Int) = replayIntactBatches(index, from: start)
+        let (image, hasHoles) = read(state, from: intact.end)
         var end = state.end
         if isOpen || state.unsynced != nil {
-            let tail = Self.tail(of: image, durable: min(max(state.unsynced ?? start, start), image.end))
+            let tail = Self.tail(
+                of: image, durable: min(max(state.unsynced ?? start, start), image.end), marked: intact.durable)
             // If a part cannot be read now, the next start decides.
             end = hasHoles && !isOpen ? state.end : tail.end
             catalog.segments[index].unsynced = nil
@@ -34,7 +36,7 @@ extension Recovery {
             catalog.segments[index].condition = .unread(isOpenEnded: isOpen)
             isBlind = true
         }
-        var position = start
+        var position = image.start
         while position < end {
             if let batch = image.batch(at: position) {
                 for item in batch.items {
@@ -55,6 +57,28 @@ extension Recovery {
             }
             position = next
         }
+    }
+
+    /// Replays the intact batches from an offset on, piece by piece, so that a node near its memory limit can start.
+    /// Returns where the first gap or the last piece begins, and the offset that these batches mark as durable.
+    private mutating func replayIntactBatches(_ index: Int, from start: Int) -> (end: Int, durable: Int) {
+        let state: SegmentState = catalog.segments[index]
+        let pieceByteCount: Int = max(configuration.segmentByteCount / 64, 512)
+        var (position, durable, wanted): (Int, Int, Int) = (start, 0, pieceByteCount)
+        while position + wanted < state.end, let bytes = try? state.file.read(wanted, at: position) {
+            let image = SegmentImage(nonce: state.nonce, start: position, bytes: bytes)
+            while let batch = image.batch(at: position) {
+                for item in batch.items {
+                    replay(item, of: catalog.segments[index])
+                }
+                position += batch.byteCount
+                durable = max(durable, batch.durable)
+            }
+            let next: Int = max(image.claimedByteCount(at: position) ?? 0, pieceByteCount)
+            guard position > image.start || next > wanted else { break }
+            wanted = next
+        }
+        return (position, durable)
     }
 
     /// Returns whether a segment has its header. This was on disk before the manifest that names the segment.
@@ -117,10 +141,11 @@ extension Recovery {
     ///
     /// The log ends after the last whole batch before the first gap. A gap in the durable part is damage, and does not
     /// end the log. The durable part reaches to `known`, or to a later offset that a batch marks as durable.
-    private static func tail(of image: SegmentImage, durable known: Int) -> (end: Int, durable: Int) {
+    /// The batches before the image are intact, and have `marked` that much.
+    private static func tail(of image: SegmentImage, durable known: Int, marked: Int) -> (end: Int, durable: Int) {
         var position = image.start
-        var tail = known
-        var durable = known
+        var tail = max(known, image.start)
+        var durable = max(known, marked)
         var isContiguous = true
         while true {
             if let batch = image.batch(at: position) {
