@@ -52,7 +52,8 @@ final class VirtualFile: StorageFile {
 
     func read(_ byteCount: Int, at offset: Int) throws(StorageFailure) -> ByteBuffer {
         try perform(.read) { (state, _) throws(StorageFailure) in
-            try read(byteCount, at: offset, in: state)
+            state.longestRead = max(state.longestRead, byteCount)
+            return try read(byteCount, at: offset, in: state)
         }
     }
 

@@ -57,6 +57,9 @@ extension VirtualFileSystem {
     /// The number of calls so far.
     public var callCount: Int { state.withLock { $0.callCount } }
 
+    /// The most bytes that one read has asked for.
+    package var longestRead: Int { state.withLock { $0.longestRead } }
+
     /// The size of all files that have a name or are open, in bytes.
     public var usedBytes: Int { state.withLock { $0.usedBytes } }
 

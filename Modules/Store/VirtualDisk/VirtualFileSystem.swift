@@ -193,6 +193,7 @@ extension VirtualFileSystem {
         /// The number of crashes and restarts. Files that were opened before the last one are closed.
         var generation = 0
         var callCount = 0
+        var longestRead: Int = 0
         var faults: (@Sendable (FileSystemCall) -> FileSystemFault?)?
         var isCached = true
 

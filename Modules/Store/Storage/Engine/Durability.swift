@@ -8,6 +8,6 @@ public enum Durability: String, CaseIterable, Hashable, Sendable {
     /// every second. A crash of the host may lose the writes since the last sync.
     case interval
     /// The write is only passed to the operating system, which writes it to disk later. A crash of the host may lose
-    /// all writes since the last sync.
+    /// all writes since the last sync. The log engine syncs after every 2 MiB.
     case none
 }

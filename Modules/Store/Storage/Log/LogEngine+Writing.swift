@@ -80,7 +80,8 @@ extension LogEngine {
         return first
     }
 
-    /// Writes the encoder's batch at the end of the log, and syncs it if `durability` asks for it.
+    /// Writes the encoder's batch at the end of the log, and syncs it if `durability` asks for it, or if too much is
+    /// buffered.
     func commit(_ durability: Durability, _ writer: inout Writer) throws(StorageFailure) {
         guard let active = writer.active else { throw .readOnly }
         let byteCount = writer.encoder.byteCount
@@ -89,7 +90,7 @@ extension LogEngine {
         } catch {
             throw abandon(after: error, syncing: active.durable < active.end, &writer)
         }
-        if durability == .sync {
+        if durability == .sync || active.end + byteCount - active.durable > Configuration.unsyncedByteLimit {
             try sync(active, upTo: active.end + byteCount, &writer)
         }
         writer.active?.end = active.end + byteCount

@@ -44,6 +44,10 @@ public final class LogEngine: StorageEngine {
         /// Creates the default configuration.
         public init() {}
 
+        /// The most bytes that stay buffered, whatever the durability is. After a crash, a start has to rewrite them in
+        /// one batch, and so needs a multiple of this in memory.
+        static let unsyncedByteLimit: Int = 2 << 20
+
         /// The least garbage in a segment or in the checkpoint for which an idle store rewrites it, in bytes.
         var idleGarbageByteCount: Int { max(segmentByteCount / 256, 1 << 10) }
 

@@ -59,11 +59,13 @@ extension Recovery {
         }
     }
 
-    /// Replays the intact batches from an offset on, piece by piece, so that a node near its memory limit can start.
+    /// The bytes of an intact segment that a start reads at once, so that a node near its memory limit can start.
+    private var pieceByteCount: Int { max(configuration.segmentByteCount / 64, 512) }
+
+    /// Replays the intact batches from an offset on, piece by piece.
     /// Returns where the first gap or the last piece begins, and the offset that these batches mark as durable.
     private mutating func replayIntactBatches(_ index: Int, from start: Int) -> (end: Int, durable: Int) {
         let state: SegmentState = catalog.segments[index]
-        let pieceByteCount: Int = max(configuration.segmentByteCount / 64, 512)
         var (position, durable, wanted): (Int, Int, Int) = (start, 0, pieceByteCount)
         while position + wanted < state.end, let bytes = try? state.file.read(wanted, at: position) {
             let image = SegmentImage(nonce: state.nonce, start: position, bytes: bytes)
@@ -98,10 +100,20 @@ extension Recovery {
                 return true
             }
         }
+        var wanted: Int = pieceByteCount
         // A failed read does not prove anything.
-        guard start < end, let bytes = try? state.file.read(end - start, at: start) else { return true }
-        let items = SegmentImage(nonce: state.nonce, start: start, bytes: bytes).salvage(start..<end)
-        return !Self.mayHideRecords(items, in: start..<end) && items.allSatisfy { $0.value != nil }
+        while start < end, let bytes = try? state.file.read(min(wanted, end - start), at: start) {
+            let piece: Range<Int> = start..<min(start + wanted, end)
+            let items = SegmentImage(nonce: state.nonce, start: start, bytes: bytes).salvage(piece)
+            // The last record of a piece may continue in the next one.
+            let next: Int =
+                piece.upperBound == end ? end : items.last.map { $0.offset + $0.head.recordByteCount } ?? start
+            if Self.mayHideRecords(items, in: start..<next) || items.contains(where: { $0.value == nil }) {
+                return false
+            }
+            (start, wanted) = (next, next > start ? pieceByteCount : 2 * wanted)
+        }
+        return true
     }
 
     /// Returns whether a damaged range has space for a record besides those that were found in it.
