@@ -122,6 +122,23 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true])
+    func `a farewell passes a write on, unless its connection was lost before`(wasLost: Bool) throws {
+        var sender = try Sender.make()
+        _ = try sender.reportTime(sender.submit())
+        if wasLost {
+            #expect((sender.receive(.lost(sender.coordinator)) + sender.receive(.reached(sender.coordinator))).isEmpty)
+        }
+        let other = NodeTime(bootID: 10, instant: sender.now)
+        #expect(sender.receive(.replicaResponse(.farewell, .tooLate(other))).isEmpty)
+        let effects = sender.receive(.replicaResponse(.farewell, .tooLate(NodeTime(bootID: 9, instant: sender.now))))
+        #expect(effects.isEmpty == wasLost && response(in: effects) == nil)
+        guard case .send(.time, sender.coordinator, _)? = sender.submit(client: 2).first else {
+            Issue.record("a write is sent to a node that has stopped")
+            return
+        }
+    }
+
     @Test func `if a coordinator does not report its time, another node takes over, and later writes avoid it`() throws
     {
         var sender = try Sender.make()

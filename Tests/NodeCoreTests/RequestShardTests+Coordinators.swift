@@ -37,6 +37,17 @@ extension RequestShardTests {
         }
     }
 
+    @Test func `a node that is stopping leaves the writes of its own clients to others`() throws {
+        var run = try Run()
+        run.shard.isStopping = true
+        for index in 0..<64 {
+            let put = PutRequest(
+                key: ByteBuffer(string: "key-\(index)"), content: .value(ByteBuffer(), contentType: ""))
+            let effects = run.receive(.request(.put(put), from: .client(UInt64(index))))
+            if case .send? = effects.first {} else { Issue.record("\(effects)") }
+        }
+    }
+
     static let storageFailure = RequestFailure.storage("no space", outcome: .notApplied)
 
     /// The client uses this node's API, or the nodes' own protocol.

@@ -76,6 +76,12 @@ import WireFormat
         }
     }
 
+    @Test func `a call without a reply before a farewell had no effect`() async throws {
+        try await withClient { connection, _ in
+            #expect(await outcome(of: connection, Server.farewell, timeout: .seconds(50))?.isNotSent == true)
+        }
+    }
+
     @Test func `the call of a cancelled task ends at once`() async throws {
         try await withClient { connection, _ in
             for _ in 0..<100 {

@@ -31,6 +31,8 @@ final class Server: Sendable {
     static let late = FrameKind(rawValue: 18)
     /// Closes the connection.
     static let hangUp = FrameKind(rawValue: 19)
+    /// Closes the connection after a farewell.
+    static let farewell = FrameKind(rawValue: 20)
 
     let listener: RPCListener
     let log: ServerLog
@@ -108,6 +110,9 @@ final class Answering: RPCConnectionDelegate {
         switch frame.kind {
         case Server.late:
             held.append(frame)
+        case Server.farewell:
+            _ = connection.send(kind: frame.kind, flags: .reply, requestID: FrameHeader.farewellID) { _ in }
+            connection.close()
         case Server.hangUp:
             connection.close()
         default:

@@ -59,6 +59,10 @@
     /// A write is sent to a second coordinator when the first one is lost, although that one may have applied it
     /// (riak_kv#1754).
     case unknownWriteIsRetried
+    /// A node that is stopping goes on coordinating the writes of others, so some are in progress when it ends.
+    case stoppingNodeCoordinates
+    /// A node that stops says that it has applied no unanswered write, although it is still coordinating some.
+    case farewellComesTooEarly
     /// A write without a context replaces only what its coordinator has, so a delete at an owner that has just
     /// returned leaves the value.
     case staleCoordinatorIsTrusted

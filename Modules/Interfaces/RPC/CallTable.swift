@@ -33,6 +33,8 @@ final class CallTable: RPCConnectionDelegate {
     private var connection: RPCConnection?
     private var closeReason: ConnectionCloseReason?
     private var flushIsDue = false
+    /// Whether the remote end has said that it acts on none of the calls that it has not answered.
+    private var hasFarewell: Bool = false
     private var opening: EventLoopPromise<Void>?
     private var closing: [EventLoopPromise<Void>] = []
 
@@ -159,6 +161,7 @@ final class CallTable: RPCConnectionDelegate {
 
     func connection(_ connection: RPCConnection, received frame: Frame) {
         guard frame.flags.contains(.reply) else { return }
+        if frame.requestID == FrameHeader.farewellID { hasFarewell = true }
         finish(SlotID(rawValue: frame.requestID), .success(frame))
     }
 
@@ -170,7 +173,7 @@ final class CallTable: RPCConnectionDelegate {
         opening?.fail(reason)
         opening = nil
         for slot in waiters.ids {
-            finish(slot, .failure(.connectionLost(reason)))
+            finish(slot, .failure(hasFarewell ? .notConnected(reason) : .connectionLost(reason)))
         }
         for promise in closing {
             promise.succeed()

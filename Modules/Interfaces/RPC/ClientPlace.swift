@@ -8,7 +8,7 @@ import StateMachines
 /// does not read the clock.
 struct ClientPlace {
     private var account: ClientAccount
-    private var unanswered = 0
+    private(set) var unanswered = 0
     private var wasAsked = false
     /// The bytes that were in the channel when it became full.
     private var channelByteCount = 0
@@ -57,6 +57,9 @@ struct ClientPlace {
 }
 
 extension RPCConnection {
+    /// Whether the remote end is a client, and each request that was read from it has got its response.
+    package var hasAnsweredClient: Bool { place?.unanswered == 0 }
+
     /// Takes a place for a client. Returns `false` if all others are busy.
     func takePlace(in budget: ConnectionBudget?) -> Bool {
         guard let budget else { return true }

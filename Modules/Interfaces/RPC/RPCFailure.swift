@@ -11,12 +11,13 @@ public enum RPCFailure: Error, Equatable, Sendable {
     /// The connection ended before the reply arrived, for this reason. Whether the remote end
     /// acted on the call is unknown.
     case connectionLost(ConnectionCloseReason)
-    /// The connection had already ended, or was never opened, for this reason. Nothing was sent.
+    /// The connection had already ended, or was never opened, for this reason. Nothing was sent, or the remote end has
+    /// said that it closes without reading the call.
     case notConnected(ConnectionCloseReason)
 }
 
 extension RPCFailure {
-    /// Whether the call was certainly not sent, so that the remote end did not act on it.
+    /// Whether the call was certainly not sent or not read, so that the remote end did not act on it.
     public var isNotSent: Bool {
         switch self {
         case .busy, .tooLarge, .notConnected: true

@@ -55,7 +55,8 @@ public final class ToystoreClient: Sendable {
         do throws(DecodingFailure) {
             var dialer = PeerDialer(
                 as: try Hello(
-                    role: .client, clusterName: configuration.clusterName, credential: configuration.credential),
+                    role: .client, clusterName: configuration.clusterName, features: [.extensions, .farewell],
+                    credential: configuration.credential),
                 configuration: configuration.connection, observer: { $0.log(to: logger) })
             dialer.encryption = configuration.tls?.encryption
             self.dialer = dialer

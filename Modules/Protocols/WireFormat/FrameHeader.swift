@@ -70,6 +70,9 @@ public struct FrameHeader: Hashable, Sendable {
         self.requestID = requestID
     }
 
+    /// The request ID of the last reply of a node that stops, which says that no write without a response was applied.
+    package static let farewellID: UInt64 = .max
+
     /// The size of the length field in bytes.
     public static let lengthByteCount = 4
     /// The size of kind, flags and request ID in bytes, and so the smallest valid length.

@@ -31,6 +31,8 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     package static let prefersTLS = ProtocolFeatures(rawValue: 8)
     /// This end reads the flag of the same name in replies.
     package static let congestion: ProtocolFeatures = ProtocolFeatures(rawValue: 16)
+    /// This end reads a last reply with the ID ``FrameHeader/farewellID``.
+    package static let farewell: ProtocolFeatures = ProtocolFeatures(rawValue: 32)
 }
 
 /// The first frame on a connection, in which the initiator introduces itself.

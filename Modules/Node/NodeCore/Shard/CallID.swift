@@ -1,4 +1,5 @@
 import StateMachines
+import WireFormat
 
 /// The ID of a shard's call to a peer or to the local store. The answer carries it back, and it tells the shard which
 /// request the call belongs to, and which replica was called.
@@ -30,6 +31,9 @@ public struct CallID: Hashable, Sendable {
 
     /// The ID of calls whose outcome is ignored. It matches no slot, because generations begin at 1.
     package static let ignored = CallID(rawValue: 0)
+
+    /// The ID of a stopping node's last response (``RequestShard/farewell(at:)``). It matches no slot either.
+    package static let farewell: CallID = CallID(rawValue: FrameHeader.farewellID)
 
     /// Returns another ID that matches no slot, for a driver that wants to recognize the answer to an ignored call.
     package static func ignored(number: UInt32) -> CallID { CallID(rawValue: UInt64(number)) }

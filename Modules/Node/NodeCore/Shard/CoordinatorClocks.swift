@@ -87,6 +87,13 @@ struct CoordinatorClocks {
         if !silent.isEmpty { silent.removeAll { $0.node == node } }
     }
 
+    /// Forgets the clock of the process with this boot ID, and returns its node.
+    mutating func forget(bootID: UInt64) -> NodeID? {
+        guard let node = clocks.first(where: { $0.value.time.bootID == bootID })?.key else { return nil }
+        clocks[node] = nil
+        return node
+    }
+
     /// Forgets nodes that have left the cluster.
     mutating func keep(_ isMember: (NodeID) -> Bool) {
         clocks = clocks.filter { isMember($0.key) }

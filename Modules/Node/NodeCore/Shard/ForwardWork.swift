@@ -17,7 +17,8 @@ import StateMachines
 /// | the outcome of the write | | done: the client gets it | |
 /// | `tooLate`: the lease had ended | | → sent, with a longer lease; after four times, next | |
 /// | `differentView` | | → disagreed | |
-/// | it was too busy, or its store has rejected the write | | next | |
+/// | it is too busy or stopping, or its store has rejected the write | | next | |
+/// | its farewell: it stops, and has not read the write | | sent: next | |
 /// | another failure: the write may be applied | next | as for a lost connection | |
 /// | the connection is lost, or a new view cannot reach it | next | → lost while it has a lease, or else unknown | next |
 /// | a message could not be sent | next | next, unless it was only a check | |

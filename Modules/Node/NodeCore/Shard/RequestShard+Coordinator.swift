@@ -24,8 +24,11 @@ extension RequestShard {
     }
 
     private func positions(ofSilentNodesIn plan: ReplicaPlan, at now: Instant) -> PositionSet {
-        guard clocks.hasSilent else { return [] }
-        return (plan.map.replicas | plan.map.fallbacks).filter { clocks.isSilent(plan.node(at: $0), at: now) }
-            .reduce(into: PositionSet()) { $0.insert($1) }
+        guard clocks.hasSilent || isStopping else { return [] }
+        // The other nodes avoid one that is stopping, so it does the same.
+        return (plan.map.replicas | plan.map.fallbacks).filter {
+            plan.node(at: $0) == view.own ? isStopping : clocks.isSilent(plan.node(at: $0), at: now)
+        }
+        .reduce(into: PositionSet()) { $0.insert($1) }
     }
 }

@@ -66,6 +66,8 @@ extension RequestShard {
             if PlantedBug.replicaAnswersBeforeCommit.isPlanted {
                 committedForPeer(slot, nil, at: now, into: &effects)
             }
+        case .coordinate where isStopping && !PlantedBug.stoppingNodeCoordinates.isPlanted:
+            effects.emit(.answerPeer(.busy, to: caller))
         case .coordinate(let put, let placement, let lease):
             let token = view.ring.tokenSpace.token(of: put.key)
             guard agrees(placement, about: token) else {

@@ -39,6 +39,8 @@ public struct RequestShard: StateMachine {
     var acceptor: Acceptor
     /// The store's count at its last read. If the view's is lower, the copy is unvouched.
     var forgettings: UInt64 = 0
+    /// Whether the node is stopping, and so leaves the coordination of new writes to others.
+    package var isStopping: Bool = false
     /// The effects of atomic operations. The driver takes them after each event, and after its other effects.
     package internal(set) var atomicEffects: [AtomicEffect] = []
 
@@ -153,7 +155,8 @@ public struct RequestShard: StateMachine {
         case .gets: replicaAnsweredGet(call, response, at: now, into: &effects)
         case .puts: replicaAnsweredPut(call, response, at: now, into: &effects)
         case .forwards: forwardAnswered(call, response, at: now, into: &effects)
-        case .served, nil: break
+        case .served, nil:
+            if call == .farewell, case .tooLate(let time) = response { coordinatorStops(time, at: now, into: &effects) }
         }
     }
 

@@ -326,6 +326,21 @@ public final class SingleThreadedNode: StateMachine {
         UInt32(clamping: (control.clock.certainTime(at: now) ?? 0) / 1000)
     }
 
+    /// Makes other nodes choose another coordinator for their writes from now on.
+    package func beginStop() {
+        for index in shards.indices { shards[index].isStopping = true }
+    }
+
+    /// Returns the last frame for an inbound connection of a node that stops, if it has one.
+    package func farewell(over connection: UInt32, at now: Instant) -> Frame? {
+        shards[Int(connection) % shards.count].farewell(at: now).map { response in
+            var payload: ByteBuffer = ByteBuffer()
+            response.encode(into: &payload, isExtended: configuration.writesExtensions)
+            return Frame(
+                header: FrameHeader(kind: .replica, flags: .reply, requestID: FrameHeader.farewellID), payload: payload)
+        }
+    }
+
     /// Stops the node cleanly: makes everything durable and closes the engine. Do not use the node afterwards.
     public func close() throws(StorageFailure) {
         try store.commit()

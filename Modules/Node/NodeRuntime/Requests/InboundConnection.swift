@@ -30,12 +30,15 @@ final class InboundConnection: RPCConnectionDelegate {
     /// Whether a message was rejected before.
     private var hasRefused = false
     private var awaitsRoomForBody: Bool = false
+    /// Whether the node is stopping, and reads no more from this client.
+    private var isEnding: Bool = false
 
     /// Whether the remote end is a node.
     let isPeer: Bool
     private let readsExtensions: Bool
     private let readsRegisters: Bool
     private let readsCongestion: Bool
+    private var readsFarewell: Bool { connection.remote?.features.contains(.farewell) ?? false }
     private let node: NodeID
     /// The login, and whether it has proved to be a member; `nil` if the node has no secret.
     private let login: (caller: Requester, isMember: Bool)?
@@ -96,7 +99,25 @@ final class InboundConnection: RPCConnectionDelegate {
 
     func flush() {
         isUnflushed = false
-        connection.flush()
+        guard isEnding, connection.hasAnsweredClient else { return connection.flush() }
+        _ = connection.send(kind: .request, flags: .reply, requestID: FrameHeader.farewellID) { _ in }
+        connection.close()
+    }
+
+    /// Reads no more from a client that knows the farewell, and closes its connection once it has its responses. It
+    /// then sends the rest to another node, without the cost of a refusal.
+    func beginStop() {
+        guard !isPeer, readsFarewell else { return }
+        isEnding = true
+        connection.holdInput()
+        flush()
+    }
+
+    /// Closes the connection of a peer with the last response of the shard.
+    func close(with farewell: ReplicaResponse) {
+        guard isPeer, readsFarewell else { return }
+        _ = reply(kind: .replica, requestID: FrameHeader.farewellID) { farewell.encode(into: &$0, isExtended: $1) }
+        connection.close()
     }
 
     func connectionOpened(_ connection: RPCConnection) {
@@ -105,6 +126,7 @@ final class InboundConnection: RPCConnectionDelegate {
         if isPeer {
             control.receive(.contacted(by: node))
         }
+        if shard.machine.isStopping { beginStop() }
     }
 
     func connection(_ connection: RPCConnection, received frame: Frame) {
@@ -253,7 +275,7 @@ final class InboundConnection: RPCConnectionDelegate {
     }
 
     private func readOn() {
-        if !awaitsRoomForBody { connection.releaseInput() }
+        if !awaitsRoomForBody, !isEnding { connection.releaseInput() }
         shard.finishBatchSoon()
     }
 

@@ -80,6 +80,22 @@ extension ShardRunner {
         }
     }
 
+    /// Makes other nodes choose another coordinator for their writes from now on, and clients another node.
+    func beginStop() {
+        eventLoop.execute {
+            self.machine.isStopping = true
+            for connection in self.inbound.values { connection.beginStop() }
+        }
+    }
+
+    /// Closes the connections from other nodes with a farewell, if the shard has answered all their writes.
+    func sayFarewell() {
+        eventLoop.execute {
+            guard let farewell = self.machine.farewell(at: Clock.now()) else { return }
+            for connection in self.inbound.values { connection.close(with: farewell) }
+        }
+    }
+
     /// Calls `completion` as soon as no request is in flight.
     func whenIdle(_ completion: @escaping @Sendable () -> Void) {
         eventLoop.execute {

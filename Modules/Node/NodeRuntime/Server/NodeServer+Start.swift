@@ -255,7 +255,7 @@ extension NodeServer {
         do throws(DecodingFailure) {
             return try Hello(
                 role: .peer, nodeID: node, clusterName: configuration.cluster,
-                features: features.union([.extensions, .registers, .congestion]))
+                features: features.union([.extensions, .registers, .congestion, .farewell]))
         } catch {
             throw .configuration("the cluster's name must have 1 to 64 bytes: \(error)")
         }

@@ -179,6 +179,7 @@ public final class NodeServer: Sendable {
         }
         guard isFirst else { return await whenStopped() }
         watches.forEach { $0.cancel() }
+        for shard in shards { shard.beginStop() }
         await listener.close()
         let deadline: Instant = Clock.now().advanced(by: grace)
         await waitForWaitingRequests(until: deadline)
@@ -189,6 +190,7 @@ public final class NodeServer: Sendable {
         await security?.stop()
         await datagrams.close()
         await control.stop()
+        for shard in shards { shard.sayFarewell() }
         await listener.closeWithConnections(grace: min(grace, .seconds(1)))
         for shard in shards {
             try? await shard.stop().get()

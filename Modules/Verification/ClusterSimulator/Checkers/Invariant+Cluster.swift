@@ -12,7 +12,7 @@ extension Invariant {
         .listingsAreComplete, .handoversAreComplete, .damageIsNotAbsence, .intactIsServed, .damageHealsOrIsNamed,
         .backupsKeepWrites, .restoresReviveNothing, .votesAreUnique, .ballotsOutliveReaping, .accessIsOnAMajority,
         .tokensAreKept, .revocationsHold, .plaintextStaysOff, .nobodyIsLockedOut, .ledgersComeToRest,
-        .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds,
+        .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds, .stopsFailNoWrite,
     ]
 
     /// All rules that the simulator checks.
@@ -43,6 +43,8 @@ extension Invariant {
         "reads, reaping and departures go on after damage, or a member names a way out, and that works")
     package static let answeredInTime = Invariant(
         "answeredInTime", "a running node answers each request by its deadline")
+    package static let stopsFailNoWrite: Invariant = Invariant(
+        "stopsFailNoWrite", "the orderly stop of a node fails no write of the other nodes' clients")
     package static let membershipConverges = Invariant(
         "membershipConverges", "in the end every member sees every other")
     package static let deadAreUnreachable = Invariant(

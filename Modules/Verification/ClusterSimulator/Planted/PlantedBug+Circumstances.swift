@@ -93,6 +93,8 @@ extension PlantedBug {
         case .failedCommitKeepsEpochs: .failedCommit
         case .failedSyncIsRetried: .failedSync
         case .missedWriteLeavesNoHint: .missedWrite
+        case .stoppingNodeCoordinates: .orderlyStop
+        case .farewellComesTooEarly: .hurriedStop
         case .ownersNeedNotHaveTheTombstone: .missedDelete
         case .straysDoNotDelayReaping: .stray
         case .roundOutlastsNoMessage, .oldCopyIsMerged: .lateWrite

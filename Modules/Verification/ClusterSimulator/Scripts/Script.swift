@@ -20,6 +20,10 @@ package enum Script: String, CaseIterable, Sendable {
     case failedSync
     /// An owner is down during a write, and nobody reads the key.
     case missedWrite
+    /// A coordinator is stopped while the other nodes forward writes to it (``StopScript``).
+    case orderlyStop
+    /// The same, without the time to finish those that it has.
+    case hurriedStop
     /// An owner misses a delete, and gets no hint during a round of reaping.
     case missedDelete
     /// A fallback keeps a value during a round.
@@ -91,6 +95,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .failedCommit: try failCommit(of: writer)
         case .failedSync: try failSyncs(of: writer)
         case .missedWrite: try missWrite(of: writer)
+        case .orderlyStop, .hurriedStop: try StopScript(in: cluster).play(isHurried: self == .hurriedStop)
         case .missedDelete: try reaping.missDelete()
         case .stray: try reaping.leaveStray()
         case .lateWrite: try reaping.delayWrite()

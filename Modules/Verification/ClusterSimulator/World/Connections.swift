@@ -136,6 +136,16 @@ final class Connections {
         transmit(.answered(frame, by: host.id, lane: lane), link: link, isAnswer: true)
     }
 
+    /// Sends the last frames of a node that stops.
+    func sayFarewell(at host: SimulatedHost) {
+        for other in world.running where other != host.index {
+            for link in links(of: World.pair(other, host.index)) where links[link].state == .open {
+                guard let frame = host.node?.farewell(over: links[link].connection, at: world.instant) else { continue }
+                answer(frame, over: Int(links[link].connection), from: host)
+            }
+        }
+    }
+
     // MARK: - The states of a link
 
     /// Opens the connections that no request has needed yet, between all nodes that can reach each other.

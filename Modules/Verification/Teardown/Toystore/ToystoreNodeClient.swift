@@ -92,7 +92,7 @@ extension Hello {
     /// The introduction of a client to a node of any cluster.
     fileprivate static var anonymousClient: Hello {
         do throws(DecodingFailure) {
-            return try Hello(role: .client, clusterName: "")
+            return try Hello(role: .client, clusterName: "", features: [.extensions, .farewell])
         } catch {
             preconditionFailure("an empty name is too long for a greeting: \(error)")
         }
