@@ -34,6 +34,27 @@ import WireFormat
         }
     }
 
+    /// Does what a socket does if a write fails.
+    private final class FailingWrite: ChannelOutboundHandler {
+        typealias OutboundIn = ByteBuffer
+
+        func flush(context: ChannelHandlerContext) {
+            context.fireChannelRead(NIOAny(frameBytes(request, 7) { $0.writeString("last") }))
+            context.fireChannelReadComplete()
+            context.close(promise: nil)
+        }
+    }
+
+    @Test func `what is read during a failed write reaches the delegate afterwards, and before the end`() throws {
+        let end = try Embedded.opened()
+        try end.channel.pipeline.syncOperations.addHandler(FailingWrite(), position: .first)
+        #expect(end.connection.send(kind: request, requestID: 1, payload: ByteBuffer()) == .queued)
+        end.connection.flush()
+        #expect(end.recorder.events.isEmpty)
+        end.loop.run()
+        #expect(end.recorder.events == [.received(7, "last"), .readComplete, .closed(.closedByRemote)])
+    }
+
     @Test func `the replies to all requests of one read are sent with one write`() throws {
         let end = try Embedded.opened()
         end.recorder.echoes = true

@@ -11,6 +11,12 @@ final class ConnectionHandler: ChannelDuplexHandler {
     /// Whether the channel asked to read while reading was paused.
     private var readWaits = false
     private var wasActive = false
+    /// The events that wait for a later turn of the event loop.
+    private var postponedCount: Int = 0
+
+    /// If a write fails, the channel reads what has arrived and closes, all within the flush. The delegate may be
+    /// flushing a list of connections then, so it gets these events later.
+    private var mustPostpone: Bool { connection.isFlushing || postponedCount > 0 }
 
     init(_ connection: RPCConnection) {
         self.connection = connection
@@ -28,11 +34,12 @@ final class ConnectionHandler: ChannelDuplexHandler {
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        connection.received(unwrapInboundIn(data))
+        let bytes: ByteBuffer = unwrapInboundIn(data)
+        if mustPostpone { postpone { $0.received(bytes) } } else { connection.received(bytes) }
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
-        connection.readComplete()
+        if mustPostpone { postpone { $0.readComplete() } } else { connection.readComplete() }
         context.fireChannelReadComplete()
     }
 
@@ -61,17 +68,29 @@ final class ConnectionHandler: ChannelDuplexHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        connection.abort(ConnectionCloseReason(of: error))
+        afterPostponed { $0.abort(ConnectionCloseReason(of: error)) }
         context.close(promise: nil)
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        connection.channelClosed(.closedByRemote)
+        afterPostponed { $0.channelClosed(.closedByRemote) }
         context.fireChannelInactive()
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
-        connection.channelClosed(.closedByRemote)
+        afterPostponed { $0.channelClosed(.closedByRemote) }
+    }
+
+    private func afterPostponed(_ event: @escaping (RPCConnection) -> Void) {
+        if postponedCount > 0 { postpone(event) } else { event(connection) }
+    }
+
+    private func postpone(_ event: @escaping (RPCConnection) -> Void) {
+        postponedCount += 1
+        connection.eventLoop.assumeIsolated().execute {
+            self.postponedCount -= 1
+            event(self.connection)
+        }
     }
 
     /// Activates the connection once: a handler that is added to an active channel may get `channelActive` as well.

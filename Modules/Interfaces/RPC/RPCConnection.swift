@@ -62,6 +62,8 @@ public final class RPCConnection {
     var isInputHeld: Bool = false
     /// Whether ``onIncompleteFrame`` knows of the frame that is arriving.
     var hasAnnouncedFrame: Bool = false
+    /// Whether it is within a flush of the channel.
+    private(set) var isFlushing: Bool = false
     /// Is told once of each frame that does not arrive in one piece, with its length. It may hold the input.
     package var onIncompleteFrame: ((FrameHeader, Int) -> Void)?
 
@@ -135,7 +137,9 @@ public final class RPCConnection {
         eventLoop.assertInEventLoop()
         guard phase == .open, isWritable, !outbound.isEmpty, let context else { return }
         let written: ByteBuffer = write(to: context)
+        isFlushing = true
         context.flush()
+        isFlushing = false
         outbound.reuse(consume written)
     }
 
