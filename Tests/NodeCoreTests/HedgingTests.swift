@@ -40,8 +40,8 @@ import Testing
             return Output(effects.takeAll())
         }
 
-        mutating func get(_ options: RequestOptions = RequestOptions()) -> Output {
-            receive(.request(.get(GetRequest(key: ByteBuffer(string: "key"), options: options)), from: .client(1)))
+        mutating func get(_ options: RequestOptions = RequestOptions(), key: String = "key") -> Output {
+            receive(.request(.get(GetRequest(key: ByteBuffer(string: key), options: options)), from: .client(1)))
         }
     }
 
@@ -49,6 +49,7 @@ import Testing
     private struct Output {
         var loads: [CallID] = []
         var sent: [CallID] = []
+        var asked: [NodeID] = []
         var replies: [Response] = []
         var hedges = 0
         var repairs = 0
@@ -57,7 +58,9 @@ import Testing
             for effect in effects {
                 switch effect {
                 case .load(let call, _, _): loads.append(call)
-                case .send(.read, _, let call): sent.append(call)
+                case .send(.read, let node, let call):
+                    sent.append(call)
+                    asked.append(node)
                 case .send(.store, _, _): repairs += 1
                 case .reply(let response, _): replies.append(response)
                 case .observe(.hedged): hedges += 1
@@ -65,6 +68,18 @@ import Testing
                 }
             }
         }
+    }
+
+    @Test func `the reads of one moment ask the same node, and later ones all nodes`() throws {
+        var run = try Run()
+        var partners: Set<NodeID> = []
+        for moment in 0..<16 {
+            let asked = (0..<16).flatMap { run.get(key: "\(moment)-\($0)").asked }
+            #expect(asked.count == 16 && Set(asked).count == 1)
+            partners.formUnion(asked)
+            run.now = run.now.advanced(by: .milliseconds(1))
+        }
+        #expect(partners == Set(Self.ids.dropFirst()))
     }
 
     private static let object: Object = {

@@ -109,7 +109,10 @@ public struct GetCoordination: Sendable {
     public var canHedge: Bool { phase == .waiting && !reserve.isEmpty }
 
     /// Asks all reachable holders, and a fallback for each unreachable one; or just enough of the holders.
-    public mutating func begin() -> GetStep {
+    public mutating func begin() -> GetStep { begin(preferring: nil) }
+
+    /// Begins like ``begin()``. If not all holders are asked, this owner comes after the first one.
+    package mutating func begin(preferring second: Int?) -> GetStep {
         let wanted = asksOwners ? map.replicas : map.holders
         let available = wanted & map.reachable
         let fallbackCount = isSloppy ? (map.fallbacks & map.reachable).count : 0
@@ -120,7 +123,9 @@ public struct GetCoordination: Sendable {
         }
         failed = wanted - map.reachable
         unreplaced = (failed & map.holders).count
-        if case .enough(let first) = reach, !asksOwners, let enough = enough(of: available, first: first) {
+        if case .enough(let first) = reach, !asksOwners,
+            let enough = enough(of: available, first: first, second: second)
+        {
             asked = enough
             reserve = available - enough
         } else {
@@ -217,13 +222,14 @@ public struct GetCoordination: Sendable {
     }
 
     /// Returns as many holders as the counts need if all of them answer, or `nil` if that is all of them.
-    private func enough(of available: PositionSet, first: Int?) -> PositionSet? {
+    private func enough(of available: PositionSet, first: Int?, second: Int?) -> PositionSet? {
         let count = max(requirement.holders, 1)
         guard available.count > count else { return nil }
         var chosen = PositionSet()
         if let first, available.contains(first) {
             chosen.insert(first)
         }
+        if let second, chosen.count < count, (available & map.owners).contains(second) { chosen.insert(second) }
         // Owners have the lowest positions, so they are chosen first.
         var primaries = (chosen & map.owners).count
         for position in available - chosen {

@@ -23,7 +23,7 @@ extension RequestShard {
         var coordination = GetCoordination(
             map: plan.map, requirement: requirement, isSloppy: request.options.sloppy,
             reach: configuration.isHedging ? .enough(first: plan.ownPosition) : .everyHolder)
-        let step = coordination.begin()
+        let step = partner.begin(&coordination, under: plan, at: now)
         let fallbackTime = min(deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
         let canHedge = coordination.canHedge
         let alarmTime = canHedge ? min(fallbackTime, now.advanced(byNanoseconds: hedge.delay)) : fallbackTime

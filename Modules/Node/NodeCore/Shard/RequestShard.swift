@@ -29,6 +29,7 @@ public struct RequestShard: StateMachine {
     var down = DownNodes()
     var clocks = CoordinatorClocks()
     var hedge: HedgeDelay
+    var partner: ReadPartner = ReadPartner()
     var load = BusyReporter()
     var gets: WorkTable<GetWork>
     var puts: WorkTable<PutWork>
