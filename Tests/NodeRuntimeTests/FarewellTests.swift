@@ -53,6 +53,44 @@ struct FarewellTests {
         await cluster.stop()
     }
 
+    @Test func `a slow request does not keep a stopping node from serving the others of its client`() async throws {
+        let cluster = try await LocalCluster(2)
+        let release = Self.pause(cluster.nodes[1])
+        let hello = try Hello(role: .client, clusterName: "", features: [.extensions, .farewell])
+        func connect() async throws -> RPCClientConnection {
+            try await .connect(
+                to: cluster.nodes[0].endpoint, with: PeerDialer(as: hello),
+                on: MultiThreadedEventLoopGroup.singleton.next())
+        }
+        let client = try await connect()
+        @Sendable func call(_ request: Request) async throws {
+            var payload = ByteBuffer()
+            request.encode(into: &payload)
+            _ = try await client.call(.request, payload: payload, timeout: .seconds(50))
+        }
+        async let slow: Void = call(Self.put("key", Self.needsAll))
+        while await cluster.nodes[0].get("key", options: RequestOptions(read: .one)) == nil {
+            try await Task.sleep(for: .milliseconds(5))
+        }
+        async let stopped: Void = cluster.nodes[0].stop(grace: .seconds(50))
+        while let other = try? await connect() { await other.close() }
+        try await call(Self.put(""))
+        release()
+        try await slow
+        await stopped
+        await client.close()
+        await cluster.stop()
+    }
+
+    private static let needsAll = RequestOptions(write: .all, sloppy: false, timeout: 50_000_000_000)
+
+    /// Lets a node stand still, so that a write with ``needsAll`` waits. Returns what ends that.
+    private static func pause(_ node: NodeServer) -> () -> Void {
+        let (gate, loops) = (DispatchSemaphore(value: 0), Array(node.group.makeIterator()))
+        for loop in loops { loop.execute { gate.wait() } }
+        return { for _ in loops { gate.signal() } }
+    }
+
     /// Reports the IDs of the responses on a connection.
     private final class Listener: RPCConnectionDelegate {
         let report: AsyncStream<UInt64>.Continuation
@@ -63,28 +101,45 @@ struct FarewellTests {
         func connectionClosed(_ connection: RPCConnection, reason: ConnectionCloseReason) { report.finish() }
     }
 
+    /// Connects to a node, sends some requests, and returns the IDs of the responses.
+    private func responses(
+        of node: NodeServer, to hello: Hello, _ send: @escaping @Sendable (RPCConnection) -> Void
+    ) -> AsyncStream<UInt64>.Iterator {
+        let (ids, report) = AsyncStream.makeStream(of: UInt64.self)
+        let loop = MultiThreadedEventLoopGroup.singleton.next()
+        loop.execute {
+            send(.connect(to: node.endpoint, with: PeerDialer(as: hello), on: loop, delegate: Listener(report)))
+        }
+        return ids.makeAsyncIterator()
+    }
+
+    @Test(arguments: [true, false])
+    func `a peer gets a farewell if it reads one`(reads: Bool) async throws {
+        let cluster = try await LocalCluster(1)
+        let hello = try Hello(
+            role: .peer, nodeID: NodeID(high: 9, low: 9), clusterName: "toystore",
+            features: reads ? [.extensions, .farewell] : .extensions)
+        var ids = responses(of: cluster.nodes[0], to: hello) {
+            _ = $0.send(kind: .replica, requestID: 2, ReplicaRequest.time.encode)
+        }
+        #expect(await ids.next() == 2)
+        await cluster.stop()
+        #expect(await ids.next() == (reads ? FrameHeader.farewellID : nil))
+    }
+
     @Test(arguments: [true, false], [true, false])
     func `a client gets a farewell if it reads one, and has all its responses`(reads: Bool, waits: Bool) async throws {
         let cluster = try await LocalCluster(2)
-        // The other node stands still, so a write waits for it.
-        let gate = DispatchSemaphore(value: 0)
-        let loops = Array(cluster.nodes[1].group.makeIterator())
-        for loop in loops { loop.execute { gate.wait() } }
+        let release = Self.pause(cluster.nodes[1])
         let hello = try Hello(role: .client, clusterName: "", features: reads ? [.extensions, .farewell] : .extensions)
-        let (responses, report) = AsyncStream.makeStream(of: UInt64.self)
-        let loop = MultiThreadedEventLoopGroup.singleton.next()
-        loop.execute {
-            let connection = RPCConnection.connect(
-                to: cluster.nodes[0].endpoint, with: PeerDialer(as: hello), on: loop, delegate: Listener(report))
-            let options = RequestOptions(write: .all, sloppy: false, timeout: 50_000_000_000)
-            if waits { _ = connection.send(kind: .request, requestID: 1, Self.put("key", options).encode) }
+        var ids = responses(of: cluster.nodes[0], to: hello) { connection in
+            if waits { _ = connection.send(kind: .request, requestID: 1, Self.put("key", Self.needsAll).encode) }
             _ = connection.send(kind: .request, requestID: 2, Self.put("").encode)
         }
-        var ids = responses.makeAsyncIterator()
         #expect(await ids.next() == 2)
         await cluster.nodes[0].stop(grace: .milliseconds(50))
         #expect((await ids.next() == FrameHeader.farewellID) == (reads && !waits))
-        for _ in loops { gate.signal() }
+        release()
         await cluster.stop()
     }
 }

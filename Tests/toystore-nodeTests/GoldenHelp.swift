@@ -71,7 +71,7 @@ let goldenHelp = """
                               (default: log)
       --durability <sync|interval|none>
                               Whether a write is synced to disk before it is acknowledged, within a
-                              second, or only after 2 MiB. (default: sync)
+                              second, or once 2 MiB are unsynced. (default: sync)
       --disk-reserve <size>   Disk space that new values leave free, so that deletes still work on a
                               full node. (default: 1/32 of the disk, from 4MiB to 256MiB)
       --accept-loss <on|off>  Whether to give up records that were lost with damaged files. Their keys

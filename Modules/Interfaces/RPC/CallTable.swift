@@ -33,7 +33,7 @@ final class CallTable: RPCConnectionDelegate {
     private var connection: RPCConnection?
     private var closeReason: ConnectionCloseReason?
     private var flushIsDue = false
-    /// Whether the remote end has said that it acts on none of the calls that it has not answered.
+    /// Whether the remote end has said that it acts on none of this client's calls that it has not answered.
     private var hasFarewell: Bool = false
     private var opening: EventLoopPromise<Void>?
     private var closing: [EventLoopPromise<Void>] = []

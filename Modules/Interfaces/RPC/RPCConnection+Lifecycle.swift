@@ -162,9 +162,14 @@ extension RPCConnection {
     }
 
     /// Closes the channel once these last bytes, and all before them, are written, or after the handshake timeout.
-    func closeAfterWriting(_ bytes: ByteBuffer, to context: ChannelHandlerContext) {
+    func closeAfterWriting(_ bytes: ByteBuffer, to context: ChannelHandlerContext, awaitsRemote: Bool = false) {
         let written = eventLoop.makePromise(of: Void.self)
         written.futureResult.assumeIsolated().whenComplete { _ in
+            guard !awaitsRemote else {
+                self.context?.close(mode: .output, promise: nil)
+                self.context?.read()
+                return
+            }
             self.timer?.cancel()
             self.timer = nil
             self.context?.close(promise: nil)

@@ -145,6 +145,12 @@ public final class RPCConnection {
 
     /// Closes the connection once queued frames are written, or after the handshake timeout. Nothing more is received.
     public func close() {
+        close(awaitsRemote: false)
+    }
+
+    /// Closes the connection. With `awaitsRemote`, it discards further input until the remote end has closed too,
+    /// because closing a socket with unread input resets it, and the last frames may be lost.
+    package func close(awaitsRemote: Bool) {
         eventLoop.assertInEventLoop()
         guard phase != .closed else { return }
         let wasOpen = phase == .open
@@ -153,7 +159,7 @@ public final class RPCConnection {
         if wasOpen {
             write(to: context)
         }
-        closeAfterWriting(ByteBuffer(), to: context)
+        closeAfterWriting(ByteBuffer(), to: context, awaitsRemote: awaitsRemote)
     }
 
     private func rejection(ofByteCount byteCount: Int) -> SendOutcome? {

@@ -100,7 +100,8 @@ extension DaemonConfiguration: Configurable {
                 "The storage engine. With memory, all data is lost when the node stops."),
             Setting(
                 "durability", \.server.durability, .choice,
-                "Whether a write is synced to disk before it is acknowledged, within a second, or only after 2 MiB."),
+                "Whether a write is synced to disk before it is acknowledged, within a second, or once 2 MiB are unsynced."
+            ),
             Setting(
                 "disk-reserve", \.server.diskReserve, .byteCount(in: 4 << 20...1 << 40),
                 default: standardReserve,

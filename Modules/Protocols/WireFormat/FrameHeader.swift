@@ -70,7 +70,7 @@ public struct FrameHeader: Hashable, Sendable {
         self.requestID = requestID
     }
 
-    /// The request ID of the last reply of a node that stops, which says that no write without a response was applied.
+    /// The request ID of the last reply of a node that stops: it coordinates no write that it has not answered.
     package static let farewellID: UInt64 = .max
 
     /// The size of the length field in bytes.

@@ -15,7 +15,7 @@ struct CoordinatorClocks {
         var roundTrip: Int64
     }
 
-    /// Only looked up, never iterated in a way that influences an effect.
+    /// Its order influences no effect, because boot IDs are unique.
     private var clocks: [NodeID: Clock] = [:]
     /// The nodes that have not replied in time, with the time at which that was found. Few, so an array.
     private var silent: [(node: NodeID, since: Instant)] = []

@@ -25,7 +25,7 @@ extension RequestShard {
 
     private func positions(ofSilentNodesIn plan: ReplicaPlan, at now: Instant) -> PositionSet {
         guard clocks.hasSilent || isStopping else { return [] }
-        // The other nodes avoid one that is stopping, so it does the same.
+        // A node that is stopping rejects the writes of others, so its own follow these to the next coordinator.
         return (plan.map.replicas | plan.map.fallbacks).filter {
             plan.node(at: $0) == view.own ? isStopping : clocks.isSilent(plan.node(at: $0), at: now)
         }

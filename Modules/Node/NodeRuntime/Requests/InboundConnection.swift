@@ -20,6 +20,9 @@ import WireFormat
 /// the response is a failure (``FrameFlags/failure``), and the connection stays open. It is closed only if the framing
 /// is invalid, or if the remote end does not read its responses.
 final class InboundConnection: RPCConnectionDelegate {
+    /// How long a stopping node reads nothing from a client. One slow request must not hold up the others for longer.
+    private static let drainTime: TimeAmount = .milliseconds(250)
+
     private let connection: RPCConnection
     private let shard: ShardRunner
     private let control: ControlRunner
@@ -30,8 +33,9 @@ final class InboundConnection: RPCConnectionDelegate {
     /// Whether a message was rejected before.
     private var hasRefused = false
     private var awaitsRoomForBody: Bool = false
-    /// Whether the node is stopping, and reads no more from this client.
+    /// Whether the node is stopping, and whether it reads nothing from this client so that the connection falls idle.
     private var isEnding: Bool = false
+    private var isDraining: Bool = false
 
     /// Whether the remote end is a node.
     let isPeer: Bool
@@ -101,15 +105,19 @@ final class InboundConnection: RPCConnectionDelegate {
         isUnflushed = false
         guard isEnding, connection.hasAnsweredClient else { return connection.flush() }
         _ = connection.send(kind: .request, flags: .reply, requestID: FrameHeader.farewellID) { _ in }
-        connection.close()
+        connection.close(awaitsRemote: true)
     }
 
-    /// Reads no more from a client that knows the farewell, and closes its connection once it has its responses. It
-    /// then sends the rest to another node, without the cost of a refusal.
+    /// Closes the connection of a client that knows the farewell as soon as it has all its responses. It then sends the
+    /// rest to another node, without the cost of a refusal.
     func beginStop() {
         guard !isPeer, readsFarewell else { return }
-        isEnding = true
+        (isEnding, isDraining) = (true, true)
         connection.holdInput()
+        connection.eventLoop.assumeIsolated().scheduleTask(in: Self.drainTime) {
+            self.isDraining = false
+            self.readOn()
+        }
         flush()
     }
 
@@ -117,7 +125,7 @@ final class InboundConnection: RPCConnectionDelegate {
     func close(with farewell: ReplicaResponse) {
         guard isPeer, readsFarewell else { return }
         _ = reply(kind: .replica, requestID: FrameHeader.farewellID) { farewell.encode(into: &$0, isExtended: $1) }
-        connection.close()
+        connection.close(awaitsRemote: true)
     }
 
     func connectionOpened(_ connection: RPCConnection) {
@@ -275,7 +283,7 @@ final class InboundConnection: RPCConnectionDelegate {
     }
 
     private func readOn() {
-        if !awaitsRoomForBody, !isEnding { connection.releaseInput() }
+        if !awaitsRoomForBody, !isDraining { connection.releaseInput() }
         shard.finishBatchSoon()
     }
 
