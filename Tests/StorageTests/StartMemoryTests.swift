@@ -10,6 +10,8 @@ import VirtualDisk
     private func open(segment byteCount: Int) throws -> LogEngine {
         var configuration = Harness.configuration(1)
         configuration.segmentByteCount = byteCount
+        // The log ends with more zeros than a piece has, so only earlier pieces tell what is durable.
+        configuration.preallocationByteCount = byteCount / 8
         return try LogEngine(disk, directory: "node", configuration: configuration)
     }
 
