@@ -69,6 +69,7 @@ struct FarewellTests {
             _ = try await client.call(.request, payload: payload, timeout: .seconds(50))
         }
         async let slow: Void = call(Self.put("key", Self.needsAll))
+        // The stop must come after the node has begun the write. Nothing reports that, but its own copy shows it.
         while await cluster.nodes[0].get("key", options: RequestOptions(read: .one)) == nil {
             try await Task.sleep(for: .milliseconds(5))
         }

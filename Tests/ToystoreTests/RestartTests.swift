@@ -7,6 +7,7 @@ import Toystore
         try await withNodes(3) { nodes in
             let client = try ToystoreClient(addresses: nodes.map(\.address))
             async let _ = client.run()
+            // Only a client that knows all members sends to the one that stops. It has no event for that, so poll.
             while client.responsiveMemberCount < 3 { try await Task.sleep(for: .milliseconds(5)) }
             let hasStopped = Atomic(false)
             let (progress, report) = AsyncStream.makeStream(of: Void.self)

@@ -18,8 +18,16 @@ import WireFormat
 ///
 /// If a request is malformed, or not allowed from this remote end, or if its response exceeds the maximum frame length,
 /// the response is a failure (``FrameFlags/failure``), and the connection stays open. It is closed only if the framing
-/// is invalid, or if the remote end does not read its responses.
+/// is invalid, if the remote end does not read its responses, or if the node stops.
 final class InboundConnection: RPCConnectionDelegate {
+    private enum Phase {
+        case serving
+        /// The node is stopping, and reads nothing from this client, so that the connection falls idle.
+        case draining
+        /// The node reads again, and still closes the connection as soon as it is idle.
+        case ending
+    }
+
     /// How long a stopping node reads nothing from a client. One slow request must not hold up the others for longer.
     private static let drainTime: TimeAmount = .milliseconds(250)
 
@@ -33,9 +41,7 @@ final class InboundConnection: RPCConnectionDelegate {
     /// Whether a message was rejected before.
     private var hasRefused = false
     private var awaitsRoomForBody: Bool = false
-    /// Whether the node is stopping, and whether it reads nothing from this client so that the connection falls idle.
-    private var isEnding: Bool = false
-    private var isDraining: Bool = false
+    private var phase: Phase = .serving
 
     /// Whether the remote end is a node.
     let isPeer: Bool
@@ -103,7 +109,7 @@ final class InboundConnection: RPCConnectionDelegate {
 
     func flush() {
         isUnflushed = false
-        guard isEnding, connection.hasAnsweredClient else { return connection.flush() }
+        guard phase != .serving, connection.hasAnsweredClient else { return connection.flush() }
         _ = connection.send(kind: .request, flags: .reply, requestID: FrameHeader.farewellID) { _ in }
         connection.close(awaitsRemote: true)
     }
@@ -112,10 +118,10 @@ final class InboundConnection: RPCConnectionDelegate {
     /// rest to another node, without the cost of a refusal.
     func beginStop() {
         guard !isPeer, readsFarewell else { return }
-        (isEnding, isDraining) = (true, true)
+        phase = .draining
         connection.holdInput()
         connection.eventLoop.assumeIsolated().scheduleTask(in: Self.drainTime) {
-            self.isDraining = false
+            self.phase = .ending
             self.readOn()
         }
         flush()
@@ -283,7 +289,7 @@ final class InboundConnection: RPCConnectionDelegate {
     }
 
     private func readOn() {
-        if !awaitsRoomForBody, !isDraining { connection.releaseInput() }
+        if !awaitsRoomForBody, phase != .draining { connection.releaseInput() }
         shard.finishBatchSoon()
     }
 
