@@ -312,6 +312,24 @@
     case stalledClientsPassAsSteady
     /// Connections take turns whatever their tokens, so a token with more connections gets more.
     case tokensShareOneTurn
+    /// A page in the order of the keys goes as far as the longest scan.
+    case rangeOutrunsAMember
+    /// A feed takes a position of another run for one of this run, although the disk may have been restored.
+    case feedIgnoresBoots
+    /// A feed goes on although members have reaped what it has not read.
+    case feedIgnoresReaping
+    /// A store forgets at a start what it has reaped, and what it keeps for feeds.
+    case restartForgetsReaping
+    /// Tombstones are reaped although a feed has been read within its history.
+    case feedHoldsNothing
+    /// A page of a feed that ends early moves the cursor past the keys that it has left out.
+    case feedSkipsUnreadKeys
+    /// A feed reads a key from one replica.
+    case feedReadsOneReplica
+    /// A listing takes the cursor of its feed at each page.
+    case listingTakesCursorLate
+    /// A waiting consumer is not woken if a member's journal has overflowed, or the member has come back.
+    case gapWakesNobody
 
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between

@@ -93,6 +93,22 @@ extension Object {
         self.init(context: context, siblings: siblings)
     }
 
+    /// Reads an object with one value from the start of its canonical form, without the bytes of that value. Returns
+    /// `nil` for any other object, and if too few bytes are given.
+    package init?(outlineIn buffer: inout ByteBuffer) {
+        var dots: [Dot] = []
+        guard buffer.readInteger(as: UInt8.self) == Self.format,
+            let context = try? buffer.decodeFields({ (reader) throws(DecodingFailure) in
+                try Self.decodeContext(from: &reader, limits: CausalityLimits()) { dots.append($0) }
+            }), dots.count == 1, let (timestamp, kind) = buffer.readMultipleIntegers(as: (UInt64, UInt8).self),
+            let expiry: UInt64 = kind == Kind.value ? 0 : kind == Kind.expiringValue ? buffer.readInteger() : nil
+        else { return nil }
+        let value: Sibling = Sibling(
+            dot: dots[0], timestamp: HybridTimestamp(rawValue: timestamp), expiry: expiry,
+            content: .value(ByteBuffer(), contentType: ""))
+        self.init(context: context, siblings: [value])
+    }
+
     /// Reads only the context of an object.
     package static func context(
         decoding reader: inout FieldReader, limits: CausalityLimits = CausalityLimits()

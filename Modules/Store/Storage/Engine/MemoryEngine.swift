@@ -11,6 +11,7 @@ public final class MemoryEngine: StorageEngine {
         /// The records. The offset in a slot is 8 times the index here, because slots store offsets in units of 8.
         var records: [Record?] = []
         var free: [Int] = []
+        var keys: MemoryKeys = MemoryKeys()
         var nextSequence: UInt64 = 1
         var isClosed = false
 
@@ -44,6 +45,9 @@ public final class MemoryEngine: StorageEngine {
                     hash: record.hash, sequence: record.sequence, segment: 0, offset: position * 8,
                     byteCount: byteCount,
                     oldest: 0, state: state))
+            guard space == .objects else { return }
+            let count: Int = indexes.objects.usage.records
+            keys.add(record.key, token: record.token, sequence: record.sequence, among: count)
         }
     }
 
@@ -206,6 +210,23 @@ public final class MemoryEngine: StorageEngine {
             }
             statistics.logBytes = statistics.liveBytes
             return statistics
+        }
+    }
+
+    /// Returns the keys of the objects in their order. The first call takes O(keys), and other calls wait for it.
+    func keyTables() throws(StorageFailure) -> [KeyTable] {
+        try state.withLock { (state: inout sending State) throws(StorageFailure) in
+            var keys: MemoryKeys = exchange(&state.keys, with: MemoryKeys())
+            let tables: [KeyTable] = try keys.tables { (add) throws(StorageFailure) in
+                var offsets: [Int] = []
+                state.indexes.objects.walk(from: 0, after: nil, through: .max) { _, slot in
+                    offsets.append(slot.offset / 8)
+                    return true
+                }
+                for offset in offsets { try state.records[offset].map(add) }
+            }
+            state.keys = keys
+            return tables
         }
     }
 

@@ -268,17 +268,6 @@ struct Candidate: Sendable {
 
     /// Compares the record's key, and reads only its head and key for this.
     func compareKey(_ key: ByteBuffer) throws(StorageFailure) -> KeyFinding {
-        let usual = min(slot.byteCount, RecordHead.byteCount + (4 << 10))
-        var bytes = try read(usual)
-        guard let head = RecordHead(in: bytes, at: bytes.readerIndex) else { return .damaged }
-        if RecordHead.byteCount + head.keyCount > bytes.readableBytes {
-            bytes = try read(RecordHead.byteCount + head.keyCount)
-        }
-        guard
-            head.sequence == slot.sequence,
-            head.isIntact(in: bytes, at: bytes.readerIndex, offset: slot.offset, nonce: nonce),
-            let stored = head.key(in: bytes, at: bytes.readerIndex)
-        else { return .damaged }
-        return stored == key ? .same : .other
+        try readStart().map { $0.key == key ? .same : .other } ?? .damaged
     }
 }

@@ -10,6 +10,14 @@ enum FileName {
     static func segment(_ number: UInt32) -> String { "segment-" + padded(number) + ".log" }
     static func checkpoint(_ number: UInt32) -> String { "index-" + padded(number) + ".checkpoint" }
 
+    static func keyTable(_ number: UInt32) -> String { "keys-" + padded(number) + ".table" }
+
+    /// Returns the number of the segment that a key table belongs to, or `nil` for any other name.
+    static func keyTableNumber(_ name: String) -> UInt32? {
+        guard name.hasPrefix("keys-"), name.hasSuffix(".table") else { return nil }
+        return UInt32(name.dropFirst("keys-".count).dropLast(".table".count))
+    }
+
     /// Returns the number in the name of a segment's file, or `nil` for any other name.
     static func segmentNumber(_ name: String) -> UInt32? {
         guard name.hasPrefix("segment-"), name.hasSuffix(".log") else { return nil }

@@ -63,6 +63,8 @@ public final class LogEngine: StorageEngine {
     let reserve: SpaceReserve
     let catalog: Mutex<Catalog>
     let writer: Mutex<Writer>
+    /// It is held during calls to the disk, but never by the writer.
+    let tables: Mutex<SegmentTables> = Mutex(SegmentTables())
     /// The value of ``lossSequence``, for readers.
     let loss: Atomic<UInt64>
 
@@ -134,6 +136,8 @@ public final class LogEngine: StorageEngine {
     /// Syncs, writes a checkpoint, and marks the stop as clean, unless a batch has failed since the start
     /// (``StorageEngine/close()``). O(keys).
     public func close() throws(StorageFailure) {
+        // No table may be written once another process can have the directory.
+        tables.withLock { $0.isClosed = true }
         try writer.withLock { (writer: inout sending Writer) throws(StorageFailure) in
             guard !writer.isClosed else { return }
             discardDraft(&writer)

@@ -7,6 +7,8 @@ public import StateMachines
 public struct ObjectReader: Sendable {
     let engine: any StorageEngine
     let shared = SharedStoreState()
+    /// What the readers of the store's changes use.
+    package let changes: ChangeLog = ChangeLog()
 
     /// Creates a reader of the objects in `engine`.
     public init(engine: any StorageEngine) {

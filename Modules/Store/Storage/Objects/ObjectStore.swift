@@ -90,8 +90,9 @@ public final class ObjectStore {
         remover = ObjectRemover(reader: reader)
         hints = try HintLedger(reader: reader, limit: configuration.hintLimit, tokenSpace: configuration.tokenSpace)
         // The first call reads the whole index, which would stall requests later.
-        _ = engine.summaries(in: configuration.tokenSpace)
+        let summaries: [PartitionSummary] = engine.summaries(in: configuration.tokenSpace)
         generation = StoreGeneration(reader: reader)
+        reader.changes.open(reader, end: summaries.lazy.map(\.newestSequence).max() ?? 0)
         // A store opens even if it cannot write.
         do throws(StorageFailure) {
             try writer.epochs.reserveAtStart()
@@ -207,6 +208,9 @@ public final class ObjectStore {
         case .suspend:
             generation.suspend(overriding: &batch)
         case .reap(let token, let hash):
+            for entry in reader.entries(of: token) where entry.hash == hash {
+                reader.changes.noteReaping(of: entry.sequence)
+            }
             // One record that cannot be read must not end every round.
             try? remover.reap(token: token, hash: hash, check: generation.reapCheck, wall: wall, in: &batch)
         case .replace(let token, let hash, let others):
@@ -234,13 +238,16 @@ public final class ObjectStore {
         storeAwaitedActor()
         hints.addUnwrittenMarks(to: &batch)
         let mustProbe = gate.takeProbe()
-        if !batch.records.isEmpty || batch.isVote { try append() }
+        // The record is not worth a further attempt at a disk that fails.
+        let record: FeedRecord? =
+            batch.records.isEmpty && failing != nil ? nil : reader.changes.addRecord(to: &batch, of: reader)
+        if !batch.records.isEmpty || batch.isVote { try append(with: record) }
         if let next = batch.generation { generation.publish(next, endingSuspension: batch.endsSuspension) }
         // No operation depends on the result.
         if mustProbe, failing != nil { try? probe() }
     }
 
-    private func append() throws(StorageFailure) {
+    private func append(with record: FeedRecord?) throws(StorageFailure) {
         // ``prepare(_:wall:)`` has checked the space for each operation's own use.
         batch.records.use = .maintenance
         batch.records.attachValues()
@@ -250,7 +257,9 @@ public final class ObjectStore {
                 reader.shared.hasRegisters.store(true, ordering: .sequentiallyConsistent)
             }
             if !batch.records.isEmpty {
-                try engine.append(batch.records, durability: batch.generation == nil ? configuration.durability : .sync)
+                let durability: Durability = batch.generation == nil ? configuration.durability : .sync
+                let first: UInt64 = try engine.append(batch.records, durability: durability)
+                if reader.changes.note(batch.records, first: first, with: record) { onAwaitedChange?() }
             }
             // A vote may also rest on an earlier batch.
             if batch.isVote, configuration.durability != .sync { try engine.sync() }
@@ -266,6 +275,9 @@ public final class ObjectStore {
             gate.stored(byteCount: (try? batch.records.byteCount()) ?? 0)
         }
     }
+
+    /// Called during a commit that a reader has asked about (``ChangeLog/watch(beyond:)``).
+    package var onAwaitedChange: (() -> Void)?
 
     /// The size of the batch so far. The caller commits before it gets too large.
     public var batchByteCount: Int { batch.byteCount }

@@ -1,0 +1,87 @@
+import Causality
+import StateMachines
+import Synchronization
+
+/// Finding objects by their keys, which the index does not have.
+extension ObjectReader {
+    /// The first stored keys of a range.
+    package struct OrderedKeys: Sendable {
+        /// Each key with the index entries of its token. Rarely, these are of other keys.
+        package var keys: [(key: ByteBuffer, entries: [IndexEntry])] = []
+        /// The last key that was looked at, or `nil` if the range has no further ones.
+        package var last: ByteBuffer?
+        /// The tokens of the records whose keys cannot be read, and so may be in any range.
+        package var unknown: [UInt64] = []
+    }
+
+    /// The number of keys that one search looks at, including those that are gone or not wanted.
+    private static let searchLimit: Int = 1 << 16
+    /// The number of keys beyond which a prefix is not worth collecting from the tables.
+    private static let collectionLimit: Int = 1 << 18
+
+    /// Returns the first keys of a range whose tokens are wanted: `limit` of them, and the deleted ones in between.
+    ///
+    /// It reads no record, and takes O(segments + keys). Throws ``StorageFailure/busy`` while many tables are missing.
+    package func keys(
+        in range: KeyRange, isReversed: Bool, limit: Int, where isWanted: (_ token: UInt64) -> Bool
+    ) throws(StorageFailure) -> OrderedKeys {
+        try engine.withKeyTables { (set) throws(StorageFailure) in
+            var found: OrderedKeys = OrderedKeys(unknown: set.unknown.map(\.token).filter(isWanted))
+            var merge: KeyMerge = try KeyMerge(set.tables, in: range, isReversed: isReversed)
+            var (wanted, left): (Int, Int) = (limit, Self.searchLimit)
+            while wanted > 0, left > 0, found.keys.count < 4096, let entry = try merge.next() {
+                (found.last, left) = (entry.key, left - 1)
+                guard isWanted(entry.token), case let stored = entries(of: entry.token), !stored.isEmpty else {
+                    continue
+                }
+                found.keys.append((entry.key, stored))
+                if !stored[0].isDeleted { wanted -= 1 }
+            }
+            if merge.isAtEnd { found.last = nil }
+            return found
+        }
+    }
+
+    /// Returns sorted tokens from `first` on, among them those of all objects that have a prefix and were written after
+    /// a sequence number. Returns `nil` if they are too many, or if the key tables cannot be had.
+    package func tokens(withPrefix prefix: ByteBuffer, from first: UInt64, after sequence: UInt64 = 0) -> [UInt64]? {
+        // On a full disk, each call would build the missing tables again.
+        guard prefix.readableBytes > 0, (engine as? LogEngine)?.hasRoomForTable(of: 0) ?? true else { return nil }
+        let range: KeyRange = KeyRange(prefix: prefix)
+        return try? engine.withKeyTables { (set) throws(StorageFailure) -> [UInt64]? in
+            let tables: [KeyTable] = set.tables.filter { $0.directory.newestSequence > sequence }
+            // If a large part of the keys has the prefix, the index finds a page of them sooner.
+            let limit: Int = min(max(usage(of: 0...UInt64.max).records / 8, 4096), Self.collectionLimit)
+            guard tables.reduce(0, { $0 + $1.leastCount(in: range) }) <= limit else { return nil }
+            var tokens: Set<UInt64> = Set(set.unknown.map(\.token).filter { $0 >= first })
+            for table in tables {
+                for index in table.blocks(in: range) {
+                    let block: KeyBlock = try table.block(at: index)
+                    tokens.formUnion(block.indices(in: range).lazy.map(block.token).filter { $0 >= first })
+                }
+            }
+            return tokens.sorted()
+        }
+    }
+
+    /// Reads the key of a large record, and if it has only one value, its object without the bytes of that value.
+    ///
+    /// Returns `nil` for a record that is small or cannot be read. The head's hash and state confirm the object.
+    package func outline(of entry: IndexEntry) -> (key: ByteBuffer, object: Object?)? {
+        guard entry.byteCount > RecordStart.byteCount, let start = (engine as? LogEngine)?.start(of: entry) else {
+            return nil
+        }
+        guard var bytes = ObjectRecord.encodedObject(in: start.valueStart), let object = Object(outlineIn: &bytes),
+            object.hash(key: start.key) == start.head.hash,
+            ObjectRecord(epoch: 0, object: object).state == start.head.state
+        else { return (start.key, nil) }
+        return (start.key, object)
+    }
+
+    /// Stores the key tables that are missing, until about `byteLimit` bytes of the log are read. Waits for the disk.
+    /// A table that cannot be stored now is tried again at the next call.
+    package func buildKeyTables(byteLimit: Int) {
+        guard let log = engine as? LogEngine else { return }
+        log.tables.withLock { try? $0.build(in: log, byteLimit: byteLimit) }
+    }
+}

@@ -1,0 +1,159 @@
+import StateMachines
+import Synchronization
+
+/// The key tables of a log: a file for each sealed segment, and runs in memory for the last one.
+///
+/// Readers build what is missing. The writer never uses this, so a write does not wait for a table.
+struct SegmentTables: Sendable {
+    /// What is in memory of a segment's keys.
+    private struct Part: Sendable {
+        var stored: KeyTable?
+        var runs: KeyRuns = KeyRuns()
+        /// The offset up to which the tables have the segment's keys.
+        var end: Int = SegmentHeader.byteCount
+        /// As in ``SegmentKeys/unknown``.
+        var unknown: [IndexEntry]?
+    }
+
+    /// The bytes of the log that one reader may read to store tables. The next one goes on from there.
+    private static let readerByteLimit: Int = 256 << 20
+    /// The number of calls that build nothing after a table could not be stored.
+    private static let buildsAfterFailure: Int = 60
+
+    private var parts: [UInt32: Part] = [:]
+    /// The segments that have a file, once the directory was listed.
+    private var files: Set<UInt32>?
+    private var bytesRead: Int = 0
+    private var skippedBuilds: Int = 0
+    var isClosed: Bool = false
+
+    /// Returns tables with the key of each object that is stored from before this call until after it.
+    ///
+    /// Throws ``StorageFailure/busy`` if too many have yet to be built.
+    mutating func all(of engine: LogEngine) throws(StorageFailure) -> KeyTableSet {
+        try begin(in: engine)
+        var all: KeyTableSet = KeyTableSet()
+        var number: UInt32 = 0
+        // One at a time, because compaction moves records to later segments meanwhile.
+        while let (segment, isLast) = engine.segment(from: number) {
+            let part: Part = isLast ? try extend(segment, in: engine) : try load(segment, in: engine)
+            all.tables += part.stored.map { [$0] } ?? part.runs.tables
+            all.unknown += part.unknown ?? []
+            number = segment.number + 1
+        }
+        return all
+    }
+
+    /// Writes missing files until about `byteLimit` bytes of the log are read, and removes those of deleted segments.
+    mutating func build(in engine: LogEngine, byteLimit: Int) throws(StorageFailure) {
+        try begin(in: engine)
+        guard skippedBuilds == 0 else { return skippedBuilds -= 1 }
+        var number: UInt32 = 0
+        while bytesRead < byteLimit, case (let segment, false)? = engine.segment(from: number) {
+            number = segment.number + 1
+            // Compaction takes a segment with little live data soon, and a damaged one first.
+            guard files?.contains(segment.number) == false, parts[segment.number]?.unknown == nil,
+                segment.condition == .sound, segment.liveBytes >= segment.end / 4
+            else { continue }
+            guard engine.hasRoomForTable(of: segment.end) else { return }
+            // Set first, because the attempt may throw.
+            skippedBuilds = Self.buildsAfterFailure
+            _ = try load(segment, in: engine)
+            guard let part = parts[segment.number], part.stored != nil || part.unknown != nil else { return }
+            skippedBuilds = 0
+            if part.stored != nil { parts[segment.number] = nil }
+        }
+    }
+
+    /// Removes the file of a table that cannot be read, so that it is built again.
+    mutating func discard(_ table: KeyTable, of engine: LogEngine) {
+        if let number = parts.first(where: { $0.value.stored === table })?.key { remove(number, from: engine) }
+    }
+
+    private mutating func begin(in engine: LogEngine) throws(StorageFailure) {
+        guard !isClosed else { throw .closed }
+        bytesRead = 0
+        if files == nil {
+            files = Set(try engine.fileSystem.list(engine.directory).compactMap(FileName.keyTableNumber))
+        }
+        let known: [UInt32] = Array(files ?? []) + parts.keys
+        let gone: [UInt32] = engine.catalog.withLock { catalog in known.filter { catalog.index(of: $0) == nil } }
+        for number in gone.sorted() { remove(number, from: engine) }
+    }
+
+    private mutating func remove(_ number: UInt32, from engine: LogEngine) {
+        parts[number] = nil
+        // If this fails, the next start finds the file again.
+        if files?.remove(number) != nil { try? engine.fileSystem.unlink(engine.path(FileName.keyTable(number))) }
+    }
+
+    /// Adds the keys that were written to the last segment since the previous call.
+    private mutating func extend(_ segment: SegmentState, in engine: LogEngine) throws(StorageFailure) -> Part {
+        var part: Part = parts[segment.number] ?? Part()
+        guard part.end < segment.end else { return part }
+        let keys: SegmentKeys = try SegmentKeys(of: segment, from: part.end, in: engine)
+        try part.runs.add(keys.builder)
+        (part.end, part.unknown) = (segment.end, keys.unknown ?? part.unknown)
+        parts[segment.number] = part
+        return part
+    }
+
+    /// Returns the keys of a sealed segment: from memory, from its file, or from the log.
+    private mutating func load(_ segment: SegmentState, in engine: LogEngine) throws(StorageFailure) -> Part {
+        if let part = parts[segment.number], part.end == segment.end, part.stored != nil || part.unknown != nil {
+            return part
+        }
+        // A start may find a segment longer than the one before did.
+        let seed: UInt64 = RecordHead.seed(nonce: ~segment.nonce, offset: segment.end)
+        let path: String = engine.path(FileName.keyTable(segment.number))
+        var part: Part = Part(end: segment.end)
+        if files?.contains(segment.number) == true {
+            part.stored = try? KeyTable(path: path, on: engine.fileSystem, seed: seed)
+        }
+        if part.stored == nil {
+            guard bytesRead < Self.readerByteLimit else { throw .busy }
+            remove(segment.number, from: engine)
+            var keys: SegmentKeys = try SegmentKeys(of: segment, from: SegmentHeader.byteCount, in: engine)
+            bytesRead += keys.bytesRead
+            let builder: KeyTableBuilder = exchange(&keys.builder, with: KeyTableBuilder())
+            if let unknown = keys.unknown {
+                // This is not stored, because another start may have further live records in the segment.
+                part.unknown = unknown
+                try part.runs.add(builder)
+            } else {
+                let (blocks, directory) = builder.finish(seed: seed)
+                // Without room on the disk, the table serves this reader only.
+                guard Self.write([blocks, directory.encode(seed: seed)], to: path, in: engine) else {
+                    return Part(stored: KeyTable(directory, at: .memory(blocks), seed: seed))
+                }
+                files?.insert(segment.number)
+                part.stored = KeyTable(directory, at: .file(path, engine.fileSystem), seed: seed)
+            }
+        }
+        parts[segment.number] = part
+        return part
+    }
+
+    /// Writes a file, and returns whether that has succeeded. It needs no sync: a torn table fails its checks.
+    private static func write(_ pieces: [ByteBuffer], to path: String, in engine: LogEngine) -> Bool {
+        guard engine.hasRoomForTable(of: pieces.reduce(0) { $0 + $1.readableBytes }) else { return false }
+        if (try? engine.fileSystem.createFresh(path).write(pieces, at: 0)) != nil { return true }
+        try? engine.fileSystem.unlink(path)
+        return false
+    }
+}
+
+extension LogEngine {
+    /// Returns whether a file leaves the reserve free. Unlike a batch, it cannot use the space of the last segment.
+    func hasRoomForTable(of byteCount: Int) -> Bool {
+        ((try? fileSystem.space(directory).free) ?? .max) - byteCount >= reserve.floor(for: .write)
+    }
+
+    /// Returns the first segment with at least this number.
+    fileprivate func segment(from number: UInt32) -> (segment: SegmentState, isLast: Bool)? {
+        catalog.withLock { catalog in
+            let index: Int = catalog.lowerBound(of: number)
+            return index < catalog.segments.count ? (catalog.segments[index], index == catalog.segments.count - 1) : nil
+        }
+    }
+}

@@ -1,0 +1,72 @@
+import StateMachines
+import Storage
+import Synchronization
+
+/// A file system that notes the reads of another one.
+final class MeteredDisk: FileSystem {
+    struct Read {
+        let path: String
+        let byteCount: Int
+    }
+
+    private final class File: StorageFile {
+        let file: any StorageFile
+        let path: String
+        let disk: MeteredDisk
+
+        init(_ file: any StorageFile, path: String, disk: MeteredDisk) {
+            (self.file, self.path, self.disk) = (file, path, disk)
+        }
+
+        func read(_ byteCount: Int, at offset: Int) throws(StorageFailure) -> ByteBuffer {
+            disk.log.withLock { $0.append(Read(path: path, byteCount: byteCount)) }
+            return try file.read(byteCount, at: offset)
+        }
+
+        func readIfCached(_ byteCount: Int, at offset: Int) throws(StorageFailure) -> ByteBuffer? {
+            try read(byteCount, at: offset)
+        }
+
+        func byteCount() throws(StorageFailure) -> Int { try file.byteCount() }
+        func preallocate(_ byteCount: Int) throws(StorageFailure) { try file.preallocate(byteCount) }
+        func write(_ pieces: [ByteBuffer], at offset: Int) throws(StorageFailure) { try file.write(pieces, at: offset) }
+        func dataSync() throws(StorageFailure) { try file.dataSync() }
+    }
+
+    private let disk: any FileSystem
+    private let log = Mutex<[Read]>([])
+
+    init(_ disk: any FileSystem) {
+        self.disk = disk
+    }
+
+    /// Returns the reads that `body` causes.
+    func reads(during body: () throws -> Void) rethrows -> [Read] {
+        log.withLock { $0 = [] }
+        try body()
+        return log.withLock { $0 }
+    }
+
+    func openFile(_ path: String) throws(StorageFailure) -> any StorageFile {
+        File(try disk.openFile(path), path: path, disk: self)
+    }
+
+    func createFile(_ path: String) throws(StorageFailure) -> any StorageFile {
+        File(try disk.createFile(path), path: path, disk: self)
+    }
+
+    func createDirectory(_ path: String) throws(StorageFailure) { try disk.createDirectory(path) }
+    func list(_ directory: String) throws(StorageFailure) -> [String] { try disk.list(directory) }
+    func rename(_ path: String, to newPath: String) throws(StorageFailure) { try disk.rename(path, to: newPath) }
+    func link(_ path: String, to newPath: String) throws(StorageFailure) { try disk.link(path, to: newPath) }
+    func unlink(_ path: String) throws(StorageFailure) { try disk.unlink(path) }
+    func syncDirectory(_ path: String) throws(StorageFailure) { try disk.syncDirectory(path) }
+    func lock(_ directory: String) throws(StorageFailure) -> any DirectoryLock { try disk.lock(directory) }
+    func space(_ directory: String) throws(StorageFailure) -> DiskSpace { try disk.space(directory) }
+}
+
+extension [MeteredDisk.Read] {
+    var byteCount: Int { reduce(0) { $0 + $1.byteCount } }
+
+    var ofSegments: Self { filter { $0.path.hasSuffix(".log") } }
+}
