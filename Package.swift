@@ -156,7 +156,7 @@ let package = Package(
         tests("Histories", ["StateMachines", "Causality", "Coordinator"]),
         module(
             "Storage", in: "Store", ["CSystemMemory", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring"]),
-        tests("Storage", ["StateMachines", "Hashing", "Ring", "VirtualDisk", "PosixDisk"]),
+        tests("Storage", ["StateMachines", "Hashing", "Causality", "Ring", "VirtualDisk", "PosixDisk"]),
         module("VirtualDisk", in: "Store", ["StateMachines", "Storage"]),
         tests("VirtualDisk", ["StateMachines", "Storage"]),
         // zlib is the system's: zlib1g-dev on Debian.
@@ -175,19 +175,25 @@ let package = Package(
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Reconciliation",
                 "ReplicaHandoff", "AntiEntropy", "Reaping", "CSystemZlib", "Consensus",
             ]),
+        module(
+            "KeyQueries", in: "Protocols",
+            ["StateMachines", "Hashing", "Causality", "Ring", "Coordinator", "WireFormat"]),
+        tests("KeyQueries", ["StateMachines", "Causality", "Ring", "Coordinator"]),
+
         // Layer 4
         module(
             "NodeCore", in: "Node",
             [
-                "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
+                "KeyQueries", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Storage", "WireFormat",
                 "ClusterAdministration", "Consensus",
             ]),
         tests(
             "NodeCore",
             [
-                "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "Storage",
-                "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "StoreFixture", "ClusterSimulator",
+                "KeyQueries", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
+                "ReplicaHandoff", "Storage",
+                "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "StoreFixture", "ClusterSimulator", "Histories",
             ], excluding: ["Traces"]),
         .target(
             name: "StoreFixture", dependencies: ["StateMachines", "Causality", "Ring", "Storage", "NodeCore"],
@@ -225,7 +231,7 @@ let package = Package(
         module(
             "NodeGate", in: "Interfaces",
             [
-                "StateMachines", "AccessControl", "LoadControl", "Causality", "Coordinator", "NodeCore",
+                "KeyQueries", "StateMachines", "AccessControl", "LoadControl", "Causality", "Coordinator", "NodeCore",
                 "AsyncNodeService", nioCore, tracing,
             ]),
         module("ConnectionAdmission", in: "Interfaces", ["StateMachines", nioCore, nioPosix, serviceLifecycle]),
@@ -244,7 +250,8 @@ let package = Package(
         module(
             "ClusterClient", in: "Libraries",
             [
-                "AccessControl", "ClusterSecrets", "StateMachines", "Causality", "Coordinator", "WireFormat", "RPC",
+                "KeyQueries", "AccessControl", "ClusterSecrets", "StateMachines", "Causality", "Coordinator",
+                "WireFormat", "RPC",
                 nioCore, nioPosix, logging,
                 "RequestTracing", tracing, "Ring", "ClusterAdministration", metrics, serviceLifecycle,
                 .product(
@@ -254,7 +261,7 @@ let package = Package(
             "ClusterClient",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Coordinator", "WireFormat", "RPC", nioCore, nioPosix,
-                logging, metricsTestKit,
+                logging, metricsTestKit, "KeyQueries",
             ]),
         module(
             "ClusterLoadGenerator", in: "Verification",
@@ -267,12 +274,13 @@ let package = Package(
             embedding: [
                 "index.html", "icon.svg", "theme.css", "parts.css", "pictures.css", "main.js", "api.js", "dom.js",
                 "format.js", "cluster.js", "summary.js", "ring.js", "charts.js", "members.js", "maintenance.js",
-                "keys.js", "bytes.js", "editor.js", "listing.js", "explanation.js", "changes.js",
+                "keys.js", "bytes.js", "editor.js", "listing.js", "live.js", "explanation.js", "changes.js",
             ].map { "Page/\($0)" }),
         module(
             "NodeHTTPAPI", in: "Interfaces",
             [
-                "StateMachines", "Causality", "Coordinator", "NodeCore", "AsyncNodeService", "ConnectionAdmission",
+                "KeyQueries", "StateMachines", "Causality", "Coordinator", "NodeCore", "AsyncNodeService",
+                "ConnectionAdmission",
                 nioHTTP1, nioCore, "NodeGate", serviceLifecycle, "WireFormat", "RequestTracing", tracing,
                 "Ring", "Gossip", "ReplicaHandoff", "NodeDashboard", "NodeMetrics",
             ], embedding: ["openapi.json"]),
@@ -281,7 +289,7 @@ let package = Package(
             [
                 "StateMachines", "Causality", "Coordinator", "Ring", "NodeCore", "ConnectionAdmission", nioHTTP1,
                 serviceLifecycle, nioCore, nioPosix, nioEmbedded, logging, "RequestTracing", "TraceExport", tracing,
-                "NodeDashboard", "NodeGate",
+                "NodeDashboard", "NodeGate", "KeyQueries",
             ]),
         module("RedisCommands", in: "Interfaces", ["StateMachines", "Causality", "Coordinator", "Consensus"]),
         tests("RedisCommands", ["StateMachines", "Coordinator"], excluding: ["Cases"]),
@@ -292,7 +300,8 @@ let package = Package(
         module(
             "NodeRedisAPI", in: "Interfaces",
             [
-                "StateMachines", "Causality", "Coordinator", "NodeCore", "NodeMetrics", "RedisCommands", "RedisScripts",
+                "KeyQueries", "StateMachines", "Causality", "Coordinator", "NodeCore", "NodeMetrics", "RedisCommands",
+                "RedisScripts",
                 "ConnectionAdmission", "NodeGate", nioCore, serviceLifecycle, "RequestTracing", tracing, deque,
             ]),
         tests(
@@ -300,6 +309,7 @@ let package = Package(
             [
                 "StateMachines", "Causality", "Coordinator", "NodeCore", "ConnectionAdmission", nioCore, nioEmbedded,
                 "RequestTracing", tracing, inMemoryTracing, "NodeGate", "Consensus", "RedisCommands", "RedisScripts",
+                "KeyQueries", "AccessControl",
             ], excluding: ["Cases"]),
         module("ProcessOutput", in: "Foundation", [deque, logging]),
         tests("ProcessOutput", [logging]),
@@ -307,7 +317,8 @@ let package = Package(
         module(
             "NodeRuntime", in: "Node",
             [
-                "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "Storage",
+                "KeyQueries", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
+                "ReplicaHandoff", "Storage",
                 "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore", "Backup",
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
@@ -334,7 +345,8 @@ let package = Package(
         module(
             "Toystore", in: "Libraries",
             [
-                "StateMachines", "Causality", "Coordinator", "Storage", "NodeCore", "AsyncNodeService", "ClusterClient",
+                "KeyQueries", "StateMachines", "Causality", "Coordinator", "Storage", "NodeCore", "AsyncNodeService",
+                "ClusterClient",
                 "NodeRuntime", "NodeGate", "RPC",
                 serviceLifecycle, logging, "RequestTracing",
             ]),
@@ -347,7 +359,7 @@ let package = Package(
         module(
             "ClusterSimulator", in: "Verification",
             [
-                "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
+                "KeyQueries", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "Consensus", "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
                 "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "Backup", "ProcessOutput", deque,
                 "AccessControl", "LoadControl",
@@ -373,7 +385,8 @@ let package = Package(
         tests(
             "NodeDaemon",
             [
-                "StateMachines", "Causality", "Coordinator", "Ring", "WireFormat", "NodeCore", "Backup", "LoadControl",
+                "KeyQueries", "StateMachines", "Causality", "Coordinator", "Ring", "WireFormat", "NodeCore", "Backup",
+                "LoadControl",
                 "NodeGate",
                 "AsyncNodeService", "ConnectionAdmission", "RPC", "ClusterClient", "NodeHTTPAPI", "NodeRedisAPI",
                 "NodeRuntime", "NodeSettings", "Toystore", "AccessControl", "ClusterSecrets", nioCore, nioPosix,
@@ -413,7 +426,7 @@ let package = Package(
                 "StateMachines", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC", "ClusterClient",
                 "ProcessOutput",
                 "Backup", "Ring", "ReplicaHandoff", "Storage", "PosixDisk", "AccessControl", "ClusterSecrets",
-                "NodeSecurity", "Hashing", nioLocks, argumentParser,
+                "NodeSecurity", "Hashing", "KeyQueries", nioLocks, argumentParser,
             ]),
         // Not toystoreTests, which is ToystoreTests where case does not count in a file's name.
         .testTarget(
@@ -421,6 +434,7 @@ let package = Package(
             dependencies: [
                 "toystore", "StateMachines", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC",
                 "ClusterClient", "ProcessOutput", "Backup", "Ring", "ReplicaHandoff", "Storage", nioCore, nioPosix,
+                "KeyQueries",
             ], path: "Tests/toystore-commandTests", swiftSettings: settings),
         executable(
             "toystore-bench", in: "Executables/toystore-bench",

@@ -35,6 +35,9 @@ struct WorldArguments: ParsableArguments {
     @Option(help: "Whether further clients send atomic operations: true or false.")
     var atomic = false
 
+    @Option(help: "Whether further clients list keys in their order and read feeds: true or false.")
+    var feeds: Bool = false
+
     @Option(parsing: .unconditional, help: "Partition the network once more, for this many simulated days: 0 to 30.")
     var partitionDays = 0
 
@@ -68,6 +71,7 @@ struct WorldArguments: ParsableArguments {
         options.isReaping = reaping
         options.isListing = listing
         options.isAtomic = atomic
+        options.hasFeeds = feeds
         options.partitionDays = partitionDays
         options.seconds = seconds ?? (minutes ?? 1) * 60
         if let faults {

@@ -11,6 +11,7 @@ extension ClientFailure {
         switch self {
         case _ where isDenied: .denied
         case .failed(.preconditionFailed): .no
+        case _ where lacksKeyQueries: .cannotServe
         case .failed(.unattainable), .failed(.tooLarge), .failed(.invalid), .tooLarge, .invalid: .usage
         case .failed, .unreachable, .noAnswer, .malformedAnswer, .busy, .cancelled, .closed: .cannotServe
         }
@@ -39,6 +40,8 @@ extension ClientFailure {
             "Make sure that toystore and the nodes are of the same release."
         case .failed(.refused(.query, .invalid("query"))):
             "The node runs an earlier release that lacks this command: upgrade it, or use another --node."
+        case _ where lacksKeyQueries:
+            "Run toystore status to see the members."
         case .failed(.unavailable):
             "Run toystore status to see which members are missing, or require fewer replicas."
         case .failed(.unattainable):
@@ -56,6 +59,11 @@ extension ClientFailure {
         case .failed(.storage):
             "Check the node's log and disk."
         }
+    }
+
+    /// Whether a member runs a release without ordered listings and feeds.
+    private var lacksKeyQueries: Bool {
+        if case .failed(.invalid(let reason)) = self { reason.hasPrefix("ordered listings and feeds:") } else { false }
     }
 
     typealias Verdict = (status: ExitStatus, advice: String)

@@ -7,7 +7,8 @@ struct Delete: Verb {
         usage: "toystore delete [<options>] (<key> | --prefix <prefix> [--yes])",
         discussion: """
             Succeeds even if the key has no value. With the context of a read, deletes only what that read returned; newer \
-            values are kept. With --prefix, it counts the keys and asks before it deletes them.
+            values are kept. With --prefix, it counts the keys and asks before it deletes them. If the prefix \
+            has few keys, the members read no others.
 
             \(ConditionOptions.discussion)
             """)

@@ -20,7 +20,7 @@ struct Toystore: ParsableCommand {
 
             EXIT STATUS:
               0  done
-              1  not found, several siblings, a failed condition, or a refused change
+              1  not found, several siblings, a failed condition, a refused change, or a watch that cannot continue
               2  wrong usage
               3  the cluster cannot serve the request, or cannot be reached
               4  not all of the output could be written
@@ -37,6 +37,8 @@ struct Toystore: ParsableCommand {
               toystore get cart --all | jq .
               toystore put owner/7 ann --if-absent
               toystore increment visits
+              toystore keys --prefix user/ --values
+              toystore watch --prefix user/ --existing
               toystore get --key-encoding percent %FF%00%2A
               toystore status --node 10.0.0.1 --node 10.0.0.2
               toystore top --sort latency
@@ -48,7 +50,9 @@ struct Toystore: ParsableCommand {
         groupedSubcommands: [
             CommandGroup(
                 name: "Data",
-                subcommands: [Get.self, Put.self, Delete.self, Increment.self, Keys.self, Export.self, Import.self]),
+                subcommands: [
+                    Get.self, Put.self, Delete.self, Increment.self, Keys.self, Watch.self, Export.self, Import.self,
+                ]),
             CommandGroup(
                 name: "Inspection", subcommands: [Status.self, Top.self, Ring.self, Locate.self, Explain.self]),
             CommandGroup(

@@ -23,11 +23,13 @@ struct ValueReport: Encodable {
     let context: String
     /// The newest first.
     let values: [Value]
+    /// In a line of `toystore watch`, the cursor from which it can be resumed.
+    var cursor: String?
     private let quotedKey: String
     private let sizes: [Int]
 
     private enum CodingKeys: CodingKey {
-        case key, keyBase64, context, values
+        case key, keyBase64, context, values, cursor
     }
 
     init(key: Key, _ read: ReadResult) {

@@ -13,6 +13,7 @@ enum VerbSuggestion {
         (["ls", "list", "scan", "dir", "find", "range"], "keys"),
         (["info", "stats", "stat", "dbsize", "member", "members", "nodes", "cluster", "endpoint"], "status"),
         (["ping", "health", "check", "alarm"], "status --check"),
+        (["subscribe", "psubscribe", "tail", "follow", "changes"], "watch --prefix PREFIX"),
         (["monitor"], "top"),
         (["dump"], "export FILE"),
         (["load"], "import FILE"),

@@ -1,6 +1,7 @@
 import Causality
 import ClusterClient
 import Coordinator
+import KeyQueries
 import Logging
 import NIOCore
 import NIOPosix
@@ -85,6 +86,16 @@ final class FakeNode: Sendable {
         shared.state.withLock { $0.asked }.compactMap { asked in
             var payload = asked.payload
             return asked.kind == .query ? try? ClusterRequest(decoding: &payload) : nil
+        }
+    }
+
+    var feedRequests: [ChangesRequest] {
+        shared.state.withLock { $0.asked }.compactMap { asked in
+            var payload = asked.payload
+            guard asked.kind == .keys, case .changes(let request)? = try? KeyQuery(decoding: &payload) else {
+                return nil
+            }
+            return request
         }
     }
 

@@ -40,8 +40,8 @@ import WireFormat
             case .readiness: true
             case _ where self == .administrator: true
             case .status, .ring, .metrics: isLoggedIn
-            case .get, .list, .locate, .explain: isOwn || self == .reader
-            case .put, .delete: isOwn || self == .writer && !operation.alsoReads
+            case .get, .list, .watch, .subscribe, .locate, .explain: isOwn || self == .reader
+            case .put, .delete, .publish: isOwn || self == .writer && !operation.alsoReads
             case .events, .plan, .commit, .stop, .repairStatus, .repairAction, .quarantineListing, .quarantineAction,
                 .backup, .restore, .connections, .security:
                 false

@@ -80,7 +80,9 @@ private final class RecordingPolicy: Sendable {
             for visit in Visit.all {
                 let answer = try await visit.run(node)
                 let isRefused = answer.contains("0 can be reached") || answer == "\(ClientFailure.closed)"
-                let isOnData = visit.operations.contains { [.get, .put, .delete, .list].contains($0.kind) }
+                let isOnData = visit.operations.contains {
+                    [.get, .put, .delete, .list, .watch, .publish, .subscribe].contains($0.kind)
+                }
                 #expect(isRefused == isOnData, "\(visit.interface) \(visit.name): \(answer.prefix(300))")
             }
             #expect(try await node.http("GET /v1/kv/k").hasPrefix("HTTP/1.1 503 "))

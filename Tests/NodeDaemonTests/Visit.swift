@@ -4,6 +4,7 @@ import Backup
 import Causality
 import ClusterClient
 import Coordinator
+import KeyQueries
 import NIOCore
 import NodeCore
 import NodeGate
@@ -40,6 +41,7 @@ extension Visit {
     /// A write that depends on the value.
     private static let change = ClientOperation(.put, of: .key(key), alsoReads: true)
     private static let listing = ClientOperation(.list, of: .prefix(key))
+    private static let watch = ClientOperation(.watch, of: .prefix(key))
 
     private static let overHTTP: [Visit] = [
         http("GET /v1/kv/k", [operation(.get)]),
@@ -53,6 +55,9 @@ extension Visit {
             body: #"[{"op":"get","key":"a"},{"op":"put","key":"k","value":"AA=="},{"op":"delete","key":"b"}]"#,
             [operation(.get, of: "a"), operation(.put), operation(.delete, of: "b")]),
         http("GET /v1/keys?prefix=k", [listing]),
+        http("GET /v1/keys?prefix=k&order=key", [listing]),
+        http("GET /v1/changes?prefix=k", [watch]),
+        http("GET /v1/kv/k?wait=1s", [watch, operation(.get)]),
         http("GET /v1/keys?prefix=k", fields: "Accept: application/x-ndjson\r\n", [listing]),
         http("GET /v1/cluster", [.init(.status)]),
         http("POST /v1/cluster/plan", body: #"{"changes":[]}"#, [.init(.plan)]),
@@ -88,6 +93,8 @@ extension Visit {
         redis("INFO keyspace", [.init(.status)]),
         redis("CLUSTER SLOTS", [.init(.status)]),
         redis("PING", []),
+        redis("PUBLISH k 1", [operation(.publish)]),
+        redis("SUBSCRIBE k", [operation(.subscribe)]),
     ]
 
     private static let overRPC: [Visit] = [
@@ -95,6 +102,8 @@ extension Visit {
         rpc(put, operation(.put)),
         rpc(delete, operation(.delete)),
         rpc(.list(ListRequest(prefix: key)), listing),
+        rpc("range", .keys, [listing]) { KeyQuery.range(RangeRequest(prefix: key)).encode(into: &$0) },
+        rpc("changes", .keys, [watch]) { KeyQuery.changes(ChangesRequest(prefix: key)).encode(into: &$0) },
         rpc(.cluster, .init(.status)),
         rpc(.ring, .init(.ring)),
         rpc(.routes(after: .zero), .init(.ring)),
@@ -128,6 +137,8 @@ extension Visit {
         call("put", operation(.put)) { try await $0.put("1", for: "k") },
         call("delete", operation(.delete)) { try await $0.delete("k") },
         call("list", listing) { try await $0.perform(ListRequest(prefix: key)) },
+        call("range", listing) { try await $0.perform(RangeRequest(prefix: key)) },
+        call("changes", watch) { try await $0.perform(ChangesRequest(prefix: key)) },
         call("status", .init(.status)) { try await $0.status() },
         call("ring", .init(.ring)) { try await $0.ring() },
         call("locate", operation(.locate)) { try await $0.locate("k") },

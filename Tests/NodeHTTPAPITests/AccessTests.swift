@@ -103,7 +103,7 @@ struct AccessTests {
             "Allow-Origin: https://app.example.org", "Allow-Methods: GET, HEAD, PUT, DELETE, POST",
             "Allow-Private-Network: true",
             "Allow-Headers: Accept, Authorization, Content-Type, If-Match, If-None-Match, X-Toystore-Context, "
-                + "traceparent, tracestate",
+                + "traceparent, tracestate, Last-Event-ID",
         ] {
             #expect(allowed.contains("\r\nAccess-Control-\(field)\r\n"))
         }

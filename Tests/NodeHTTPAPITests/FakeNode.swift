@@ -24,6 +24,7 @@ final class FakeNode: NodeService {
         var listResponse = ListResponse.success(KeyPage())
         /// The responses for particular cursors, instead of that one.
         var pages: [UInt64: ListResponse] = [:]
+        var queries = FakeQueries()
         var wall: UInt64 = 1_763_800_000_123
         var writes: UInt16 = 0
         /// How often the cluster's status was gathered.

@@ -1,7 +1,9 @@
 import Causality
 import Coordinator
+import KeyQueries
 import NIOCore
 import NodeCore
+import NodeGate
 import RedisScripts
 import StateMachines
 import Tracing
@@ -10,7 +12,7 @@ import Tracing
 
 /// A node that keeps objects in a dictionary, and can hold requests back.
 // Unchecked, because a test uses its node on one thread.
-final class FakeNode: NodeService, @unchecked Sendable {
+final class FakeNode: NodeService, QueryService, @unchecked Sendable {
     let valueByteLimit = 1 << 20
     var objects: [ByteBuffer: Object] = [:]
     var failures: [ByteBuffer: RequestFailure] = [:]
@@ -32,6 +34,12 @@ final class FakeNode: NodeService, @unchecked Sendable {
     var areMembersFrozen = false
     /// The trace context of each request.
     private(set) var contexts: [ServiceContext?] = []
+    /// The payloads of the messages that it was asked to publish.
+    private(set) var published: [String] = []
+    /// Whether the completions of messages wait in ``heldMessages``.
+    var isHoldingMessages = false
+    private(set) var heldMessages: [@Sendable (Result<Int, RequestFailure>) -> Void] = []
+    private var receivers: [Receiver] = []
     private var writes: UInt16 = 0
     private var keysWithVotes: Set<ByteBuffer> = []
     private let actor = ActorID(node: NodeID(high: 1, low: 2), epoch: 1)
@@ -117,7 +125,26 @@ final class FakeNode: NodeService, @unchecked Sendable {
                 cluster: "toys", epoch: 1, partitions: 8, replicas: 3, self: "01", members: members, transfers: []))
     }
 
+    func addReceiver(_ receiver: @escaping Receiver) {
+        receivers.append(receiver)
+    }
+
+    func publish(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, RequestFailure>) -> Void) {
+        published.append(String(buffer: message.payload))
+        guard !isHoldingMessages else { return heldMessages.append(completion) }
+        completion(.success(deliver(message.payload, to: String(buffer: message.channel))))
+    }
+
+    /// Passes on a message as if another node had published it, and returns the number of subscribers.
+    @discardableResult
+    func deliver(_ payload: ByteBuffer, to channel: String) -> Int {
+        receivers.reduce(0) { $0 + $1(ChannelMessage(channel: ByteBuffer(string: channel), payload: payload)) }
+    }
+
     // The Redis interface uses none of these.
+    func begin(
+        _ query: KeyQuery, reading reader: @escaping Reader, completion: @escaping @Sendable (QueryAnswer) -> Void
+    ) -> OpenQuery { OpenQuery {} }
     func ringStatus(completion: @escaping @Sendable (RingStatus) -> Void) {}
     func locate(_ key: ByteBuffer, completion: @escaping @Sendable (KeyLocation) -> Void) {}
     func explain(_ key: ByteBuffer, completion: @escaping @Sendable (KeyExplanation) -> Void) {}

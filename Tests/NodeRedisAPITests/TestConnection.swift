@@ -17,11 +17,12 @@ final class TestConnection {
     init(
         to node: FakeNode = FakeNode(), configuration: RedisAPIConfiguration = RedisAPIConfiguration(),
         budget: ConnectionBudget = ConnectionBudget(limit: 8), tracer: RequestTracer? = nil,
-        observer: RedisObserver? = nil, isOfAnotherProgram: Bool = false, reception: (any Reception)? = nil
+        observer: RedisObserver? = nil, isOfAnotherProgram: Bool = false, reception: (any Reception)? = nil,
+        policy: Gate.Policy? = nil
     ) throws {
         self.node = node
         let gate = Gate(
-            before: node, policy: nil, reception: reception,
+            before: node, policy: policy, reception: reception,
             writeTerms: { WriteTerms(owners: 3, write: .quorum, timeout: 1) })
         api = RedisAPI(
             service: isOfAnotherProgram ? node : GatedService(gate), configuration: configuration, connections: budget,

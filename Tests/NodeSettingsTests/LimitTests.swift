@@ -62,6 +62,7 @@ import Testing
         Limit("compare-every", accepted: ["1s", "365d"], rejected: ["999ms", "366d", "5"]),
         Limit("scrub-every", accepted: ["1s", "365d"], rejected: ["999ms", "366d", "5"]),
         Limit("reap-every", accepted: ["1s", "365d"], rejected: ["999ms", "366d", "5"]),
+        Limit("feed-history", accepted: ["1s", "365d"], rejected: ["999ms", "366d", "5"]),
         Limit("trust-disk-after", accepted: ["1s", "1d", "never"], rejected: ["999ms", "2d", "5", "off"]),
         Limit(
             "read", accepted: ["1", "16", "quorum", "all", "one"], rejected: ["0", "17", "01", "+1", "two", "", "ONE"]),

@@ -38,6 +38,7 @@ import Testing
                 compare-every: "1m"
                 scrub-every: "7d"
                 reap-every: "20s"
+                feed-history: "15m"
                 trust-disk-after: "10s"
                 read: quorum
                 write: quorum
@@ -95,6 +96,7 @@ import Testing
                 compare-every: "10s"
                 scrub-every: "1h"
                 reap-every: "5m"
+                feed-history: "1h"
                 trust-disk-after: never
                 read: one
                 write: 2

@@ -100,6 +100,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("compare-every", "10s", "1h") { $0.server.compareEvery == .seconds(10) },
         Sample("scrub-every", "1h", "30d") { $0.server.scrubEvery == .seconds(3600) },
         Sample("reap-every", "5m", "1s") { $0.server.reapEvery == .seconds(300) },
+        Sample("feed-history", "1h", "1s") { $0.server.feedHistory == .seconds(3600) },
         Sample("trust-disk-after", "never", "1m") { $0.server.trustDiskAfter == nil },
         Sample("read", "one", "2") { $0.server.read == .one },
         Sample("write", "2", "all") { $0.server.write == .count(2) },

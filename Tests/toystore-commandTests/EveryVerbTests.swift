@@ -22,7 +22,7 @@ import Testing
     private static let arguments = [
         "get": ["k"], "put": ["k", "v"], "delete": ["k"], "locate": ["k"], "explain": ["k"], "plan": ["--leave", "a"],
         "commit": ["p"], "leave": ["a"], "remove": ["a"], "replace": ["a", "b"], "weight": ["a", "1"],
-        "zone": ["a", "z"], "export": ["-"], "increment": ["k"],
+        "zone": ["a", "z"], "export": ["-"], "increment": ["k"], "watch": ["k"],
     ]
 
     @Test(arguments: verbs)

@@ -2,6 +2,7 @@ import Backup
 import Causality
 import Coordinator
 import FoundationEssentials
+import KeyQueries
 import NIOCore
 import NIOPosix
 import NodeCore
@@ -28,6 +29,7 @@ final class StoringNode: Sendable {
     private let faults = Mutex<(count: Int, byNumber: [Int: Fault])>((0, [:]))
     private let backups = Mutex<(asked: [BackupRequest.Operation], answer: BackupAnswer)>(
         ([], { _ in StoringNode.cluster() }))
+    private let queries = Mutex<(asked: [KeyQuery], answers: ArraySlice<QueryAnswer>)>(([], []))
     private let json: @Sendable (ClusterRequest) -> String
     let listener: Mutex<RPCListener?> = Mutex(nil)
 
@@ -86,6 +88,20 @@ final class StoringNode: Sendable {
         backups.withLock { backups in
             backups.asked.append(request.operation)
             return backups.answer(backups.asked)
+        }
+    }
+
+    var keyQueries: [KeyQuery] { queries.withLock { $0.asked } }
+
+    /// Gives these answers to the next ordered listings and feeds, and rejects further ones.
+    func answerQueries(with answers: [QueryAnswer]) {
+        queries.withLock { $0.answers = answers[...] }
+    }
+
+    private func serve(_ query: KeyQuery) -> QueryAnswer {
+        queries.withLock { queries in
+            queries.asked.append(query)
+            return queries.answers.popFirst() ?? .failed(.invalid("the test has no further answer"))
         }
     }
 
@@ -160,6 +176,8 @@ final class StoringNode: Sendable {
                 node.serve(request).encode(into: &answer, isExtended: true)
             } else if frame.kind == .backup, let request = try? BackupRequest(decoding: &payload) {
                 node.serve(request).encode(into: &answer)
+            } else if frame.kind == .keys, let query = try? KeyQuery(decoding: &payload) {
+                node.serve(query).encode(into: &answer)
             } else if let request = try? ClusterRequest(decoding: &payload) {
                 if case .list = request {
                     Result<KeyPage, RequestFailure>.success(node.nextPage()).encode(into: &answer)

@@ -90,6 +90,9 @@ let goldenHelp = """
                               (default: 7d)
       --reap-every <duration> The time between two rounds in which the node frees the space of deleted
                               and expired keys. (default: 20s)
+      --feed-history <duration>
+                              How long a feed may pause. While feeds are read, the space of deleted
+                              keys is freed that much later. (default: 15m)
       --trust-disk-after <duration|never>
                               How long a node that has started waits for a member that is down, before
                               it votes in atomic operations. (default: 10s)

@@ -1,6 +1,7 @@
 import Backup
 import ClusterClient
 import Coordinator
+import KeyQueries
 import StateMachines
 
 /// Sends the requests of a command that works on many keys: several at a time, and again if they fail for a moment.
@@ -56,10 +57,24 @@ struct BulkClient: Sendable {
             guard try await body(page), let next = page.next else { break }
             request.cursor = next
         }
-        guard !missing.isEmpty else { return [] }
-        let names = missing.sorted().joined(separator: ", ")
-        console.remark("toystore: listed without \(names); a write that no other member has is not included.\n")
+        console.remark(listedWithout: missing)
         return missing.sorted()
+    }
+
+    /// Does the same for a listing in the order of the keys.
+    func forEachPage(
+        from first: RangeRequest, on console: Console, _ body: (RangePage) throws(CommandFailure) -> Bool
+    ) async throws(CommandFailure) {
+        var request: RangeRequest = first
+        var missing: Set<String> = []
+        repeat {
+            let page: RangePage = try await attempt(to: "list the keys") { (client) async throws(ClientFailure) in
+                try await client.perform(request)
+            }
+            missing.formUnion(page.missing.map(\.name))
+            request.after = try body(page) ? page.next : nil
+        } while request.after != nil
+        console.remark(listedWithout: missing)
     }
 
     /// Runs `work` for each item, several at a time, and passes the results to `collect` as they arrive. After the
@@ -90,6 +105,15 @@ struct BulkClient: Sendable {
             return nil
         }
         if let failure { throw failure }
+    }
+}
+
+extension Console {
+    /// Warns if a listing has lacked members with these names.
+    fileprivate func remark(listedWithout missing: Set<String>) {
+        guard !missing.isEmpty else { return }
+        let names: String = missing.sorted().joined(separator: ", ")
+        remark("toystore: listed without \(names); a write that no other member has is not included.\n")
     }
 }
 

@@ -16,7 +16,7 @@ struct Export: Verb {
         discussion: """
             The file has the siblings of each key, with their content types and expiry. toystore import writes them \
             into any cluster, whatever its replicas, partitions and hash. An export is not a snapshot: it has each key \
-            as it was at some time during the export.
+            as it was at some time during the export. If a prefix has few keys, the members read no others.
             """)
 
     @Argument(help: "A file that does not exist yet, a pipe, or - for the standard output.", completion: .file())

@@ -2,22 +2,31 @@ import ArgumentParser
 import ClusterClient
 import Coordinator
 import FoundationEssentials
+import KeyQueries
 import StateMachines
 
 /// Lists keys.
 struct Keys: Verb {
     static let configuration = CommandConfiguration(
-        abstract: "List the keys that have a value.", usage: "toystore keys [--prefix <prefix>] [<options>]",
+        abstract: "List the keys that have a value.", usage: "toystore keys [--prefix <prefix>] [--sorted] [<options>]",
         discussion: """
-            Prints one key on each line, in the order of their hashes. The members read all of their keys, with or \
-            without a prefix. If too few replicas of a partition answer, the command fails rather than leave out \
-            keys. A key that is not printable text is percent-encoded; for scripts, choose a --key-encoding, or \
-            --json, which prints one object on each line.
+            Prints one key on each line, in the order of their hashes, or with --sorted in that of their bytes. \
+            --from, --to, --reverse and --values imply --sorted. If a prefix has few keys, the members read no \
+            others. If too few replicas of a partition answer, the command fails rather than leave out keys.
+
+            \(KeyLines.discussion)
             """)
 
     @Option(help: "Only keys that begin with this.") var prefix = ""
     @Option(help: ArgumentHelp("Stop after this many keys.", valueName: "count")) var limit: Int?
-    @Option(help: "How the prefix is written, and how keys are printed.") var keyEncoding = KeyEncoding.text
+    @Option(help: "How the prefix and the range are written, and how keys are printed.")
+    var keyEncoding = KeyEncoding.text
+
+    @Flag(help: "List the keys in the order of their bytes.") var sorted: Bool = false
+    @Option(help: ArgumentHelp("Only this key and higher ones.", valueName: "key")) var from: String?
+    @Option(help: ArgumentHelp("Only keys below this one.", valueName: "key")) var to: String?
+    @Flag(help: "Begin with the highest key. --from stays the lower end.") var reverse: Bool = false
+    @Flag(help: "Print the values of each key after it.") var values: Bool = false
 
     @OptionGroup(title: "Read") var read: ReadOptions
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
@@ -28,32 +37,37 @@ struct Keys: Verb {
 
     func run(on console: Console) async throws(CommandFailure) {
         var left = limit ?? .max
+        let lines: KeyLines = KeyLines(encoding: keyEncoding, isJSON: cluster.json)
         let request = ListRequest(
             prefix: try keyEncoding.decode(prefix).bytes, limit: min(left, ListRequest.keyLimit), options: read.options)
+        let range: RangeRequest? = try range(of: request)
+        // Returns whether more lines are wanted.
+        func write(_ page: [String]) throws(CommandFailure) -> Bool {
+            try console.write(page.prefix(left).joined())
+            left -= min(left, page.count)
+            return left > 0
+        }
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
-            try await bulk.forEachPage(from: request, on: console) { (page) async throws(CommandFailure) in
-                let keys = page.keys.prefix(left)
-                try console.write(keys.map { line(of: Key(bytes: $0)) }.joined())
-                left -= keys.count
-                return left > 0
+            if let range {
+                try await bulk.forEachPage(from: range, on: console) { (page: RangePage) throws(CommandFailure) in
+                    try write(page.entries.map { lines.line(of: Key(bytes: $0.key), $0.read) })
+                }
+            } else {
+                try await bulk.forEachPage(from: request, on: console) { (page: KeyPage) async throws(CommandFailure) in
+                    try write(page.keys.map { lines.line(of: Key(bytes: $0), nil) })
+                }
             }
         }
     }
 
-    private func line(of key: Key) -> String {
-        guard !cluster.json else { return ListedKey(key: key.text, keyBase64: key.base64).jsonLine }
-        return switch keyEncoding {
-        case .text: (key.printableText ?? key.percentEncoded) + "\n"
-        case .percent: key.percentEncoded + "\n"
-        case .base64: Data(key.bytes.readableBytesView).base64EncodedString() + "\n"
-        }
+    /// Returns the request in the order of the keys, or `nil` if no option asks for that order.
+    private func range(of list: ListRequest) throws(CommandFailure) -> RangeRequest? {
+        guard sorted || reverse || values || from != nil || to != nil else { return nil }
+        return RangeRequest(
+            prefix: list.prefix, start: try from.map(keyEncoding.decode)?.bytes,
+            end: try to.map(keyEncoding.decode)?.bytes, isReversed: reverse, includesValues: values, limit: list.limit,
+            options: list.options)
     }
-}
-
-/// A key as JSON, as in `/v1/keys` of the HTTP API.
-private struct ListedKey: Encodable {
-    let key: String?
-    let keyBase64: String?
 }
 
 extension Encodable {

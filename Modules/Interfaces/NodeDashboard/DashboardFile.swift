@@ -37,6 +37,7 @@ public struct DashboardFile: Hashable, Sendable {
         script("bytes", PackageResources.bytes_js),
         script("editor", PackageResources.editor_js),
         script("listing", PackageResources.listing_js),
+        script("live", PackageResources.live_js),
         script("explanation", PackageResources.explanation_js),
         script("changes", PackageResources.changes_js),
     ]

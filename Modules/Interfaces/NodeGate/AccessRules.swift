@@ -18,8 +18,8 @@ extension ClientOperation {
         switch kind {
         case .readiness: .nothing
         case .status, .ring, .metrics: .login
-        case .get, .list, .locate, .explain: .read
-        case .put, .delete: .write
+        case .get, .list, .watch, .subscribe, .locate, .explain: .read
+        case .put, .delete, .publish: .write
         case .events, .plan, .commit, .stop, .repairStatus, .repairAction, .quarantineListing, .quarantineAction,
             .backup, .restore, .connections, .security:
             .administration

@@ -15,6 +15,12 @@ package struct ClientOperation: Hashable, Sendable {
         case delete
         /// Lists one page of keys.
         case list
+        /// Waits for a key, or reads a feed.
+        case watch
+        /// Publishes a message. Grants take its channel for a key.
+        case publish
+        /// Subscribes to a channel, or to those that match a pattern.
+        case subscribe
         /// Asks whether the node is ready.
         case readiness
         /// Reads the members, or their statistics.
@@ -56,7 +62,7 @@ package struct ClientOperation: Hashable, Sendable {
         package var workClass: WorkClass {
             switch self {
             case .readiness: .health
-            case .get, .put, .delete, .list: .data
+            case .get, .put, .delete, .list, .watch, .publish, .subscribe: .data
             case .status, .ring, .locate, .explain, .metrics, .events, .plan, .commit, .stop, .repairStatus,
                 .repairAction, .quarantineListing, .quarantineAction, .connections, .security:
                 .administration

@@ -1,4 +1,6 @@
+import ConnectionAdmission
 import Coordinator
+import KeyQueries
 import NodeCore
 import NodeGate
 
@@ -16,5 +18,32 @@ extension HTTPAPI {
             try await send(line)
             request.cursor = next
         }
+    }
+
+    /// Lists all pages in the same way, in the order of the keys.
+    func listAll(_ request: RangeRequest, note: String?, in client: RequestContext, send: PartSender) async throws
+        -> Reply
+    {
+        var request: RangeRequest = request
+        while true {
+            let answer: QueryAnswer = withinBudget(try await gate.answer(to: KeyQuery.range(request), in: client))
+            let line: Reply = Reply(range: answer, includesValues: request.includesValues, note: note, asLine: true)
+            guard case .range(let page) = answer, let next = page.next else { return line }
+            try await send(line)
+            request.after = next
+        }
+    }
+
+    /// Returns the answer, or a rejection instead of a page with keys if unread responses have used up their budget.
+    /// One write can wake thousands of requests, each of which had room when it began.
+    func withinBudget(_ answer: QueryAnswer) -> QueryAnswer {
+        let hasKeys: Bool =
+            switch answer {
+            case .range(let page): !page.entries.isEmpty
+            case .changes(let page): !page.changes.isEmpty
+            case .key, .resync, .failed: false
+            }
+        guard hasKeys, !answers.haveRoom else { return answer }
+        return .failed(.busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds))
     }
 }

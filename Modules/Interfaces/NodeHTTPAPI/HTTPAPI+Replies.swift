@@ -73,8 +73,8 @@ extension HTTPAPI {
             reply.fields[.contentType] = "application/json"
             reply.body = Self.openAPIDocument
             return reply
-        case .keyValue, .batch, .keys, .plan, .commit, .cancel, .repair, .quarantine, .events, .dashboard, .health,
-            .readiness, .metrics:
+        case .keyValue, .batch, .keys, .changes, .plan, .commit, .cancel, .repair, .quarantine, .events, .dashboard,
+            .health, .readiness, .metrics:
             return Reply(.noSuchRoute)
         }
     }

@@ -19,6 +19,9 @@ public final class RedisAPI: Sendable {
     let turns: TurnsByLoop = TurnsByLoop()
     let scripts = KnownScripts()
     let refusals: RefusalLog
+    let subscriptions: SubscriptionTable
+    /// The bytes of the messages that may wait for one subscriber, which must not use up the budget of all clients.
+    let mailboxByteLimit: Int
 
     /// The bytes that count towards ``RedisAPIConfiguration/inputByteLimit``.
     let inputBytes = Atomic(0)
@@ -54,6 +57,9 @@ public final class RedisAPI: Sendable {
         self.tracer = tracer?.drawsSamples == true ? tracer : nil
         self.observer = observer
         refusals = RefusalLog(warn: configuration.warn, count: configuration.countRefusal)
+        mailboxByteLimit = max(connections.unreadAnswers.limit / 4, 2 * service.valueByteLimit + Mailbox.allowance)
+        subscriptions = SubscriptionTable(byteLimit: configuration.inputByteLimit / 4)
+        gate.addReceiver { [subscriptions] in subscriptions.deliver($0) }
     }
 
     /// Creates a server for this interface.

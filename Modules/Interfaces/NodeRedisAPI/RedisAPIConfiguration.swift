@@ -19,7 +19,7 @@ public struct RedisAPIConfiguration: Sendable {
     /// read. It is raised if the node's largest value needs more.
     public var commandByteLimit = 32 << 20
     /// The bytes of the commands of all connections together, not counting the first 64 KiB of each. A connection whose
-    /// commands grow beyond it gets an error, and is closed.
+    /// commands grow beyond it gets an error, and is closed. Subscriptions may take another quarter of this.
     public var inputByteLimit = 256 << 20
     /// The address that clients of Redis Cluster are told to use, behind a port mapping or a proxy. Without it, they
     /// get the address of their connection, and those of the other members.

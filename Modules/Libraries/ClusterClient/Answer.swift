@@ -1,4 +1,5 @@
 import Coordinator
+import KeyQueries
 import StateMachines
 import WireFormat
 
@@ -8,6 +9,8 @@ struct Answer: Sendable {
     let payload: ByteBuffer
     /// The decoded payload, if the question was a ``Request``.
     private(set) var response: Response?
+    /// The decoded payload, if the question was a `KeyQuery`.
+    private(set) var queried: QueryAnswer?
 
     /// Creates the answer to a question of this kind. Throws the node's failure if the frame has one.
     init(_ frame: Frame, to kind: FrameKind, from node: Endpoint) throws(ClientFailure) {
@@ -20,6 +23,10 @@ struct Answer: Sendable {
                     try payload.decodeEnd("failure")
                     return failure
                 })
+        }
+        if kind == .keys {
+            queried = try decode(QueryAnswer.init(decoding:))
+            if case .failed(let failure) = queried { throw .failed(failure) }
         }
         guard kind == .request else { return }
         response = try decode(Response.init(decoding:))

@@ -12,5 +12,9 @@
 @_exported public import enum Coordinator.QuorumSize
 @_exported public import enum Coordinator.RequestFailure
 @_exported public import struct Coordinator.RequestOptions
+@_exported public import struct KeyQueries.ChangeCursor
+@_exported public import struct KeyQueries.ChangesRequest
+@_exported public import struct KeyQueries.RangeCursor
+@_exported public import struct KeyQueries.RangeRequest
 @_exported public import struct StateMachines.ByteBuffer
 @_exported public import struct StateMachines.Endpoint

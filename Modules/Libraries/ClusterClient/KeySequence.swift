@@ -49,7 +49,7 @@ extension KeyValueStore {
     /// Returns the keys that have a value, and begin with a prefix.
     ///
     /// - Parameters:
-    ///   - prefix: The bytes with which the keys begin. The members read all keys to find them.
+    ///   - prefix: The bytes with which the keys begin. If there are few such keys, the members read no others.
     ///   - options: How many replicas of each partition must answer, and the time limit of each page.
     public func keys(prefix: ByteBuffer = ByteBuffer(), options: RequestOptions = RequestOptions()) -> KeySequence<Self>
     {

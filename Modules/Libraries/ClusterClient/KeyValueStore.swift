@@ -1,5 +1,6 @@
 public import Causality
 public import Coordinator
+public import KeyQueries
 public import StateMachines
 
 /// A key-value store: a cluster behind a ``ToystoreClient``, or a node in the same process. Code that takes
@@ -30,6 +31,15 @@ public protocol KeyValueStore: Sendable {
     /// Performs an atomic operation; `increment`, `updateAtomically`, and `put` and `delete` with `if:` call this. By
     /// default, it refuses. A store that wraps another one passes the request on.
     func perform(_ request: AtomicRequest) async throws(AtomicFailure) -> AtomicResult
+
+    /// Gets one page of keys in the order of their bytes; ``entries(_:)`` goes through all of them. By default, it
+    /// refuses. A store that wraps another one passes the request on.
+    func perform(_ request: RangeRequest) async throws(ClientFailure) -> RangePage
+
+    /// Gets one page of a feed; ``changes(prefix:after:)-(ByteBuffer,_)`` asks for one after another. The deadline is
+    /// the request's wait plus the store's time limit. By default, it refuses. A store that wraps another one passes
+    /// the request on.
+    func perform(_ request: ChangesRequest) async throws(FeedFailure) -> ChangePage
 }
 
 extension KeyValueStore {

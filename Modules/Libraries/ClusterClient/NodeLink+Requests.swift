@@ -25,7 +25,9 @@ extension NodeLink {
                 guard mayReconnect else { throw unreachable(reason) }
             case .failure(.connectionLost(let reason)):
                 discard(opened.connection)
-                guard mayReconnect, question.repetition == .harmless else {
+                // A feed moves on from a node that hangs, rather than wait for another handshake.
+                let isHanging: Bool = question.isLongPoll && reason == .unresponsive
+                guard mayReconnect, question.repetition == .harmless, !isHanging else {
                     throw .noAnswer(from: endpoint, .connectionLost(reason))
                 }
             case .failure(.deadlineExceeded): throw .noAnswer(from: endpoint, .deadlineExceeded)

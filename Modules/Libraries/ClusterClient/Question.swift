@@ -12,6 +12,9 @@ struct Question: Sendable {
     /// Writes the request, with the time that is left for it.
     let encode: @Sendable (Duration, inout ByteBuffer) -> Void
 
+    /// Whether the node may hold the request until something changes.
+    var isLongPoll: Bool { if case .feed = target { true } else { false } }
+
     /// The time until the deadline; never negative.
     var timeLeft: Duration { max(Instant.now.duration(to: deadline), .zero) }
 }

@@ -1,5 +1,6 @@
 import Causality
 package import Coordinator
+package import KeyQueries
 import StateMachines
 
 extension GetRequest {
@@ -24,6 +25,14 @@ extension ListRequest {
     package func check() throws(ClientFailure) {
         if let flaw { throw .invalid(flaw.description) }
         try options.check()
+    }
+}
+
+extension KeyQuery {
+    /// Throws `invalid` if no node would accept the query.
+    package func check() throws(ClientFailure) {
+        if let flaw { throw .invalid(flaw.description) }
+        if case .range(let request) = self { try request.options.check() }
     }
 }
 

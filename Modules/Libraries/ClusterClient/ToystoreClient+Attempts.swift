@@ -112,15 +112,19 @@ extension ToystoreClient {
         guard !Task.isCancelled else { return .failure(.cancelled(isSent: false)) }
         let node = attempt.node
         let link = state.withLock { state in
-            state.router.sent(to: node, at: .now)
-            return self.link(to: node, in: &state)
+            // A node that holds a long poll is not silent. The connection's keepalive shows whether it hangs.
+            if !question.isLongPoll { state.router.sent(to: node, at: .now) }
+            return self.link(to: node, forPolls: question.isLongPoll, in: &state)
         }
         do throws(ClientFailure) {
             guard let link else { throw .unreachable([UnreachableNode(endpoint: node.endpoint, reason: .closedHere)]) }
             let frame = try await link.send(question, connectLimit: question.timeLeft / attempt.nodesLeft)
             state.withLock { $0.router.answered(by: node) }
-            return .success(try Answer(frame, to: question.kind, from: node.endpoint))
+            let answer: Answer = try Answer(frame, to: question.kind, from: node.endpoint)
+            if question.isLongPoll { state.withLock { $0.router.endPoll(of: node, isServed: true) } }
+            return .success(answer)
         } catch {
+            if question.isLongPoll, !error.endsFeed { state.withLock { $0.router.endPoll(of: node, isServed: false) } }
             switch error {
             case .unreachable where state.withLock({ $0.isClosed }): return .failure(.closed)
             case .unreachable, .noAnswer(_, .connectionLost): state.withLock { $0.router.failed(node, at: .now) }

@@ -89,7 +89,7 @@ extension ToystoreClient: KeyValueStore {
         return page
     }
 
-    private func deadline(of options: RequestOptions) -> Instant {
+    func deadline(of options: RequestOptions) -> Instant {
         deadline(after: options.timeout.map { .nanoseconds($0) })
     }
 

@@ -67,6 +67,7 @@ extension ToystoreClient: Service {
             let former = state.router.adopt(table, at: .now)
             for member in former {
                 if let link = state.links.removeValue(forKey: member) { state.retiredLinks.append(link) }
+                if let link = state.pollLinks.removeValue(forKey: member) { state.retiredLinks.append(link) }
             }
         }
     }

@@ -26,6 +26,8 @@ public final class ToystoreClient: Sendable {
         var budget: RetryBudget
         var hedgeDelay: HedgeDelay
         var links: [Destination: NodeLink] = [:]
+        /// The links for long polls, which would otherwise take the room of other requests for many seconds.
+        var pollLinks: [Destination: NodeLink] = [:]
         /// The links to former members, until their requests have ended.
         var retiredLinks: [NodeLink] = []
         var isRunning = false
@@ -100,7 +102,7 @@ public final class ToystoreClient: Sendable {
     public func close() async {
         let links = state.withLock { state in
             state.isClosed = true
-            return state.links.values + state.retiredLinks
+            return Array(state.links.values) + state.pollLinks.values + state.retiredLinks
         }
         for link in links {
             await link.close()
@@ -113,13 +115,13 @@ public final class ToystoreClient: Sendable {
     }
 
     /// Returns the link to a node, or `nil` if the client is closed or the node is not a member any more.
-    func link(to node: Destination, in state: inout State) -> NodeLink? {
+    func link(to node: Destination, forPolls: Bool = false, in state: inout State) -> NodeLink? {
         guard !state.isClosed else { return nil }
-        if let link = state.links[node] { return link }
+        if let link = forPolls ? state.pollLinks[node] : state.links[node] { return link }
         guard node.member == nil || state.router.members.contains(node) else { return nil }
         let link = NodeLink(
             to: node.endpoint, expecting: node.member, with: dialer, on: group.next(), configuration: configuration)
-        state.links[node] = link
+        if forPolls { state.pollLinks[node] = link } else { state.links[node] = link }
         return link
     }
 }

@@ -129,6 +129,9 @@ extension DaemonConfiguration: Configurable {
                 "reap-every", \.server.reapEvery, .duration(in: .seconds(1) ... .seconds(365 * 86_400)),
                 "The time between two rounds in which the node frees the space of deleted and expired keys."),
             Setting(
+                "feed-history", \.server.feedHistory, .duration(in: .seconds(1) ... .seconds(365 * 86_400)),
+                "How long a feed may pause. While feeds are read, the space of deleted keys is freed that much later."),
+            Setting(
                 "trust-disk-after", \.server.trustDiskAfter, .durationOrNever(in: .seconds(1) ... .seconds(86_400)),
                 "How long a node that has started waits for a member that is down, before it votes in atomic operations."
             ),

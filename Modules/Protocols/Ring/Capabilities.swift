@@ -40,6 +40,10 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let atomicOperations = Self(rawValue: 1 << 11)
     /// Runs atomic operations that are programs.
     package static let programs = Self(rawValue: 1 << 12)
+    /// Scans its keys in their order, and reads its log for feeds.
+    package static let keyQueries: Self = Self(rawValue: 1 << 13)
+    /// Passes messages on to its subscribers at the Redis port.
+    package static let channels: Self = Self(rawValue: 1 << 14)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -48,7 +52,9 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .balancedWeights, .antiEntropy, .reaping, .listing, .explanation, .bulkCopy, .offerDigests,
     ]
     /// What this build can do. A new capability is added here, and not to what a release implies.
-    package static let own: Self = [.sinceRelease2, .sinceRelease3, .atomicOperations, .programs]
+    package static let own: Self = [
+        .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels,
+    ]
 }
 
 extension Capabilities {

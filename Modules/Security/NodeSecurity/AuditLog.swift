@@ -54,7 +54,8 @@ final class AuditLog: Sendable {
         case .backup, .restore:
             // Each has thousands of requests.
             guard context.caller?.isFirst(operation.kind) != false else { return }
-        case .get, .put, .delete, .list, .readiness, .status, .ring, .locate, .explain, .metrics, .events, .plan,
+        case .get, .put, .delete, .list, .watch, .publish, .subscribe, .readiness, .status, .ring, .locate, .explain,
+            .metrics, .events, .plan,
             .repairStatus, .quarantineListing, .connections, .security:
             return
         }

@@ -18,6 +18,8 @@ public struct RunOptions: Sendable {
     public var isListing = false
     /// Whether further clients send atomic operations. Like ``isListing``, seeds do not draw this.
     public var isAtomic = false
+    /// Whether further clients list keys in their order and read feeds. Seeds do not draw this either.
+    package var hasFeeds: Bool = false
     /// The length in days of one more partition, in the middle of the faults; 0 for none. Requests and other faults
     /// pause, except during its first and last 30 seconds.
     public var partitionDays = 0
@@ -48,6 +50,9 @@ public struct RunOptions: Sendable {
         }
         if isAtomic {
             command += " --atomic true"
+        }
+        if hasFeeds {
+            command += " --feeds true"
         }
         if partitionDays > 0 {
             command += " --partition-days \(partitionDays)"

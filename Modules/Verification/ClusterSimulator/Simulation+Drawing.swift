@@ -2,6 +2,7 @@ import AntiEntropy
 import Coordinator
 import Hashing
 import Histories
+import NodeCore
 import Reaping
 import Ring
 import StateMachines
@@ -31,6 +32,7 @@ extension Simulation {
         cluster.drawReaping(seed: run.seed)
         if !run.isReaping { cluster.reaping.period = nil }
         if run.isAtomic { cluster.drawForAtomicOperations(seed: run.seed) }
+        if run.hasFeeds { cluster.drawFeeds(seed: run.seed) }
         return cluster
     }
 
@@ -129,6 +131,14 @@ extension WorldOptions {
         reaping.batchLimit = 1 << Int(pace.below(4))
         reaping.scanLimit = max(transfer.listing, 4)
         reaping.leastAge = .zero
+    }
+
+    /// Draws a history that pauses exceed, and a journal that overflows.
+    fileprivate mutating func drawFeeds(seed: UInt64) {
+        var limits = SeededGenerator(seed: seed ^ 0xfee_d1)
+        feeds.history = .seconds(2 << limits.below(4))
+        feeds.journalByteCount = 256 << Int(limits.below(10))
+        feeds.checkLimit = 1 + Int(limits.below(3))
     }
 
     /// Whether generations last as long as in production. The order of plain deletes and atomic writes needs that.

@@ -3,6 +3,7 @@ import Histories
 import NodeCore
 import Ring
 import StateMachines
+import Storage
 import VirtualTime
 import WireFormat
 
@@ -102,6 +103,10 @@ extension Simulation {
             try giveUp(operation)
         case .turn(let client):
             workload.handle(.turn(client: client), in: world)
+        case .feedTurn(let turn, let client):
+            feeds?.take(turn: turn, of: client)
+        case .queried(let number, let answer):
+            try endRun(if: check(answer, to: number))
         case .listingTurn:
             requestPage()
         case .listed(let request, let response):
@@ -115,6 +120,11 @@ extension Simulation {
         supervise()
         if !injector.isResting {
             try endRun(if: checkRegularly())
+            if options.isListing || options.hasFeeds {
+                for host in world.hosts where host.busyUntil <= world.now {
+                    host.node?.reader.buildKeyTables(byteLimit: 1)
+                }
+            }
             let lackOfRoom = world.compactAll()
             try endRun(if: lackOfRoom)
         }

@@ -1,4 +1,5 @@
 import Coordinator
+import Hashing
 import Histories
 import NodeCore
 import Ring
@@ -50,13 +51,18 @@ extension Simulation {
         guard case .success(let page) = response else { return nil }
         let (request, host, began) = listing.requests[number]
         (listing.cursor, listing.lastSuccess) = (page.next ?? 0, world.now)
-        var checker = ListingChecker(request: request, page: page, began: began)
+        var known = KnownWrites(before: began)
         if rules.listingsAreComplete, !formerMembers.contains(world.hosts[host].id) {
             let replicas = world.ring.replicas
-            checker.strictCopies = replicas - (request.options.read ?? .quorum).resolved(owners: replicas) + 1
-            checker.knowsSloppyWrites = request.options.sloppy && hasFixedOwners
+            known.strictCopies = replicas - (request.options.read ?? .quorum).resolved(owners: replicas) + 1
+            if request.options.sloppy, hasFixedOwners { known.sloppyCopies = page.missing.count + 1 }
         }
-        return checker.check(workload.history.keys)
+        let tokens = request.cursor...(page.next.map { $0 - 1 } ?? .max)
+        let candidates = workload.history.keys.filter {
+            tokens.contains($0.token.value) && $0.key.begins(with: request.prefix)
+        }
+        return known.check(
+            page.keys, against: candidates.sorted { $0.token.value < $1.token.value }, limit: request.limit)
     }
 
     /// Checks that keys could be listed after the faults. Earlier releases and damaged stores may prevent that.
@@ -68,7 +74,7 @@ extension Simulation {
     }
 
     /// Whether the owners of all partitions are still those of the beginning.
-    private var hasFixedOwners: Bool {
+    var hasFixedOwners: Bool {
         formerMembers.isEmpty && world.hosts.count == options.nodes
             && [.weight, .zone, .leave, .replace, .twoOperators, .turnover].allSatisfy { injector.options[$0] == 0 }
     }

@@ -35,6 +35,7 @@ public final class Simulation {
     var quarantine = QuarantineChecker()
     var listing: ListingClient
     let atomic: AtomicClients?
+    let feeds: FeedClients?
     /// The members that have left or were removed, according to any node at any time.
     var formerMembers: Set<NodeID> = []
     /// A fingerprint of each key's owners and holders at the last check.
@@ -72,6 +73,7 @@ public final class Simulation {
         if faults[.evict] > 0 { cluster.evictAfter = .seconds(5 << Int(options.seed % 3)) }
         world = World(options: cluster, seed: generator.next())
         atomic = options.isAtomic ? AtomicClients(options, in: world) : nil
+        feeds = options.hasFeeds ? FeedClients(in: world, seed: options.seed) : nil
         let omissions = options.omissions
         workload = Workload(load, replicas: cluster.ring.replicas, seed: generator.next()) { client, turn in
             omissions.contains(turn, of: .client(client))
@@ -97,6 +99,7 @@ public final class Simulation {
             try comeToRest()
             try readEverything()
             try checkFinalState()
+            try finishFeeds()
             try divergeAndRepair()
             try reapAll()
             // Once more, because reaping must not have changed them.
@@ -155,6 +158,7 @@ public final class Simulation {
         if let atomic { atomic.workload.start(in: atomic) }
         world.after(FaultInjector.second, .check)
         if options.isListing { world.after(0, .listingTurn) }
+        feeds?.start(keys: workload.history.keys)
         injector.begin(in: world)
         if options.isReaping, injector.options[.replay] > 0 { world.lateCopies = LateCopies(seed: ~options.seed) }
         let began = world.now
@@ -170,6 +174,7 @@ public final class Simulation {
         injector.end(in: world)
         world.lateCopies = nil
         faultsEnded = world.now
+        feeds?.isHurried = true
         try run(for: Self.recoveryTime)
         workload.isStopped = true
         try run(for: workload.options.timeout + FaultInjector.second)

@@ -21,6 +21,12 @@ def chromium(home=None):
             browser.close()
 
 
+def is_complaint(message):
+    # Chromium reports every status from 400 on. To a wait for a key, 404 is an ordinary answer.
+    is_missing_key = "status of 404" in message.text and "?wait=" in message.location["url"]
+    return message.type in ("error", "warning") and not is_missing_key
+
+
 def open_page(browser, url, files=None):
     """Returns a page that shows a cluster, and a list that collects its errors and its requests to other origins.
 
@@ -29,7 +35,7 @@ def open_page(browser, url, files=None):
     page = browser.new_page(viewport={"width": 1280, "height": 900})
     page.set_default_timeout(TIMEOUT_MILLISECONDS)
     complaints = []
-    page.on("console", lambda message: message.type in ("error", "warning") and complaints.append(message.text))
+    page.on("console", lambda message: is_complaint(message) and complaints.append(message.text))
     page.on("pageerror", lambda error: complaints.append(str(error)))
     page.on("request", lambda request: request.url.startswith(url) or complaints.append(request.url))
     if files:

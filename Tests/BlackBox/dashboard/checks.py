@@ -9,6 +9,7 @@ import signal
 import sys
 from urllib.request import Request, urlopen
 
+import browsing
 import made_up
 from browser import chromium, expect, open_page
 
@@ -53,7 +54,7 @@ def a_key_is_written_with_the_keyboard_alone(page):
     expect(page.get_by_role("link", name="Skip to content")).to_be_focused()
     page.keyboard.type("/cart\n")
     expect(page.locator("#values-title")).to_have_text("“cart” has no value")
-    for _ in range(3):
+    for _ in range(5):
         page.keyboard.press("Tab")
     page.keyboard.type("milk")
     for _ in range(4):
@@ -76,6 +77,7 @@ def siblings_are_shown_side_by_side_and_merged(page):
 
 
 def a_write_replaces_only_what_was_on_the_screen(page):
+    page.get_by_role("switch", name="Follow").uncheck()
     urlopen(Request(f"{URL}v1/kv/cart?w=all", b"\xff\x00", method="PUT"))
     put(page, "tea", ["ff 00"])
     expect(page.locator("#write-outcome.bad")).to_contain_text("Nothing was written: the key has changed")
@@ -159,6 +161,12 @@ def a_killed_node_appears_as_down(page):
     expect(page.get_by_label("Filter members")).to_be_focused()
 
 
+def a_key_is_read_while_a_node_is_down(page):
+    visit(page, "Keys")
+    look_up(page, "7")
+    expect(page.locator("#values pre")).to_have_text("value 7")
+
+
 def every_view_fits_a_phone(page):
     page.set_viewport_size({"width": 390, "height": 844})
     for view in ("Keys", "Changes", "Overview"):
@@ -228,9 +236,17 @@ with chromium() as browser:
         a_stored_page_cannot_run_scripts,
         a_risk_has_to_be_accepted,
         a_plan_shows_its_moves_and_is_committed,
-        a_problem_of_health_is_shown_with_its_way_out,
-        a_killed_node_appears_as_down,
-        every_view_fits_a_phone)
+        a_problem_of_health_is_shown_with_its_way_out)
+    for check in browsing.CHECKS:
+        other, complaints = open_page(browser, URL)
+        visit(other, "Keys")
+        check(other)
+        # Some of these checks provoke failures.
+        assert all(re.search("status of (400|410|503)", complaint) for complaint in complaints), complaints
+        print("ok:", check.__name__.replace("_", " "), flush=True)
+        other.close()
+    page.close()
+    page = run(browser, URL, a_killed_node_appears_as_down, a_key_is_read_while_a_node_is_down, every_view_fits_a_phone)
     os.kill(OWN_PID, signal.SIGTERM)
     expect(page.locator("#connection")).to_contain_text("No data since")
     print("ok: the page says when its node has stopped")

@@ -125,7 +125,13 @@ def a_limited_token_works_as_far_as_its_grants_go(page):
     expect(page.locator("#values pre")).to_have_text("tea")
     page.get_by_label("Prefix").fill("cart/")
     press(page, "List")
-    expect(page.locator("#listed a")).to_have_count(2)
+    expect(page.locator("#listed a")).to_have_text(["cart/1", "cart/2"])
+    with page.expect_request("**/v1/changes?*"):
+        page.get_by_role("switch", name="Live").check()
+    for key in ("cart/2", "cart/0"):
+        toystore("put", key, "jam")
+    expect(page.locator("#values pre")).to_have_text("jam")
+    expect(page.locator("#listed a")).to_have_text(["cart/0", "cart/1", "cart/2"])
 
 
 def a_revocation_returns_to_the_form(page):

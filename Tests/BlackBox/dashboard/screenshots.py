@@ -40,6 +40,9 @@ def take(page, view, width, height, scheme):
 sessions = [f"kv/session/{number}" for number in range(200)]
 for path in sessions:
     send("PUT", path, "token")
+carts = [number for number in range(1, 19) if number != 7]
+for number in carts:
+    send("PUT", f"kv/cart/{number}", ["tea"])
 
 with chromium() as browser:
     page, _ = open_page(browser, URL, files=PAGE)
@@ -61,4 +64,7 @@ with chromium() as browser:
             take(page, "overview", width, 1600, scheme)
     page.keyboard.type("/cart/7\n")
     expect(page.locator("#values pre")).to_have_count(2)
+    page.get_by_label("Prefix").fill("cart/")
+    page.get_by_role("switch", name="Live").check()
+    expect(page.locator("#listed a")).to_have_count(len(carts) + 1)
     take(page, "keys", 1280, 1060, "light")

@@ -1,6 +1,6 @@
 // The node's HTTP API. Paths are relative, so that a proxy may serve the page below a prefix.
 
-import { fromBase64, percentEncoded, toBase64, toBytes } from "./bytes.js";
+import { compare, fromBase64, percentEncoded, toBase64, toBytes } from "./bytes.js";
 
 /** A request has failed. `problem` is the node's document (RFC 9457), if it has sent one. */
 export class RequestError extends Error {
@@ -42,12 +42,17 @@ export const loginNeeded = refusal.promise;
 // Without a token, the field is left to the browser, which may have a login for a proxy.
 const authorization = (bearer) => (bearer ? { Authorization: `Bearer ${bearer}` } : {});
 
-async function exchange(method, path, { body, bearer, signal }) {
+async function exchange(method, path, { body, bearer, signal, tag, seconds = 0, isAnswer }) {
   const headers = { "Content-Type": "application/json", ...authorization(bearer) };
+  if (tag) headers["If-None-Match"] = tag;
   let response, answer;
   try {
-    signal ??= AbortSignal.timeout(30_000);
-    response = await fetch(path, { method, headers, body: JSON.stringify(body), signal });
+    signal = AbortSignal.any([signal, AbortSignal.timeout((30 + seconds) * 1000)].filter(Boolean));
+    response = await fetch(path, { method, headers, body: JSON.stringify(body), signal, cache: "no-store" });
+    if (isAnswer?.(response.status)) {
+      await response.arrayBuffer();
+      return response.status;
+    }
     answer = await response.json();
   } catch {
     const isProxy = response?.ok === false;
@@ -58,9 +63,10 @@ async function exchange(method, path, { body, bearer, signal }) {
   return answer;
 }
 
-async function request(method, path, body, signal) {
+/** Of the `options`, `seconds` is how long the node may wait, and `isAnswer` picks statuses to return as they are. */
+async function request(method, path, body, signal, options = {}) {
   try {
-    return await exchange(method, path, { body, bearer: token(), signal });
+    return await exchange(method, path, { ...options, body, bearer: token(), signal });
   } catch (error) {
     if (isOfKind(error.problem, "unauthorized")) refusal.resolve(error.problem);
     throw error;
@@ -81,10 +87,37 @@ export const checkAccess = () => request("POST", "v1/kv:batch", []);
 export const locate = (key) => request("GET", `v1/locate/${percentEncoded(key)}`);
 export const explain = (key) => request("GET", `v1/explain/${percentEncoded(key)}`);
 
-/** Returns a page of `keys`, and the cursor `next` unless it is the last. */
-export async function keys(prefix, after, limit) {
-  const page = await request("GET", `v1/keys?prefix=${percentEncoded(prefix)}&after=${after}&limit=${limit}`);
-  return { ...page, keys: page.keys.map(({ key, keyBase64 }) => (keyBase64 ? fromBase64(keyBase64) : toBytes(key))) };
+const keyState = ({ key, keyBase64, values }) => ({ key: keyBase64 ? fromBase64(keyBase64) : toBytes(key), values });
+
+/**
+ * Returns a page of `keys`, and the cursor `next` unless it is the last. In order, the keys are those beyond `after`.
+ * Only a live listing has the cursor `changes`, which delays reaping, and the `values`, which say when they expire.
+ */
+export async function keys({ prefix, reverse, after, isOrdered, isLive, next, limit }, signal) {
+  const query = [`prefix=${percentEncoded(prefix)}`, `limit=${limit}`, next && `after=${next}`];
+  if (isOrdered) {
+    query.push("order=key", reverse && "reverse=true", isLive ? "values=true" : "changes=false");
+    if (after) query.push(`${reverse ? "end" : "start"}=${percentEncoded(after)}`);
+  }
+  const page = await request("GET", `v1/keys?${query.filter(Boolean).join("&")}`, undefined, signal);
+  // A range includes its start.
+  const isBeyond = ({ key }) => !isOrdered || !after || compare(key, after) !== 0;
+  return { ...page, keys: page.keys.map(keyState).filter(isBeyond) };
+}
+
+/** Waits for `changes` of the keys with a prefix, and returns them with the next `cursor`. */
+export async function changes(prefix, cursor, seconds, signal) {
+  const path = `v1/changes?prefix=${percentEncoded(prefix)}&cursor=${cursor}&wait=${seconds}s`;
+  const page = await request("GET", path, undefined, signal, { seconds });
+  return { ...page, changes: page.changes.map(keyState) };
+}
+
+/** Waits until a key is no longer as `get` has returned it. Returns false if the time has run out before that. */
+export async function waitForChange(key, { values, context }, seconds, signal) {
+  const tag = values.length > 0 && `"${context}"`;
+  const isAnswer = (status) => [200, 300, 304, 404].includes(status);
+  const path = `v1/kv/${percentEncoded(key)}?wait=${seconds}s`;
+  return (await request("GET", path, undefined, signal, { tag, seconds, isAnswer })) !== (tag ? 304 : 404);
 }
 
 /** Runs one operation as a batch, which accepts any key, and returns one value and siblings in the same form. */

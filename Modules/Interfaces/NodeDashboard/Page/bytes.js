@@ -1,5 +1,5 @@
 // @ts-check
-// Keys and values are arrays of bytes. This file converts them to text and back.
+// Keys and values are arrays of bytes. This file converts them to text and to links, and back.
 
 export const toBytes = (text) => new TextEncoder().encode(text);
 export const toBase64 = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
@@ -34,5 +34,34 @@ export function spelling(key) {
   return isTypeable ? { name: text, encoding: "text" } : { name: percentEncoded(key), encoding: "percent" };
 }
 
-/** Returns the fragment of the page's URL that shows a key. */
-export const linkTo = (key) => `#keys/${percentEncoded(key).replaceAll("%2f", "/")}`;
+/** Returns the bytes that `spelling` has turned into a name. */
+export const typed = (name, encoding) => (encoding === "percent" ? percentDecoded(name) : toBytes(name));
+
+/** Returns a number below, at or above zero, as `a` is before, equal to or after `b` in the order of keys. */
+export function compare(a, b) {
+  const index = a.findIndex((byte, at) => byte !== b[at]);
+  return index < 0 || index >= b.length ? a.length - b.length : a[index] - b[index];
+}
+
+/** Returns the fragment of the page's URL that shows a key, a page of the keys with a prefix, or both. */
+export function linkTo({ key = null, prefix = null, reverse = false, after = null }) {
+  const part = (lead, bytes) => (bytes ? lead + percentEncoded(bytes).replaceAll("%2f", "/") : "");
+  const listing = prefix ? `${part("?prefix=", prefix)}${reverse ? "&reverse" : ""}${part("&after=", after)}` : "";
+  return `#keys${part("/", key)}${listing}`;
+}
+
+/** Returns what `linkTo` was given for the page's URL, or null if that names another view. */
+export function place() {
+  const match = location.hash.match(/^#keys(?:\/(.*?))??(?:\?prefix=(.*?)(&reverse)?(?:&after=(.+))?)?$/);
+  if (!match) return null;
+  const [key, prefix, after] = [match[1] || undefined, match[2], match[4]].map((text) =>
+    text === undefined ? null : percentDecoded(text));
+  return { key, prefix, reverse: Boolean(match[3]), after };
+}
+
+/** Changes some parts of the `place`. The views hear of it at once, and also if the URL stays the same. */
+export function go(parts) {
+  const link = linkTo({ ...place(), ...parts });
+  if (location.hash !== link) history.pushState(null, "", link);
+  dispatchEvent(new HashChangeEvent("hashchange"));
+}

@@ -10,8 +10,12 @@ const fields = fieldsOf("editor");
 /** What the editor was filled with, and what its fields showed then. */
 let offered = null;
 let shown = null;
+let isMerged = false;
 
 const isEdited = (name) => fields[name].value !== shown[name];
+
+/** Returns whether `offer` would discard something that the operator has done. */
+export const hasEdits = () => isMerged || fields.sibling.checked || Object.keys(shown).some(isEdited);
 
 /** Returns what a put needs to write a value again exactly as it was read. */
 export const unchanged = ({ value, contentType, storedContentType, expires }) =>
@@ -25,13 +29,17 @@ export function offer(values) {
 /** Offers other values, and keeps what the operator has typed. */
 export function offerKeepingEdits(values) {
   const edits = Object.keys(shown).filter(isEdited).map((name) => [name, fields[name].value]);
+  if (isMerged) edits.push(["value", fields.value.value]);
+  const isSibling = fields.sibling.checked;
   offer(values);
   for (const [name, text] of edits) fields[name].value = text;
+  fields.sibling.checked = isSibling;
 }
 
 /** Offers siblings that are text, one below the other. */
 export function offerTogether(values) {
   fill(values, toBytes(values.map(({ value }) => toText(value)).join("\n")));
+  isMerged = true;
 }
 
 function fill(values, value) {
@@ -46,6 +54,7 @@ function fill(values, value) {
   fields.type.value = newest.contentType;
   fields.ttl.value = longest.secondsLeft ?? "";
   fields.sibling.checked = false;
+  isMerged = false;
   shown = { value: fields.value.value, type: fields.type.value, ttl: fields.ttl.value };
 }
 

@@ -1,12 +1,13 @@
-// The view of one key: its values side by side, its replicas, and an editor. A write has the condition that the key is
-// still as on the screen, so it replaces only what the operator has seen.
+// The view of one key: its values side by side, its replicas, and an editor. It follows the key. A write has the
+// condition that the key is still as the operator has seen it: for a put, that is when the edits began.
 
 import * as api from "./api.js";
-import { hexadecimal, linkTo, percentDecoded, spelling, toBytes, toText } from "./bytes.js";
+import { compare, go, hexadecimal, linkTo, place, spelling, toText, typed } from "./bytes.js";
 import { attempt, byId, empty, html, onSubmit, render, report } from "./dom.js";
 import * as editor from "./editor.js";
 import { describeReplicas } from "./explanation.js";
 import * as format from "./format.js";
+import { Follower } from "./live.js";
 
 const previewLength = 10_000;
 const hexPreviewBytes = 256;
@@ -15,91 +16,163 @@ const conflict = "Nothing was written: the key has changed since it was read. " 
 const notAtomic = "This was not atomic, so a write of another client at the same time may appear as a sibling.";
 const lookup = byId("lookup").elements;
 const fields = byId("editor").elements;
+const follower = new Follower(byId("key-live"));
 
-/** The key on the screen: its `name` as typed, its bytes in `key`, and the `values` and the `context` of its read. */
+/** The key that was last looked up. Answers for an earlier lookup are dropped. */
+let wanted = null;
+/** The key on the screen: its `name`, its bytes in `key`, and the `values` and the `context` of its read. */
 let shown = null;
+/** The read with which the editor was filled. It is older than `shown` if the key has changed during the edits. */
+let base = null;
+
+/** A browser resolves these keys in a path, even if they are percent-encoded. */
+const fitsInPath = (key) => ![".", ".."].includes(toText(key));
 
 export function setUpKeys() {
   onSubmit(byId("lookup"), () => {
-    const name = lookup.key.value;
-    const key = lookup.encoding.value === "percent" ? percentDecoded(name) : toBytes(name);
-    if (location.hash !== linkTo(key)) history.pushState(null, "", linkTo(key));
-    lookUp(name, key);
+    wanted = null;
+    go({ key: typed(lookup.key.value, lookup.encoding.value) });
   });
   addEventListener("hashchange", followLink);
   followLink();
-  onSubmit(byId("editor"), () => write("Written.", (key, condition) =>
+  byId("follow").addEventListener("change", follow);
+  onSubmit(byId("editor"), () => write("Written.", base, (key, condition) =>
     api.put(key, fields.sibling.checked ? api.asSibling : condition, editor.content())));
   byId("delete").addEventListener("click", () => {
-    if (confirm(`Delete “${shown.name}”?`)) write("Deleted.", api.remove);
+    if (confirm(`Delete “${shown.name}”?`)) write("Deleted.", shown, api.remove);
   });
-  byId("combine").addEventListener("click", () => {
-    editor.offerTogether(shown.values);
+  const edit = (offer) => () => {
+    fillEditor(offer);
     fields.value.focus();
-  });
+  };
+  byId("combine").addEventListener("click", edit(editor.offerTogether));
+  byId("keep-edits").addEventListener("click", edit(editor.offerKeepingEdits));
+  byId("discard-edits").addEventListener("click", edit(editor.offer));
   byId("values").addEventListener("click", ({ target }) => {
     const sibling = shown.values[target.dataset.keep];
     if (!sibling) return;
     fields.value.focus();
-    write("The sibling has replaced the others.", (key, condition) =>
+    write("The sibling has replaced the others.", shown, (key, condition) =>
       api.put(key, condition, editor.unchanged(sibling)));
   });
+  byId("copy-key").addEventListener("click", () => copy({ key: shown.key }, byId("key-copied")));
+  byId("copy-listing").addEventListener("click", () => copy({ ...place(), key: null }, byId("listing-copied")));
+}
+
+/** Copies a link. Without TLS, a browser may have no clipboard for the page, which then shows the link. */
+async function copy(parts, outcome) {
+  const { href } = new URL(linkTo(parts), location.href);
+  try {
+    await navigator.clipboard.writeText(href);
+    report(outcome, "The link is copied.");
+  } catch {
+    report(outcome, href, "neutral");
+    getSelection().selectAllChildren(outcome);
+  }
 }
 
 /** Looks up the key that the URL names, unless it is on the screen already. */
 function followLink() {
-  const [, encoded] = location.hash.match(/^#keys\/(.+)/) ?? [];
-  if (!encoded) return;
-  const key = percentDecoded(encoded);
+  const here = place();
+  if (!here) return;
+  byId("keys-link").hash = linkTo(here);
+  for (const id of ["key-copied", "listing-copied"]) report(byId(id));
+  const { key } = here;
+  if (key && wanted && compare(key, wanted) === 0) return;
+  // The edits are still there for an operator who has only gone back, and then forward again.
+  const isReturn = key && byId("found").hidden && shown && compare(key, shown.key) === 0;
+  wanted = key;
+  follower.stop();
+  for (const id of ["lookup-outcome", "write-outcome"]) report(byId(id));
+  if (!key) {
+    byId("found").hidden = true;
+    return;
+  }
+  if (compare(typed(lookup.key.value, lookup.encoding.value), key) !== 0) {
+    ({ name: lookup.key.value, encoding: lookup.encoding.value } = spelling(key));
+  }
   byId("lookup").scrollIntoView({ block: "nearest" });
-  if (shown && linkTo(shown.key) === linkTo(key)) return;
-  const { name, encoding } = spelling(key);
-  lookup.key.value = name;
-  lookup.encoding.value = encoding;
-  lookUp(name, key);
+  lookUp(key, isReturn ? null : editor.offer);
 }
 
-function lookUp(name, key) {
-  attempt(byId("lookup-outcome"), () => {
-    report(byId("write-outcome"));
-    return show(name, key);
+/** Shows a key, and follows it from there. */
+async function lookUp(key, offer) {
+  if (key !== wanted) return;
+  follower.stop();
+  try {
+    const found = await read(key);
+    if (key !== wanted) return;
+    show(found, offer);
+  } catch (error) {
+    if (key !== wanted) return;
+    report(byId("lookup-outcome"), error.message, "bad");
+    if (shown?.key !== key) byId("found").hidden = true;
+  }
+  follow();
+}
+
+function follow() {
+  if (!byId("follow").checked || shown?.key !== wanted || !fitsInPath(wanted)) return follower.stop();
+  follower.follow(async (seconds, signal) => {
+    if (!shown.error && !(await api.waitForChange(shown.key, shown, seconds, signal))) return;
+    const found = await read(shown.key);
+    signal.throwIfAborted();
+    if (found.error) throw new api.RequestError({ ...found.error.problem, outcome: null });
+    // The siblings must not change under a button that is about to drop all but one of them.
+    if (!byId("values").querySelector("button:hover, button:focus")) show(found);
   });
 }
 
-function write(success, operation) {
-  const { name, key } = shown;
-  const showAgain = (offer) => attempt(byId("lookup-outcome"), () => show(name, key, offer));
+function write(success, seen, operation) {
+  const { key } = shown;
   attempt(byId("write-outcome"), async () => {
-    const { atomic } = await operation(key, api.unchangedSince(shown)).catch(async (error) => {
-      if (error.problem?.status !== 412) throw error;
-      await showAgain(editor.offerKeepingEdits);
+    // The operator's own write must not look like that of another client.
+    if (key === wanted) follower.stop();
+    const { atomic } = await operation(key, api.unchangedSince(seen)).catch(async (error) => {
+      if (error.problem?.status !== 412) {
+        follow();
+        throw error;
+      }
+      await lookUp(key, editor.offerKeepingEdits);
       throw new Error(conflict);
     });
-    await showAgain(editor.offer);
+    await lookUp(key, editor.offer);
     return atomic === false ? `${success} ${notAtomic}` : success;
   });
 }
 
-async function show(name, key, offer = editor.offer) {
+async function read(key) {
   // The replicas come first, because the read repairs them. They are most useful if the read fails.
   const replicas = await describe(key);
-  const read = await api.get(key).catch((error) => ({ values: [], error }));
-  shown = { name, key, ...read };
-  const { values, error } = read;
+  const result = await api.get(key).catch((error) => ({ values: [], error }));
+  return { name: spelling(key).name, key, replicas, ...result };
+}
+
+/** Shows a read. Without `offer`, the editor only takes its values if it has no edits. */
+function show(found, offer) {
+  shown = found;
+  const { name, key, values, error, replicas } = found;
   const summary = error ? "cannot be read" : ["has no value", "has one value"][values.length];
   byId("found").hidden = false;
   byId("editor").hidden = Boolean(error);
   byId("delete").hidden = values.length === 0;
   byId("combine").hidden = values.length < 2 || values.some(({ value }) => toText(value) === null);
+  byId("follow").disabled = !fitsInPath(key);
   render(byId("values-title"), `“${format.shortened(name, 200)}” ${summary ?? `has ${values.length} siblings`}`);
   render(byId("values"), values.length > 0 ? values.map(valueCard) : empty(error?.message ?? "Put one below."));
   render(byId("replicas"), replicas);
-  offer(values);
-  byId("keys-link").hash = linkTo(key);
+  if (offer || !editor.hasEdits()) return fillEditor(offer ?? editor.offer);
+  byId("overtaken").hidden = JSON.stringify(api.unchangedSince(base)) === JSON.stringify(api.unchangedSince(shown));
+}
+
+function fillEditor(offer) {
+  offer(shown.values);
+  base = shown;
+  byId("overtaken").hidden = true;
 }
 
 async function describe(key) {
-  if ([".", ".."].includes(toText(key))) return empty("A browser cannot ask for this key; use toystore explain.");
+  if (!fitsInPath(key)) return empty("A browser cannot ask for this key; use toystore explain.");
   return describeReplicas(...(await Promise.all([api.locate(key), api.explain(key)])));
 }
 

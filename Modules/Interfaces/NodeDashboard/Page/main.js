@@ -55,7 +55,7 @@ function showConnection(color, text) {
 
 function showView() {
   const links = [...document.querySelectorAll("nav a")];
-  const view = ({ hash }) => hash.slice(1).split("/")[0];
+  const view = ({ hash }) => hash.slice(1).split(/[/?]/)[0];
   const current = links.find((link) => view(link) === view(location)) ?? links[0];
   for (const link of links) {
     link.ariaCurrent = link === current ? "page" : null;

@@ -64,7 +64,7 @@ extension HTTPConnection {
         endSpan(with: status.number)
         api.observer?(.answered(status: status.number))
         isUnflushed = true
-        if subscription != nil {
+        if subscription != nil || changeStream != nil {
             enter(.streaming)
         } else if currentRequest.closes || isStopping {
             closeAfterAnswers()
@@ -90,7 +90,8 @@ extension HTTPConnection {
             context.write(wrapOutboundOut(ByteBuffer()), promise: written)
         }
         context.flush()
-        if outbound.capacity == 0, bytes.capacity <= Self.keptByteCount {
+        if outbound.capacity == 0, bytes.capacity <= Self.keptByteCount, changeStream == nil, !currentRequest.isWaiting
+        {
             // Reuse the memory, if the channel has released it.
             bytes.clear()
             outbound = bytes
@@ -114,6 +115,7 @@ extension HTTPConnection {
     /// Closing a connection with unread input resets it, and the client would see the reset instead of the response.
     /// Input is therefore read and discarded for a while, until the client closes too (RFC 9112, section 9.6).
     func closeAfterAnswers() {
+        endQuery()
         enter(.lingering(bytesLeft: api.configuration.lingerByteLimit, outputIsClosed: false))
         isUnflushed = true
     }

@@ -6,12 +6,11 @@ import NodeGate
 
 // A stream is the last response of its connection, and ends with it. So it needs neither a length nor chunks.
 extension HTTPConnection {
+    static let keepAliveComment: StaticString = ": keep-alive\n\n"
+
     /// Subscribes to the node's events, and returns the beginning of the response.
     func beginStream(withStatus: Bool, from source: StatusSource, on eventLoop: any EventLoop) -> Reply {
-        var reply = Reply(.ok)
-        reply.isStream = true
-        reply.fields[.contentType] = "text/event-stream"
-        reply.fields[.proxyBuffering] = "no"
+        var reply: Reply = .eventStream
         if !currentRequest.isHead, !isStopping {
             let connection = NIOLoopBound(self, eventLoop: eventLoop)
             let subscriber = EventFeed.Subscriber(wantsStatus: withStatus) { bytes in
@@ -43,6 +42,6 @@ extension HTTPConnection {
     /// Sends a comment, so that proxies keep a quiet stream open, and a client that has vanished is noticed.
     func keepStreamAlive() {
         arm(after: api.configuration.keepAliveInterval)
-        stream(ByteBuffer(staticString: ": keep-alive\n\n"))
+        stream(ByteBuffer(staticString: Self.keepAliveComment))
     }
 }

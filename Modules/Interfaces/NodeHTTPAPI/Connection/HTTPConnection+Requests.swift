@@ -25,6 +25,8 @@ struct CurrentRequest {
     var awaitsRoom: Bool = false
     /// Whether the client waits for `100 Continue` before it sends the body.
     var expectsContinue: Bool = false
+    /// Whether the node may hold it until something changes.
+    var isWaiting: Bool = false
     /// The span of a traced request, until its response.
     var span: RequestSpan?
     /// Whether the head and a part of the response have been sent.
@@ -191,7 +193,6 @@ extension HTTPConnection {
 
     /// Handles the end of the client's input. The client may still read.
     func inputClosed() {
-        inputIsClosed = true
         switch phase {
         case .receiving(let reception): refuse(Self.brokenOff, reception)
         case .between, .streaming: clientClosed()
@@ -201,8 +202,8 @@ extension HTTPConnection {
         }
     }
 
-    /// Ends the connection, because the client did so between two requests or during a stream.
-    private func clientClosed() {
+    /// Ends the connection, because the client did so between two requests, during a wait or during a stream.
+    func clientClosed() {
         closeReason = closeReason ?? .closedByClient
         closeAfterAnswers()
     }

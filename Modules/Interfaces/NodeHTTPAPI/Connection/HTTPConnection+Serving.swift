@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import KeyQueries
 import NIOCore
 import NIOHTTP1
 import NodeCore
@@ -69,6 +70,21 @@ extension HTTPConnection {
             try gate.perform(.list(request), in: client) { response in
                 respondFromAnyThread { _ in Reply(listing: response, note: note) }
             }
+        case .wait(let read):
+            try respond(to: .key(read.wait), waiting: read.wait.wait, in: client) { answer, api in
+                guard case .key(let response, let time) = answer else { return Reply(Problem(answer)) }
+                return read.reply(to: response, at: time, from: api)
+            }
+        case .range(let request, let note):
+            try respond(to: .range(request), waiting: .zero, in: client) { answer, _ in
+                Reply(range: answer, includesValues: request.includesValues, note: note)
+            }
+        case .changes(let request, let note):
+            try respond(to: .changes(request), waiting: request.wait, in: client) { answer, _ in
+                Reply(changes: answer, note: note)
+            }
+        case .changeStream(let request, let note):
+            try beginChangeStream(ChangeStream(request, for: client), note: note)
         case .events(let withStatus):
             let source = try gate.admitSubscriber(in: client)
             respond(with: beginStream(withStatus: withStatus, from: source, on: eventLoop))
@@ -93,6 +109,9 @@ extension HTTPConnection {
             respondFromTask { await $0.metrics(in: format) }
         case .listAll(let request, let note):
             let send = partSender(on: eventLoop)
+            respondFromTask { try await $0.listAll(request, note: note, in: client, send: send) }
+        case .rangeAll(let request, let note):
+            let send: PartSender = partSender(on: eventLoop)
             respondFromTask { try await $0.listAll(request, note: note, in: client, send: send) }
         case .batch:
             let send = partSender(on: eventLoop)

@@ -28,7 +28,11 @@ extension HTTPConnection {
         case .between where currentRequest.isWhole: (timeout, reason) = (limits.idleTimeout, .idle)
         case .between, .receiving: (timeout, reason) = (limits.requestTimeout, .slowRequest)
         case .lingering: (timeout, reason) = (limits.lingerTimeout, .finished)
-        case .streaming: return keepStreamAlive()
+        case .streaming: return changeStream == nil ? keepStreamAlive() : keepChangeStreamAlive()
+        case .serving where currentRequest.isWaiting:
+            // The node ends the wait, and the timer is armed again then.
+            timer = nil
+            return
         case .serving where currentRequest.heldBytes > Self.smallBodyBytes:
             // A batch proceeds at its client's pace, and its body counts towards the budget of all clients meanwhile.
             return expire(after: limits.requestTimeout * 2, because: .unreadResponse, checkingEvery: shortest)

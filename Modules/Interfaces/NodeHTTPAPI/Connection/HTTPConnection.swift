@@ -58,8 +58,8 @@ final class HTTPConnection: ChannelDuplexHandler {
     private var readWaits = false
     /// Whether the channel is delivering what it has read; `channelReadComplete` follows.
     private(set) var isReading = false
-    /// Whether the client has ended its input.
-    var inputIsClosed = false
+    /// Whether the client has ended its input. Requests that it has sent before may still be queued.
+    private(set) var inputIsClosed = false
     /// Whether no further request is accepted.
     private(set) var isStopping = false
     /// Why this end closes the connection.
@@ -68,6 +68,10 @@ final class HTTPConnection: ChannelDuplexHandler {
     var task: Task<Void, Never>?
     /// The subscription to the node's events, once the client has asked for them.
     var subscription: EventFeed.Subscription?
+    /// The query that the node has not answered yet.
+    var openQuery: OpenQuery?
+    /// The feed that is being streamed.
+    var changeStream: ChangeStream?
 
     var outbound = ByteBuffer()
     var isUnflushed = false
@@ -95,6 +99,9 @@ final class HTTPConnection: ChannelDuplexHandler {
             flush()
         case .lingering:
             closeIfDone()
+        case .serving where currentRequest.isWaiting:
+            endQuery()
+            respond(with: Reply(.stopping))
         case .between, .receiving, .serving, .closed:
             break
         }
@@ -245,6 +252,9 @@ extension HTTPConnection {
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if case ChannelEvent.inputClosed = event {
+            inputIsClosed = true
+            // Most likely the client is gone, and nothing else would show that before the end of the wait.
+            if currentRequest.isWaiting { clientClosed() }
             enqueue(.inputClosed)
             flushUnlessReading()
         } else if event is ChannelShouldQuiesceEvent {
@@ -257,6 +267,7 @@ extension HTTPConnection {
         if context.channel.isWritable {
             countUnread()
             currentRequest.onWritable.take()?()
+            if changeStream?.awaitsClient == true { continueChangeStream() }
             goOn()
         }
         context.fireChannelWritabilityChanged()
@@ -292,6 +303,7 @@ extension HTTPConnection {
         timer = nil
         task?.cancel()
         task = nil
+        endQuery()
         if let subscription {
             api.events.unsubscribe(subscription)
         }

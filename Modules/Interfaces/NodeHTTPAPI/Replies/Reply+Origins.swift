@@ -3,7 +3,8 @@ import NIOHTTP1
 // What web pages of other origins may do and read (CORS; Fetch standard, section 3.2).
 extension Reply {
     private static let requestFields =
-        "Accept, Authorization, Content-Type, If-Match, If-None-Match, X-Toystore-Context, traceparent, tracestate"
+        "Accept, Authorization, Content-Type, If-Match, If-None-Match, X-Toystore-Context, traceparent, tracestate, "
+        + "Last-Event-ID"
     private static let answerFields =
         "ETag, Retry-After, X-Toystore-Context, X-Toystore-Expires, X-Toystore-Trace-Id, X-Toystore-Written, "
         + "X-Toystore-Atomic, Date"

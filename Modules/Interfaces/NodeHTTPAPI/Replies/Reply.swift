@@ -114,6 +114,15 @@ struct Reply {
         return reply
     }()
 
+    /// The head of a stream of server-sent events.
+    static var eventStream: Reply {
+        var reply: Reply = Reply(.ok)
+        reply.isStream = true
+        reply.fields[.contentType] = MediaType.events
+        reply.fields[.proxyBuffering] = "no"
+        return reply
+    }
+
     /// The response of `/healthz`: a node that answers is alive.
     static let alive = Reply(.ok, json: ["status": "alive"])
 }

@@ -3,6 +3,8 @@ enum MediaType {
     static let bytes = "application/octet-stream"
     /// One JSON document in each line.
     static let lines = "application/x-ndjson"
+    /// Server-sent events.
+    static let events: String = "text/event-stream"
 
     /// Returns the type of a stored value for a header field. Other APIs accept any text as a type; text that a header
     /// cannot carry is replaced by `application/octet-stream`.
@@ -39,6 +41,12 @@ enum MediaType {
         guard let accept else { return false }
         return preference(for: "application", "x-ndjson", in: accept)
             > preference(for: "application", "json", in: accept)
+    }
+
+    /// Returns whether an `Accept` field prefers ``events`` to one JSON document, by the same rules.
+    static func prefersEvents(accept: String?) -> Bool {
+        guard let accept else { return false }
+        return preference(for: "text", "event-stream", in: accept) > preference(for: "application", "json", in: accept)
     }
 
     private static func preference(for type: String, _ subtype: String, in accept: String) -> (Double, Int) {

@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import KeyQueries
 import NIOHTTP1
 import NodeCore
 import NodeMetrics
@@ -10,6 +11,8 @@ import StateMachines
 enum ParsedRequest {
     /// Reads a key.
     case get(GetRequest, Presentation)
+    /// Reads a key once it has changed.
+    indirect case wait(WaitingRead)
     /// Writes, deletes or increments a key. The content of a put is empty until its body has arrived.
     case put(KeyWrite, Presentation)
     /// Runs the operations that are in the body.
@@ -18,6 +21,14 @@ enum ParsedRequest {
     case list(ListRequest, note: String?)
     /// Lists that page and all that follow it.
     case listAll(ListRequest, note: String?)
+    /// Lists a page in the order of the keys.
+    indirect case range(RangeRequest, note: String?)
+    /// Lists that page and all that follow it.
+    indirect case rangeAll(RangeRequest, note: String?)
+    /// Reads a page of a feed.
+    indirect case changes(ChangesRequest, note: String?)
+    /// Streams that page and all that follow it.
+    indirect case changeStream(ChangesRequest, note: String?)
     /// Plans the changes to the membership that are in the body.
     case plan
     /// Applies the plan that is in the body.
@@ -44,7 +55,7 @@ enum ParsedRequest {
     /// Whether the response may contain values, or many keys.
     var mayAnswerMuch: Bool {
         switch self {
-        case .get, .batch, .list, .listAll: true
+        case .get, .batch, .list, .listAll, .wait, .range, .rangeAll, .changes, .changeStream: true
         case .put(let write, _): write.put.returnsObject
         case .plan, .commit, .cancel, .repair, .quarantine, .events, .metrics, .readiness, .status: false
         }
@@ -57,6 +68,7 @@ enum ParsedRequest {
         case .repair(let request): request.action != nil
         case .quarantine(let request): request.action != nil
         case .get, .list, .listAll, .events, .metrics, .readiness, .status: false
+        case .wait, .range, .rangeAll, .changes, .changeStream: false
         }
     }
 
@@ -66,6 +78,7 @@ enum ParsedRequest {
         case .put(let write, _): write.put.content != .tombstone
         case .batch, .plan, .commit, .cancel: true
         case .get, .list, .listAll, .repair, .quarantine, .events, .metrics, .readiness, .status: false
+        case .wait, .range, .rangeAll, .changes, .changeStream: false
         }
     }
 
@@ -90,11 +103,9 @@ enum ParsedRequest {
                 default: self = .batch
                 }
             case (.keys, _):
-                let known = QueryParameters.Name.listing
-                let parameters = try QueryParameters(query: target.query, known: known, limits: limits)
-                let (request, note) = (parameters.listRequest, parameters.note)
-                let wantsAll = MediaType.prefersLines(accept: head.accept)
-                self = wantsAll ? .listAll(request, note: note) : .list(request, note: note)
+                self = try Self.listing(head, limits)
+            case (.changes, _):
+                self = try Self.feed(head, limits)
             case (.repair, _):
                 let parameters = try Self.parameters(ofAction: head, target, known: [.local], limits)
                 let action = head.method == .POST ? try parameters.action(or: RepairRequest.Action.compare) : nil
@@ -137,10 +148,36 @@ enum ParsedRequest {
     private static func read(
         _ key: ByteBuffer, _ head: RequestHead, _ target: Target, _ limits: HTTPAPIConfiguration
     ) throws(Problem) -> ParsedRequest {
-        let parameters = try QueryParameters(query: target.query, known: QueryParameters.Name.get, limits: limits)
+        let parameters = try QueryParameters(query: target.query, known: QueryParameters.Name.singleGet, limits: limits)
         var presentation = try presentation(head, isRead: true)
         presentation.resolution = parameters.resolution
-        return .get(GetRequest(key: key, options: parameters.options), presentation)
+        let get: GetRequest = GetRequest(key: key, options: parameters.options)
+        guard let wait = parameters.wait else { return .get(get, presentation) }
+        return .wait(WaitingRead(get, as: presentation, for: wait))
+    }
+
+    private static func listing(_ head: RequestHead, _ limits: HTTPAPIConfiguration) throws(Problem) -> ParsedRequest {
+        let parameters: QueryParameters = try QueryParameters(
+            query: head.target.query, known: QueryParameters.Name.listing, limits: limits)
+        let listing: ListingParameters = parameters.listing
+        let wantsAll: Bool = MediaType.prefersLines(accept: head.accept)
+        if listing.isOrderedByKey {
+            let request: RangeRequest = try listing.rangeRequest(options: parameters.options)
+            return wantsAll ? .rangeAll(request, note: listing.note) : .range(request, note: listing.note)
+        }
+        let request: ListRequest = try listing.listRequest(options: parameters.options)
+        return wantsAll ? .listAll(request, note: listing.note) : .list(request, note: listing.note)
+    }
+
+    private static func feed(_ head: RequestHead, _ limits: HTTPAPIConfiguration) throws(Problem) -> ParsedRequest {
+        let parameters: QueryParameters = try QueryParameters(
+            query: head.target.query, known: QueryParameters.Name.feed, limits: limits)
+        let listing: ListingParameters = parameters.listing
+        var request: ChangesRequest = listing.changesRequest(wait: parameters.wait ?? .zero)
+        guard MediaType.prefersEvents(accept: head.accept) else { return .changes(request, note: listing.note) }
+        // A browser that connects again repeats the address, whose cursor is then out of date.
+        request.cursor = try ListingParameters.cursor(head.lastEventID ?? "", named: "Last-Event-ID") ?? request.cursor
+        return .changeStream(request, note: listing.note)
     }
 
     private static func write(

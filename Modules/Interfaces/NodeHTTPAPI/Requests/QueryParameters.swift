@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import KeyQueries
 import StateMachines
 
 /// The parameters of a request, from its query or from the keys of a batch operation.
@@ -12,13 +13,15 @@ struct QueryParameters {
         case r, w, pr, pw, dw, timeout, sloppy, ttl, expires, resolve, atomic, increment
         case returned = "return"
         case action, local, from, status, quorum
-        case prefix, after, limit
+        case prefix, after, limit, order, start, end, reverse, values, changes, cursor, wait
 
         /// The parameters of every request for a key. Reads accept and ignore those of writes, and vice versa, so that
         /// a client can use one set of options.
         static let common: [Name] = [.r, .w, .pr, .pw, .dw, .timeout, .sloppy]
         /// The parameters of a get.
         static let get = common + [.resolve]
+        /// The parameters of a get that is not part of a batch.
+        static let singleGet: [Name] = get + [.wait]
         /// The parameters of a put.
         static let put = common + [.ttl, .expires, .returned, .atomic]
         /// The parameters of a delete.
@@ -26,7 +29,20 @@ struct QueryParameters {
         /// The parameters of an increment.
         static let post = common + [.increment, .ttl, .expires, .atomic]
         /// The parameters of a listing.
-        static let listing: [Name] = [.prefix, .after, .limit, .r, .pr, .timeout, .sloppy]
+        static let listing: [Name] = [.prefix, .after, .limit, .r, .pr, .timeout, .sloppy, .order] + range
+        /// The parameters that only a listing in the order of the keys has.
+        static let range: [Name] = [.start, .end, .reverse, .values, .changes]
+        /// The parameters of a feed.
+        static let feed: [Name] = [.prefix, .cursor, .wait, .limit]
+
+        /// Whether the value has any bytes, like a key. All other values are text.
+        var hasBytes: Bool { self == .prefix || self == .start || self == .end }
+
+        /// Parses the value of a parameter that is true or false.
+        func flag(_ value: String) throws(Problem) -> Bool {
+            guard let flag = Bool(value) else { throw .invalid(rawValue, "must be true or false, not \(value)") }
+            return flag
+        }
     }
 
     var options = RequestOptions()
@@ -48,10 +64,11 @@ struct QueryParameters {
     var needsQuorum = false
     /// The token at which a listing begins.
     var from: UInt64 = 0
-    /// How a parameter was understood, if the client may have meant something else.
-    private(set) var note: String?
+    /// How long the node waits for a change.
+    var wait: Duration?
     private var actionName: String?
-    private var page = ListRequest()
+    /// `nil` for a request for a key, which should not pay for it.
+    private var givenListing: ListingParameters?
     private var seen: Set<Name> = []
 
     init() {}
@@ -67,8 +84,7 @@ struct QueryParameters {
             guard let parameter = Name(rawValue: name), known.contains(parameter) else {
                 throw .unknown(name, known: known.map(\.rawValue))
             }
-            // A prefix has any bytes, like a key. All other values are text.
-            if parameter == .prefix, parts.count == 2 {
+            if parameter.hasBytes, parts.count == 2 {
                 try set(parameter, to: String(parts[1]), limits: limits)
                 continue
             }
@@ -79,7 +95,7 @@ struct QueryParameters {
         }
     }
 
-    /// Parses and sets one parameter. A prefix is still percent-encoded.
+    /// Parses and sets one parameter. The value of one that ``Name/hasBytes`` is still percent-encoded.
     mutating func set(_ name: Name, to value: String, limits: HTTPAPIConfiguration) throws(Problem) {
         guard seen.insert(name).inserted else { throw .invalid(name.rawValue, "given twice") }
         switch name {
@@ -91,36 +107,26 @@ struct QueryParameters {
         case .timeout:
             options.timeout = try duration(name, value, unit: "ms", limit: .milliseconds(limits.timeoutLimit))
                 .nanoseconds
-        case .sloppy: options.sloppy = try flag(name, value)
-        case .atomic: atomic = try flag(name, value)
+        case .sloppy: options.sloppy = try name.flag(value)
+        case .atomic: atomic = try name.flag(value)
         case .increment:
             guard let amount = Int64(value) else {
                 throw .invalid(name.rawValue, "must be a whole number of 64 bits, such as 1 or -5, not \(value)")
             }
             increment = amount
-        case .local: isLocal = try flag(name, value)
-        case .status: wantsStatus = try flag(name, value)
-        case .quorum: needsQuorum = try flag(name, value)
+        case .local: isLocal = try name.flag(value)
+        case .status: wantsStatus = try name.flag(value)
+        case .quorum: needsQuorum = try name.flag(value)
         case .action: actionName = value
         case .from:
             guard let token = UInt64(value) else { throw .invalid(name.rawValue, "must be a token, not \(value)") }
             from = token
-        case .prefix:
-            guard let prefix = PercentEncoding.decode(value[...]), prefix.readableBytes <= RequestLimits.keyBytes else {
-                throw .invalid(name.rawValue, "must be at most \(RequestLimits.keyBytes) bytes, percent-encoded")
-            }
-            page.prefix = prefix
-            // Encoders for forms write a space as +, and the page would be empty without any sign of the cause.
-            if value.utf8.contains(UInt8(ascii: "+")) {
-                note = "the + in prefix was read as a plus sign; write a space as %20, and a plus sign as %2B"
-            }
-        case .after:
-            guard let cursor = value.isEmpty ? 0 : UInt64(value) else {
-                throw .invalid(name.rawValue, "must be the cursor that the previous page has in next, not \(value)")
-            }
-            page.cursor = cursor
-        case .limit:
-            page.limit = try number(name, value, limit: ListRequest.keyLimit, of: "keys")
+        case .prefix, .after, .limit, .order, .start, .end, .reverse, .values, .changes, .cursor:
+            var listing: ListingParameters = self.listing
+            try listing.set(name, to: value)
+            givenListing = listing
+        case .wait:
+            wait = try duration(name, value, unit: "s", from: .zero, limit: ChangesRequest.waitLimit)
         case .ttl where seen.contains(.expires), .expires where seen.contains(.ttl):
             throw .invalid("expires", "cannot be combined with ttl")
         case .expires:
@@ -137,20 +143,13 @@ struct QueryParameters {
         }
     }
 
-    /// The request for the page of keys that the parameters describe.
-    var listRequest: ListRequest {
-        ListRequest(prefix: page.prefix, cursor: page.cursor, limit: page.limit, options: options)
-    }
+    /// The parameters that select keys.
+    var listing: ListingParameters { givenListing ?? ListingParameters() }
 
     /// Returns the action, or `standard` if none was given.
     func action<Action: RawRepresentable<String> & CaseIterable>(or standard: Action?) throws(Problem) -> Action {
         if let action = actionName.map(Action.init(rawValue:)) ?? standard { return action }
         throw .invalid("action", "must be one of \(Action.allCases.map(\.rawValue).joined(separator: ", "))")
-    }
-
-    private func flag(_ name: Name, _ value: String) throws(Problem) -> Bool {
-        guard let flag = Bool(value) else { throw .invalid(name.rawValue, "must be true or false, not \(value)") }
-        return flag
     }
 
     private func quorum(_ name: Name, _ value: String) throws(Problem) -> QuorumSize {
@@ -162,12 +161,14 @@ struct QueryParameters {
     }
 
     /// Parses a duration such as `500ms` or `5s`. `unit` is that of a number without one.
-    private func duration(_ name: Name, _ value: String, unit: String, limit: Duration) throws(Problem) -> Duration {
-        guard let time = DurationText.duration(value, standardUnit: unit), time > .zero, time <= limit else {
+    private func duration(
+        _ name: Name, _ value: String, unit: String, from least: Duration = .milliseconds(1), limit: Duration
+    ) throws(Problem) -> Duration {
+        guard let time = DurationText.duration(value, standardUnit: unit), time >= least, time <= limit else {
             throw .invalid(
                 name.rawValue,
-                "must be from 1ms to \(DurationText.describe(limit)), as a whole number with ms, s, m, h or d "
-                    + "(without a unit: \(unit)), not \(value)")
+                "must be from \(DurationText.describe(least)) to \(DurationText.describe(limit)), "
+                    + "as a whole number with ms, s, m, h or d (without a unit: \(unit)), not \(value)")
         }
         return time
     }
@@ -185,12 +186,5 @@ struct QueryParameters {
             throw .invalid(name.rawValue, "must be at most \(limit) seconds after the cluster's time, not \(value)")
         }
         return time
-    }
-
-    private func number(_ name: Name, _ value: String, limit: Int, of unit: String) throws(Problem) -> Int {
-        guard let number = Int(value), (1...limit).contains(number) else {
-            throw .invalid(name.rawValue, "must be a number of \(unit) from 1 to \(limit), not \(value)")
-        }
-        return number
     }
 }

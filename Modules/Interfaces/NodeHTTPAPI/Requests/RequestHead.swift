@@ -21,6 +21,7 @@ struct RequestHead {
     private(set) var host: String?
     private(set) var ifMatch: String?
     private(set) var ifNoneMatch: String?
+    private(set) var lastEventID: String?
     private(set) var origin: String?
     private(set) var requestedMethod: String?
     private(set) var requestedPrivateNetwork: String?
@@ -67,6 +68,7 @@ struct RequestHead {
             take("authorization", &authorization)
             take("content-range", &contentRange)
             take("if-none-match", &ifNoneMatch)
+            take("last-event-id", &lastEventID)
         case 14: take("content-length", &contentLength)
         case 16:
             take("content-encoding", &contentEncoding)

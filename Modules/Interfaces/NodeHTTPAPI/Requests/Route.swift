@@ -8,6 +8,7 @@ enum Route: Equatable {
     case keyValue(ByteBuffer)
     case batch
     case keys
+    case changes
     case cluster
     case plan
     case commit
@@ -28,7 +29,7 @@ enum Route: Equatable {
     var methods: [HTTPMethod] {
         switch self {
         case .keyValue: [.GET, .HEAD, .PUT, .DELETE, .POST]
-        case .keys: [.GET, .HEAD]
+        case .keys, .changes: [.GET, .HEAD]
         case .batch, .plan, .commit, .cancel: [.POST]
         case .repair, .quarantine: [.GET, .HEAD, .POST]
         case .metrics: [.GET, .HEAD]
@@ -45,6 +46,7 @@ enum Route: Equatable {
         switch path {
         case "/v1/kv:batch": self = .batch
         case "/v1/keys": self = .keys
+        case "/v1/changes": self = .changes
         case "/v1/cluster": self = .cluster
         case "/v1/cluster/plan": self = .plan
         case "/v1/cluster/commit": self = .commit

@@ -51,6 +51,7 @@ extension KnownCommand {
         case .value(let command, _): [command.isWrite ? "write" : "readonly"]
         case .other(.siblings), .other(.memory), .other(.keys), .other(.randomkey): ["readonly"]
         case .other(.flushdb), .other(.flushall): ["write"]
+        case .other(let name) where name.group == "pubsub": ["pubsub"]
         case .other(let name): name.runsScript ? ["movablekeys"] : []
         }
     }

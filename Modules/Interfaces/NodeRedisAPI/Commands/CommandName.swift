@@ -9,14 +9,17 @@ enum CommandName: String, CaseIterable {
     case info, time, config, memory, slowlog, latency, command
     case ping, echo, hello, auth, select, quit, reset, client
     case cluster, readonly, readwrite
+    case publish, subscribe, unsubscribe, psubscribe, punsubscribe, pubsub
 
     /// The number of arguments, including the name. A negative number stands for at least that many.
     var arity: Int {
         switch self {
         case .randomkey, .dbsize, .multi, .exec, .discard, .unwatch, .time, .reset, .readonly, .readwrite: 1
         case .siblings, .keys, .echo, .select: 2
-        case .flushdb, .flushall, .info, .command, .ping, .hello, .quit: -1
+        case .publish: 3
+        case .flushdb, .flushall, .info, .command, .ping, .hello, .quit, .unsubscribe, .punsubscribe: -1
         case .scan, .watch, .script, .config, .memory, .slowlog, .latency, .auth, .client, .cluster: -2
+        case .subscribe, .psubscribe, .pubsub: -2
         case .eval, .evalsha, .evalReadOnly, .evalshaReadOnly: -3
         }
     }
@@ -30,6 +33,7 @@ enum CommandName: String, CaseIterable {
         case .dbsize, .flushdb, .flushall, .info, .time, .config, .memory, .slowlog, .latency, .command: "server"
         case .ping, .echo, .hello, .auth, .select, .quit, .reset, .client: "connection"
         case .cluster, .readonly, .readwrite: "cluster"
+        case .publish, .subscribe, .unsubscribe, .psubscribe, .punsubscribe, .pubsub: "pubsub"
         }
     }
 
@@ -44,6 +48,7 @@ enum CommandName: String, CaseIterable {
         case .command: ["count", "docs", "getkeys", "info", "list"]
         case .client: ["getname", "id", "info", "list", "setinfo", "setname"]
         case .cluster: ["info", "keyslot", "myid", "nodes", "shards", "slots"]
+        case .pubsub: ["channels", "numpat", "numsub"]
         default: []
         }
     }
@@ -53,6 +58,11 @@ enum CommandName: String, CaseIterable {
 
     /// Whether the command runs at once although it follows `MULTI`.
     var isNeverQueued: Bool { [.multi, .exec, .discard, .watch, .quit, .reset].contains(self) }
+
+    /// Whether a client of RESP2 may send the command while it has subscriptions.
+    var isForSubscribers: Bool {
+        [.subscribe, .unsubscribe, .psubscribe, .punsubscribe, .ping, .quit, .reset].contains(self)
+    }
 
     /// Whether the reply is known at once and nothing changes, so that a transaction can have it.
     var isImmediate: Bool { [.ping, .echo, .time, .unwatch, .config].contains(self) }

@@ -39,6 +39,20 @@ enum KnownCommand {
         let arity = arity
         return arity < 0 ? count >= -arity : count == arity
     }
+
+    /// Returns the error for a client of RESP2 that has subscriptions, unless it may send this command.
+    func errorForSubscriber(_ arguments: [ByteBuffer]) -> CommandError? {
+        var fullName: String = name
+        if case .other(let name) = self {
+            if name.isForSubscribers { return nil }
+            if arguments.count > 1, name.subcommands.contains(arguments[1].keyword) {
+                fullName += "|\(arguments[1].keyword)"
+            }
+        }
+        return CommandError(
+            "Can't execute '\(fullName)': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed "
+                + "in this context")
+    }
 }
 
 extension CommandName {

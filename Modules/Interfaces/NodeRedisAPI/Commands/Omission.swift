@@ -1,6 +1,6 @@
 /// A group of commands that Redis has, and that are left out here for the same reason.
 enum Omission: CaseIterable {
-    case severalKeys, blocking, streams, otherTypes, functions, messaging, insides, administration
+    case severalKeys, blocking, streams, otherTypes, functions, shardChannels, tracking, insides, administration
 
     /// Why the commands are left out, and what to do instead.
     var reason: String {
@@ -15,8 +15,10 @@ enum Omission: CaseIterable {
             "Toystore has only strings, hashes, lists, sets and sorted sets, and does not sort them on request"
         case .functions:
             "Toystore neither stores functions nor debugs scripts. Send the script with EVAL"
-        case .messaging:
-            "Toystore does not pass messages between clients"
+        case .shardChannels:
+            "Toystore passes every message to all nodes. Use PUBLISH and SUBSCRIBE"
+        case .tracking:
+            "Toystore does not track which keys a client has read. Turn off the client's cache"
         case .insides:
             "Toystore does not store values in the formats of Redis. Copy them with the commands of their type"
         case .administration:
@@ -43,11 +45,8 @@ enum Omission: CaseIterable {
             georadiusbymember_ro geosearch geosearchstore sort sort_ro
             """
         case .functions: "function fcall fcall_ro script|debug"
-        case .messaging:
-            """
-            publish spublish subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe pubsub \
-            client|tracking
-            """
+        case .shardChannels: "spublish ssubscribe sunsubscribe pubsub|shardchannels pubsub|shardnumsub"
+        case .tracking: "client|tracking"
         case .insides: "dump restore migrate object memory|stats memory|doctor"
         case .administration:
             """

@@ -1,3 +1,4 @@
+import KeyQueries
 import NIOCore
 import NodeGate
 import RedisCommands
@@ -16,6 +17,8 @@ struct Session {
     private var router: KeyRouter
     private(set) var login: RedisLogin
     private(set) var hasQuit = false
+    /// `nil` unless the connection has subscriptions.
+    private(set) var subscriber: Subscriber?
 
     init(of client: Client, at api: RedisAPI, visitor: (any Visitor)?) {
         login = RedisLogin(of: visitor, at: api.gate)
@@ -52,6 +55,7 @@ struct Session {
             transaction = Transaction()
             return .reply(.error(Transaction.discarded(because: "wrong number of arguments for 'exec' command").text))
         }
+        if isOnlySubscriber, let error = known.errorForSubscriber(arguments) { return reject(error) }
         do throws(CommandError) {
             switch known {
             case .value(let command, let shortcut):
@@ -90,6 +94,13 @@ struct Session {
 
         case .eval, .evalsha, .evalReadOnly, .evalshaReadOnly: try evaluate(name, arguments)
         case .script: .reply(try Scripting(cache: api.scripts).manage(arguments))
+
+        case .publish: .query(.publish(try channels.message(arguments), then: nil))
+        case .subscribe, .psubscribe:
+            .query(.change(try channels.subscription(arguments, toPatterns: name == .psubscribe)))
+        case .unsubscribe, .punsubscribe:
+            .query(.change(.remove(Array(arguments.dropFirst()), arePatterns: name == .punsubscribe)))
+        case .pubsub: .reply(try channels.inspect(arguments))
 
         case .info: ServerInfo.command(arguments, at: api, port: client.endpoint.port)
         case .time: .reply(ServerFacts.time(api.wallClock()))
@@ -143,6 +154,7 @@ struct Session {
 
     private mutating func execute() throws(CommandError) -> Command {
         let ended = try transaction.end()
+        try checkMessages(of: ended)
         do throws(Refusal) {
             var plan = TransactionPlan(watching: ended.watches, router: router)
             if let refusal = ended.refusal { throw refusal }
@@ -157,11 +169,24 @@ struct Session {
         }
     }
 
+    /// Throws if a transaction has a message that cannot be published, so that its writes do not go unannounced.
+    private func checkMessages(of transaction: Transaction) throws(CommandError) {
+        for case (.other(.publish), let arguments) in transaction.commands {
+            do {
+                try channels.admit(ClientOperation(.publish, of: .key(channels.message(arguments).channel)))
+            } catch {
+                throw Transaction.discarded(because: error.text)
+            }
+        }
+    }
+
     private mutating func add(_ known: KnownCommand, _ arguments: [ByteBuffer], to plan: inout TransactionPlan) {
         do throws(CommandError) {
             switch known {
             case .value(let command, _):
                 try plan.add(command, arguments)
+            case .other(.publish):
+                plan.add(try channels.message(arguments))
             case .other(let name) where name.runsScript:
                 try plan.add(Scripting(cache: api.scripts).script(name, arguments))
             case .other(let name):
@@ -178,6 +203,26 @@ struct Session {
     private mutating func evaluate(_ name: CommandName, _ arguments: [ByteBuffer]) throws(CommandError) -> Command {
         let script = try Scripting(cache: api.scripts).script(name, arguments)
         return script.hasSeveralKeys ? refuse(.scriptWithSeveralKeys) : try router.command(running: script)
+    }
+
+    // MARK: Channels
+
+    private var channels: ChannelCommands { ChannelCommands(api: api, caller: login.caller) }
+
+    /// Whether the client could not tell the replies to most commands from messages.
+    private var isOnlySubscriber: Bool { subscriber != nil && client.version == .resp2 }
+
+    /// Notes that the connection's subscriptions have changed.
+    mutating func update(_ subscriber: Subscriber) {
+        if subscriber.count == 0 { subscriber.end() }
+        self.subscriber = subscriber.count > 0 ? subscriber : nil
+        client.subscriptions = (subscriber.channelCount, subscriber.patternCount)
+    }
+
+    mutating func endSubscriptions() {
+        guard let subscriber else { return }
+        subscriber.end()
+        update(subscriber)
     }
 
     // MARK: Other commands
@@ -224,6 +269,7 @@ struct Session {
 
     private func ping(_ arguments: [ByteBuffer]) throws(CommandError) -> Reply {
         guard arguments.count <= 2 else { throw .argumentCount(of: "ping") }
+        if isOnlySubscriber { return .array([.string("pong"), .bulk(arguments.dropFirst().first ?? ByteBuffer())]) }
         return arguments.count == 2 ? .bulk(arguments[1]) : .status("PONG")
     }
 
@@ -233,6 +279,7 @@ struct Session {
     }
 
     private mutating func reset() -> Reply {
+        endSubscriptions()
         client.reset()
         login.logOut()
         transaction = Transaction()

@@ -1,4 +1,5 @@
 import Coordinator
+import KeyQueries
 import NodeGate
 import RedisCommands
 
@@ -20,6 +21,8 @@ final class PendingCommand {
     var query: Command.Query?
     /// Whether later commands have to wait, because this one may take further rounds.
     private(set) var isBarrier = false
+    /// Whether this is a `PUBLISH` that the node has got.
+    private(set) var isPublishing: Bool = false
     /// The span, if the command is traced and has not been answered.
     var span: CommandSpan?
     /// The login at this point of the pipeline; `nil` if the node has no secret.
@@ -60,6 +63,13 @@ final class PendingCommand {
             }
             if case .followed = combination { isBarrier = true }
         }
+    }
+
+    /// Returns the message if this is a `PUBLISH` that has not begun. Later commands need not wait for it any more.
+    func beginPublishing() -> ChannelMessage? {
+        guard case .publish(let message, then: nil) = query else { return nil }
+        (query, isBarrier, isPublishing) = (nil, false, true)
+        return message
     }
 
     /// Whether there are operations to begin. After an error, the remaining ones are left out.

@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import DequeModule
+import KeyQueries
 import NIOCore
 import NodeGate
 import RedisCommands
@@ -10,6 +11,7 @@ import RedisCommands
 /// - Replies leave in the order of the commands.
 /// - Operations on the same key run one after the other, in the order of the commands. Others overlap.
 /// - A query runs alone, and no command begins while an earlier one may take another round.
+/// - A `PUBLISH` waits for all earlier commands except other ones of its kind, whose order the node keeps.
 struct Pipeline {
     /// An operation of a command.
     struct Step: Equatable {
@@ -33,6 +35,7 @@ struct Pipeline {
     enum Work {
         case serve(Step)
         case ask(Command.Query)
+        case publish(ChannelMessage, PendingCommand)
     }
 
     /// The bounds of the number of commands, and of operations, that are in progress.
@@ -48,6 +51,9 @@ struct Pipeline {
     private(set) var requestBytes = 0
     /// The size of the values in the replies, in bytes.
     private(set) var replyBytes = 0
+
+    /// The version of the last reply that was written. A later `HELLO` may have been parsed already.
+    private(set) var writtenVersion: ProtocolVersion = .resp2
 
     /// The reads that have found a value, and those that have not, since the connection has last reported them.
     var lookups = (hits: 0, misses: 0)
@@ -83,7 +89,12 @@ struct Pipeline {
     /// Returns the next thing that may begin.
     mutating func nextWork() -> Work? {
         guard let command = commands.last else { return nil }
-        if command.isBarrier, commands.count == 1, let query = command.query.take() { return .ask(query) }
+        if command.isBarrier {
+            if commands.dropLast().allSatisfy(\.isPublishing), let message = command.beginPublishing() {
+                return .publish(message, command)
+            }
+            if commands.count == 1, let query = command.query.take() { return .ask(query) }
+        }
         while command.hasOperationsToBegin, operations.count < window {
             let step = Step(command: command, index: command.beginOperation())
             if operations.append(step) { return .serve(step) }
@@ -118,12 +129,18 @@ struct Pipeline {
         replyBytes += command.replyBytes
     }
 
+    /// Removes the command of a query that has written its own output.
+    mutating func finishQueryWithoutReply() {
+        requestBytes -= commands.popFirst()?.requestBytes ?? 0
+    }
+
     /// Removes the first command and writes its reply, if it has one. Returns that reply.
     mutating func writeNextReply(into output: inout ByteBuffer) -> Reply? {
         guard let command = commands.first, let reply = command.reply, !command.endsConnection else { return nil }
         command.span.take()?.end(with: reply)
         output.reserveCapacity(minimumWritableBytes: command.replyBytes + 32)
         reply.encode(as: command.version, into: &output)
+        writtenVersion = command.version
         commands.removeFirst()
         requestBytes -= command.requestBytes
         replyBytes -= command.replyBytes

@@ -1,6 +1,7 @@
 import Causality
 import ConnectionAdmission
 import Coordinator
+import KeyQueries
 import NIOCore
 import NodeCore
 import NodeGate
@@ -35,6 +36,8 @@ extension RedisConnection {
             send(step, isProbe: isProbe, on: eventLoop)
         case .ask(let query):
             ask(query, on: eventLoop)
+        case .publish(let message, let command):
+            publish(message, by: command.caller, on: eventLoop) { command.begin(.reply($0)) }
         }
     }
 
@@ -65,6 +68,12 @@ extension RedisConnection {
             }
             // A script can take milliseconds of the event loop.
             burst += state.work / 8
+        case .publish(let message, let next):
+            publish(message, by: client.caller, on: eventLoop) { reply in
+                self.pipeline.finishQuery(with: next?(reply) ?? .reply(reply))
+            }
+        case .change(let change):
+            apply(change, on: eventLoop)
         }
     }
 

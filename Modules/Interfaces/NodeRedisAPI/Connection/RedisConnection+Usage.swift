@@ -31,9 +31,12 @@ extension RedisConnection {
 
     /// Protects the connection from being displaced. Returns `false` if it has just lost its place.
     func becomeBusy() -> Bool {
-        if account.isIdle { usage.since = context?.eventLoop.now ?? usage.since }
+        if account.isIdle || isListening { usage.since = context?.eventLoop.now ?? usage.since }
         return account.becomeBusy()
     }
+
+    /// Whether the client only waits for messages. It may do so for ever, and keeps its place.
+    private var isListening: Bool { session.subscriber != nil && parser.byteCount == 0 }
 
     /// Brings the budgets up to date with what the connection holds.
     func updateUsage(hasAcceptedCommand: Bool, at now: NIODeadline) {
@@ -41,7 +44,7 @@ extension RedisConnection {
         chargeInput()
         chargeReplies(at: now)
         guard !account.isIdle else { return }
-        if pipeline.isEmpty, parser.byteCount == 0, !usage.stall.isBehind {
+        if pipeline.isEmpty, parser.byteCount == 0, !usage.stall.isBehind, session.subscriber == nil {
             account.becomeIdle(at: .init(now))
         }
         if account.isIdle || hasAcceptedCommand || !needsInput {
@@ -108,7 +111,7 @@ extension RedisConnection {
         {
             return deadline
         }
-        guard pipeline.isEmpty else { return nil }
+        guard pipeline.isEmpty, !isListening else { return nil }
         return usage.since + TimeAmount(account.isIdle ? limits.idleTimeout : limits.commandTimeout)
     }
 }

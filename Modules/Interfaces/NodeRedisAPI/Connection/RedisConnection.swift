@@ -47,7 +47,7 @@ final class RedisConnection: ChannelDuplexHandler {
     var pipeline = Pipeline()
     var usage = Usage()
     private let turns: ConnectionTurns
-    private var output = ByteBuffer()
+    var output = ByteBuffer()
     /// Whether the parser has returned all complete commands.
     private(set) var needsInput = true
     /// The error that follows the last reply.
@@ -85,8 +85,9 @@ final class RedisConnection: ChannelDuplexHandler {
     func advance() {
         isAdvanceScheduled = false
         guard let context, phase != .closing else { return }
+        if let mailbox = session.subscriber?.mailbox { deliverMessages(from: mailbox) }
         var accepted = 0
-        while self.context != nil, !pipeline.isCutShort {
+        while self.context != nil, phase != .closing, !pipeline.isCutShort {
             if output.readableBytes < Pipeline.byteTarget, let reply = pipeline.writeNextReply(into: &output) {
                 if case .error = reply { api.observer?(.failed) }
                 continue
@@ -316,6 +317,7 @@ extension RedisConnection {
     private func ended() {
         guard context.take() != nil else { return }
         api.clients.remove(session.client)
+        session.endSubscriptions()
         pipeline.abandonSpans()
         line?.close()
         endUsage()

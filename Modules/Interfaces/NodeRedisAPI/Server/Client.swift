@@ -15,6 +15,7 @@ struct Client: Sendable {
     private let connected = NIODeadline.now()
     private(set) var version = ProtocolVersion.resp2
     private(set) var database = Database.zero
+    var subscriptions: (channels: Int, patterns: Int) = (0, 0)
     private var name: String?
     private var library: (name: String?, version: String?)
 
@@ -27,10 +28,13 @@ struct Client: Sendable {
     /// Whether the client is StackExchange.Redis, by the name of its library or by its default name.
     var isStackExchange: Bool { library.name?.hasPrefix("SE.Redis") == true || name?.contains("(SE.Redis-v") == true }
 
+    var isSubscriber: Bool { subscriptions != (0, 0) }
+
     /// The line in `CLIENT LIST`. It has the fields of Redis that are known without a cost for each command.
     var line: String {
-        "id=\(id) addr=\(origin) laddr=\(endpoint) name=\(name ?? "") age=\(connected.secondsAgo) flags=N "
-            + "db=\(database.number) sub=0 psub=0 user=default resp=\(version.rawValue) "
+        "id=\(id) addr=\(origin) laddr=\(endpoint) name=\(name ?? "") age=\(connected.secondsAgo) "
+            + "flags=\(isSubscriber ? "P" : "N") db=\(database.number) "
+            + "sub=\(subscriptions.channels) psub=\(subscriptions.patterns) user=default resp=\(version.rawValue) "
             + "lib-name=\(library.name ?? "") lib-ver=\(library.version ?? "")\n"
     }
 

@@ -31,7 +31,7 @@ final class ClientList: Sendable {
             guard ["normal", "master", "replica", "slave", "pubsub"].contains(type.keyword) else {
                 throw CommandError("Unknown client type '\(type.excerpt)'")
             }
-            if type.keyword != "normal" { chosen = [] }
+            chosen.removeAll { type.keyword != ($0.isSubscriber ? "pubsub" : "normal") }
         case ("id", _) where options.count > 1:
             let ids = Set(options.dropFirst().map(\.decimal))
             guard !ids.contains(nil) else { throw CommandError("Invalid client ID") }

@@ -64,6 +64,8 @@ struct ServerInfo {
                 "total_commands_processed:\(api.commandCount.load(ordering: .relaxed))", "evicted_keys:0",
                 "keyspace_hits:\(api.hits.load(ordering: .relaxed))",
                 "keyspace_misses:\(api.misses.load(ordering: .relaxed))",
+                "pubsub_channels:\(api.subscriptions.channelCount)",
+                "pubsub_patterns:\(api.subscriptions.patternCount)",
             ]
         case .replication:
             return ["role:master", "connected_slaves:0"]

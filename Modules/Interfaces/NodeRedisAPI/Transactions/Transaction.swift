@@ -37,7 +37,7 @@ struct Transaction {
     /// Adds a command, unless the transaction would then take more than `byteLimit` bytes.
     mutating func queue(_ command: KnownCommand, _ arguments: [ByteBuffer], byteLimit: Int) {
         guard refusal == nil, !hasError else { return }
-        if case .other(let name) = command, !name.isImmediate, !name.runsScript {
+        if case .other(let name) = command, !name.isImmediate, !name.runsScript, name != .publish {
             let reason = "a transaction has only commands for keys, and scripts. Send it before MULTI or after EXEC"
             return note(Refusal("\(name.rawValue.uppercased()) inside MULTI", because: reason))
         }

@@ -1,4 +1,5 @@
 import Coordinator
+import KeyQueries
 import NIOCore
 import RedisCommands
 
@@ -29,6 +30,7 @@ struct TransactionPlan {
     /// The index of each key's group. Never iterated.
     private var indices: [ByteBuffer: Int] = [:]
     private var sources: [Source] = []
+    private var messages: [Publications.Entry] = []
     /// The first command that is more than a read, an unconditional write of a string, a delete or an expiry.
     private var dependentCommand: String?
     private var hasScriptWithSeveralKeys = false
@@ -45,6 +47,12 @@ struct TransactionPlan {
     mutating func add(_ reply: Reply) {
         sources.append(.known(reply))
         addedBytes += reply.packedByteLimit
+    }
+
+    /// Adds a message, which is published after all other commands have run.
+    mutating func add(_ message: ChannelMessage) {
+        messages.append((message, sources.count))
+        sources.append(.known(.null))
     }
 
     /// Adds a command. If it has several keys, each gets its part.
@@ -94,7 +102,7 @@ struct TransactionPlan {
         var operations: [KeyOperation] = []
         for (index, group) in groups.enumerated() {
             guard let key = group.key else {
-                return .query(.evaluate(Program(group.steps)) { .reply($0.isError ? $0 : reply(from: [$0])) })
+                return .query(.evaluate(Program(group.steps)) { $0.isError ? .reply($0) : publish(after: [$0]) })
             }
             operations.append(try operation(for: group, on: key, if: index < watches.count ? conditions[index] : nil))
         }
@@ -110,7 +118,9 @@ struct TransactionPlan {
     private func run(_ operations: [KeyOperation]) -> Command {
         let (guarded, others) = (Array(operations[..<watches.count]), Array(operations[watches.count...]))
         func finish(after first: [Reply]) -> Command {
-            others.isEmpty ? .reply(reply(from: first)) : .keys(others, .assembled { reply(from: first + $0) })
+            if others.isEmpty { return publish(after: first) }
+            if messages.isEmpty { return .keys(others, .assembled { reply(from: first + $0) }) }
+            return .keys(others, .followed { publish(after: first + $0) })
         }
         guard !guarded.isEmpty else { return finish(after: []) }
         let combination = Command.Combination.followed { results in
@@ -134,6 +144,13 @@ struct TransactionPlan {
                 because: "send smaller transactions, or raise --max-value-size")
         }
         return KeyOperation(running: bytes, on: key, if: condition ?? .always, as: .transaction)
+    }
+
+    /// Returns the rounds of the messages, which end with the reply to `EXEC`.
+    private func publish(after results: [Reply]) -> Command {
+        let reply: Reply = reply(from: results)
+        return messages.isEmpty || reply.isError
+            ? .reply(reply) : Publications(messages, completing: reply.elements).next()
     }
 
     /// Returns the reply to `EXEC`, given an array of replies for each group.

@@ -14,6 +14,8 @@ package struct Router: Sendable {
         case anyNode
         /// Only the nodes that the program has given, because the request is about the node itself.
         case givenNodes
+        /// Any node, and last those at which a feed has failed.
+        case feed
     }
 
     /// The number of members that are tried after the given nodes, if there is no responsive replica.
@@ -24,6 +26,8 @@ package struct Router: Sendable {
     package private(set) var members: [Destination] = []
     private var table: RoutingTable?
     private var health: [Destination: NodeHealth] = [:]
+    /// The nodes whose last page of a feed has failed, the latest failure last.
+    private var feedFailures: [Endpoint] = []
     private let silenceLimit: Int64
     private let refreshInterval: Int64
     private var nextRefresh = Instant.zero
@@ -46,6 +50,7 @@ package struct Router: Sendable {
     /// Returns the nodes to try, in order: the responsive replicas, the responsive given nodes, other members in place
     /// of replicas, and then those that will probably fail. The result is never empty.
     package func route(to target: Target, at now: Instant) -> [Destination] {
+        if case .feed = target { return feedRoute(at: now) }
         var route: [Destination] = []
         route.reserveCapacity(Self.substituteLimit + given.count)
         var doubtful: [Destination] = []
@@ -68,6 +73,22 @@ package struct Router: Sendable {
         if route.first?.member == nil { route += responsive(among: members, at: now).prefix(Self.substituteLimit) }
         route += doubtful
         return route
+    }
+
+    /// A node that is cut off from the others answers probes, so only the failures of feeds can lead away from it.
+    private func feedRoute(at now: Instant) -> [Destination] {
+        var seen: Set<Endpoint> = []
+        let nodes: [Destination] = (responsive(among: given + members, at: now) + given).filter {
+            seen.insert($0.endpoint).inserted
+        }
+        return nodes.filter { !feedFailures.contains($0.endpoint) }
+            + feedFailures.compactMap { endpoint in nodes.first { $0.endpoint == endpoint } }
+    }
+
+    /// Records whether a node has served a page of a feed.
+    package mutating func endPoll(of node: Destination, isServed: Bool) {
+        feedFailures.removeAll { $0 == node.endpoint }
+        if !isServed, health[node] != nil { feedFailures.append(node.endpoint) }
     }
 
     package func condition(of node: Destination, at now: Instant) -> NodeHealth.Condition {
@@ -138,6 +159,7 @@ package struct Router: Sendable {
         for member in former { health[member] = nil }
         for member in next where health[member] == nil { health[member] = NodeHealth(isPresumedUp: false) }
         (self.table, members) = (table, next)
+        feedFailures.removeAll { endpoint in !(given + next).contains { $0.endpoint == endpoint } }
         return former
     }
 }

@@ -26,6 +26,8 @@ public struct ControlConfiguration: Sendable {
     public var reaping = ReapConfiguration()
     /// The defaults and limits of listings.
     public var listing = ListingConfiguration()
+    /// The history and the limits of feeds.
+    package var feeds: FeedConfiguration = FeedConfiguration()
     /// The number of members to which a change is sent at once. They forward it to the others.
     public var exchangeFanout = 3
     /// How long a node waits after its start until a majority of its peers has answered, to find out whether its disk

@@ -31,13 +31,16 @@ public struct ListingTicket: Hashable, Sendable {
     let member: MemberIndex
 }
 
+/// The lister for the order of tokens.
+typealias KeyLister = Lister<PageDraft>
+
 /// Coordinates the pages of keys that this node's clients ask for (<doc:ListingKeys>). It keeps nothing between pages.
-struct KeyLister: StateMachine {
+struct Lister<Draft: ListingDraft>: StateMachine {
     enum Event: Sendable {
         /// A client wants a page. The driver chooses the number; `time` is the cluster's, in milliseconds since 1970.
-        case requested(ListRequest, number: UInt64, time: UInt64)
+        case requested(Draft.Request, number: UInt64, time: UInt64)
         /// A member has answered a scan, or the request has failed.
-        case answered(ListingTicket, PeerReply<ScannedKeys>)
+        case answered(ListingTicket, PeerReply<Draft.Scanned>)
         /// The ring has changed, or the set of members that can be reached.
         case viewChanged(ClusterView)
     }
@@ -45,17 +48,17 @@ struct KeyLister: StateMachine {
     enum Effect: Equatable, Sendable {
         /// Have a member scan its store if its ring has this epoch. The member may be this node. Exactly one
         /// ``Event/answered(_:_:)`` must follow.
-        case scan(KeyScan, at: NodeID, epoch: RingEpoch, ListingTicket)
+        case scan(Draft.Scan, at: NodeID, epoch: RingEpoch, ListingTicket)
         /// Exchange memberships with a node, because one of the two is outdated.
         case exchangeNeeded(with: NodeID)
         /// Send a client its response.
-        case reply(ListResponse, request: UInt64)
+        case reply(Result<Draft.Page, RequestFailure>, request: UInt64)
     }
 
     private let configuration: ListingConfiguration
     private var view: ClusterView
-    private var pages: [PageCoordination] = []
-    private var scans: ScanQueue
+    private var pages: [PageCoordination<Draft>] = []
+    private var scans: ScanQueue<Effect>
 
     init(configuration: ListingConfiguration, view: ClusterView) {
         self.configuration = configuration
@@ -73,7 +76,7 @@ struct KeyLister: StateMachine {
                 effects.emit(.reply(.failure(refusal), request: number))
                 return
             }
-            var page = PageCoordination(
+            var page = PageCoordination<Draft>(
                 request, number: number, time: time, configuration: configuration, view: view, at: now)
             page.begin(in: view, at: now, into: &requested)
             if !page.isFinished { pages.append(page) }
@@ -113,9 +116,8 @@ struct KeyLister: StateMachine {
         }
     }
 
-    private func refusal(of request: ListRequest) -> RequestFailure? {
-        let owners = view.ring.replicas(of: view.ring.tokenSpace.partition(of: request.cursor)).ownerCount
-        if let flaw = request.flaw ?? (owners > 0 ? request.options.flawOfRead(owners: owners) : nil) { return flaw }
+    private func refusal(of request: Draft.Request) -> RequestFailure? {
+        if let flaw = Draft.refusal(of: request, in: view) { return flaw }
         return pages.count < configuration.pageLimit ? nil : .busy(retryAfterMilliseconds: 100)
     }
 }

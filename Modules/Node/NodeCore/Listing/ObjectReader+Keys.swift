@@ -1,11 +1,12 @@
 import Causality
+import KeyQueries
 import PlantedBugs
 import ReplicaHandoff
 import Ring
 import StateMachines
 import Storage
 
-/// The work of one scan. The index has only tokens, so each record is read to get its key.
+/// The work of one scan.
 private struct ScanBudget {
     var records = 8192
     var bytesRead = 16 << 20
@@ -18,46 +19,58 @@ private struct ScanBudget {
 }
 
 extension ObjectReader {
-    /// Returns the copies that a scan asks for. Throws if the store cannot tell which keys it should have, so that it
-    /// does not count as an answer.
-    func keys(_ scan: KeyScan, in space: TokenSpace) throws(StorageFailure) -> ScannedKeys {
+    /// Passes the store's generation to a scan. Throws if the store cannot tell which keys it should have, so that the
+    /// scan does not count as an answer.
+    func scanSoundStore<Answer>(
+        _ scan: (ReapGeneration) throws(StorageFailure) -> Answer
+    ) throws(StorageFailure) -> Answer {
         // Check this before reading too: once the missing records are restored, the store forgets the loss.
         guard !mayLackRecords else { throw .damaged }
-        var scanned = ScannedKeys(generation: generation)
-        var budget = ScanBudget(keys: max(scan.limit, 1))
-        for partition in scan.partitions where scanned.next == nil {
-            let tokens = space.tokens(of: partition)
-            var next = scan.from <= tokens.upperBound ? max(scan.from, tokens.lowerBound) : nil
-            while let first = next, !budget.isSpent {
-                let page = page(tokens: first...tokens.upperBound, limit: budget.step)
-                let (entries, rest) = page.entries.firstBatch
-                if !entries.isEmpty { try read(entries, withPrefix: scan.prefix, into: &scanned, &budget) }
-                next = rest ?? page.next
-            }
-            scanned.next = next
-        }
+        guard !isSuspended else { throw .busy }
+        let before = generation
+        let answer = try scan(before)
         guard !mayLackRecords else { throw .damaged }
-        guard !isSuspended, generation.overlaps(scanned.generation) else { throw .busy }
-        return scanned
+        guard !isSuspended, generation.overlaps(before) else { throw .busy }
+        return answer
+    }
+
+    /// Returns the copies that a scan asks for.
+    func keys(_ scan: KeyScan, in space: TokenSpace) throws(StorageFailure) -> ScannedKeys {
+        try scanSoundStore { (generation) throws(StorageFailure) in
+            var scanned = ScannedKeys(generation: generation)
+            // Nearly all scans for strays end here.
+            let summaries = summaries(in: space)
+            guard scan.partitions.contains(where: { summaries[Int($0.index)].records > 0 }) else { return scanned }
+            var search = KeySearch(in: self, prefix: scan.prefix, from: scan.from)
+            var budget = ScanBudget(keys: max(scan.limit, 1))
+            for partition in scan.partitions where scanned.next == nil {
+                let tokens = space.tokens(of: partition)
+                var next = scan.from <= tokens.upperBound ? max(scan.from, tokens.lowerBound) : nil
+                while let first = next, !budget.isSpent {
+                    let page = search.page(tokens: first...tokens.upperBound, limit: budget.step)
+                    let (entries, rest) = page.entries.firstBatch
+                    if !entries.isEmpty { try read(entries, of: search, into: &scanned, &budget) }
+                    next = rest ?? page.next
+                }
+                scanned.next = next
+            }
+            return scanned
+        }
     }
 
     private func read(
-        _ entries: [IndexEntry], withPrefix prefix: ByteBuffer, into scanned: inout ScannedKeys,
-        _ budget: inout ScanBudget
+        _ entries: [IndexEntry], of search: KeySearch, into scanned: inout ScannedKeys, _ budget: inout ScanBudget
     ) throws(StorageFailure) {
-        let (copies, unreadable) = try current(of: entries)
+        let (copies, unreadable, bytes) = try search.copies(of: entries)
         budget.records -= entries.count
-        budget.bytesRead -= entries.reduce(0) { $0 + $1.byteCount }
+        budget.bytesRead -= bytes
         budget.keys -= unreadable.count
         scanned.unreadable += unreadable
-        for copy in copies where copy.key.readableBytesView.starts(with: prefix.readableBytesView) {
+        for copy in copies.lazy.map(\.state) {
             if PlantedBug.listingSkipsTombstones.isPlanted, copy.object.isDeleted(at: 0) { continue }
-            // The key is copied, because a slice would keep the value in memory.
-            let key = ByteBuffer(bytes: copy.key.readableBytesView)
-            let object = copy.object.withoutBytes
-            scanned.entries.append(TransferEntry(key: key, object: object))
+            scanned.entries.append(TransferEntry(key: copy.key, object: copy.object))
             budget.keys -= 1
-            budget.bytesSent -= key.readableBytes + object.encodedByteLimit
+            budget.bytesSent -= copy.byteCount
         }
     }
 }

@@ -14,26 +14,26 @@ import StateMachines
 /// Strays are scanned first, because copies move from fallbacks to owners: a stray that was dropped is on the disks
 /// of all owners before they are asked. A round ends when all members have answered, or after a while without the slow
 /// ones, unless a quorum needs them.
-struct PageCoordination {
+struct PageCoordination<Draft: ListingDraft> {
     /// The number of attempts after which a page no longer waits for members that a quorum does not need.
-    private static let attemptLimit = 3
+    private static var attemptLimit: Int { 3 }
 
     private enum Phase: Equatable {
-        case scanning(PageDraft.Part)
+        case scanning(ScanTally.Part)
         case pausing
         case replied
     }
 
     /// The driver's number of the request.
     let number: UInt64
-    private let request: ListRequest
+    private let request: Draft.Request
     private let configuration: ListingConfiguration
     /// The cluster's time at the beginning, in milliseconds since 1970.
     private let time: UInt64
     private let deadline: Instant
 
     private var phase = Phase.pausing
-    private var draft: PageDraft
+    private var draft: Draft
     private var attempts = 0
     /// Counts the rounds of scans, so that late answers to an earlier one are ignored.
     private var round = 0
@@ -49,25 +49,25 @@ struct PageCoordination {
     var isFinished: Bool { phase == .replied }
 
     init(
-        _ request: ListRequest, number: UInt64, time: UInt64, configuration: ListingConfiguration, view: ClusterView,
+        _ request: Draft.Request, number: UInt64, time: UInt64, configuration: ListingConfiguration, view: ClusterView,
         at now: Instant
     ) {
         self.number = number
         self.request = request
         self.configuration = configuration
         self.time = time
-        let timeout = request.options.timeout.map { Duration.nanoseconds($0) } ?? configuration.timeout
+        let timeout = Draft.options(of: request).timeout.map { Duration.nanoseconds($0) } ?? configuration.timeout
         deadline = now.advanced(by: min(max(timeout, .milliseconds(1)), RequestOptions.timeoutLimit))
-        draft = PageDraft(request, read: request.options.read ?? configuration.read, view: view)
+        draft = Draft(request, read: Draft.options(of: request).read ?? configuration.read, view: view)
         alarm = now
     }
 
     /// Begins an attempt, without the answers to earlier ones.
-    mutating func begin(in view: ClusterView, at now: Instant, into effects: inout Effects<KeyLister.Effect>) {
+    mutating func begin(in view: ClusterView, at now: Instant, into effects: inout Effects<Lister<Draft>.Effect>) {
         attempts += 1
         mayImprove = false
-        draft = PageDraft(request, read: request.options.read ?? configuration.read, view: view)
-        scan(request.options.sloppy ? .strays : .replicas, at: now, into: &effects)
+        draft = Draft(request, read: Draft.options(of: request).read ?? configuration.read, view: view)
+        scan(Draft.options(of: request).sloppy ? .strays : .replicas, at: now, into: &effects)
     }
 
     /// Returns whether the page can still use the answer to a scan.
@@ -77,8 +77,8 @@ struct PageCoordination {
 
     /// Handles a member's reply to a scan.
     mutating func receive(
-        _ reply: PeerReply<ScannedKeys>, to ticket: ListingTicket, at now: Instant,
-        into effects: inout Effects<KeyLister.Effect>
+        _ reply: PeerReply<Draft.Scanned>, to ticket: ListingTicket, at now: Instant,
+        into effects: inout Effects<Lister<Draft>.Effect>
     ) {
         guard case .scanning(let part) = phase, ticket.round == round, outstanding.remove(ticket.member) != nil
         else { return }
@@ -100,7 +100,7 @@ struct PageCoordination {
     }
 
     /// Handles the alarm: the end of a pause, of the wait for slow members, or the deadline.
-    mutating func expire(in view: ClusterView, at now: Instant, into effects: inout Effects<KeyLister.Effect>) {
+    mutating func expire(in view: ClusterView, at now: Instant, into effects: inout Effects<Lister<Draft>.Effect>) {
         guard phase != .pausing else { return begin(in: view, at: now, into: &effects) }
         isOverdue = true
         alarm = deadline
@@ -108,7 +108,7 @@ struct PageCoordination {
     }
 
     private mutating func scan(
-        _ part: PageDraft.Part, at now: Instant, into effects: inout Effects<KeyLister.Effect>
+        _ part: ScanTally.Part, at now: Instant, into effects: inout Effects<Lister<Draft>.Effect>
     ) {
         let view = draft.view
         phase = .scanning(part)
@@ -118,7 +118,7 @@ struct PageCoordination {
         // Half of the time at most, so that the next round has some too.
         alarm = now.advanced(by: min(configuration.patience * attempts, now.duration(to: deadline) / 2))
         for (member, scan) in draft.plan(part) where view.isReachable(member) {
-            guard view.ring.members[Int(member)].supports(.listing) else { continue }
+            guard view.ring.members[Int(member)].supports(Draft.capability) else { continue }
             outstanding.insert(member)
             let ticket = ListingTicket(request: number, round: round, member: member)
             effects.emit(.scan(scan, at: view.id(of: member), epoch: view.ring.epoch, ticket))
@@ -127,31 +127,30 @@ struct PageCoordination {
     }
 
     /// Ends the round if it has nothing more to wait for.
-    private mutating func advance(at now: Instant, into effects: inout Effects<KeyLister.Effect>) {
+    private mutating func advance(at now: Instant, into effects: inout Effects<Lister<Draft>.Effect>) {
         guard outstanding.isEmpty || isOverdue else { return }
         guard phase != .scanning(.strays) else { return scan(.replicas, at: now, into: &effects) }
         let gap = draft.gap
         // Slow members may still close a gap. But if another attempt may close it too, it does not wait for them.
         guard gap == nil || outstanding.isEmpty || mayImprove || now >= deadline else { return }
 
-        let blocking = gap?.token == request.cursor ? gap : nil
+        let blocking = gap.flatMap { draft.isBlocked(by: $0) ? $0 : nil }
         let retry = now.advanced(by: configuration.retryDelay * min(attempts, 10))
         if mayImprove, blocking != nil || attempts < Self.attemptLimit, retry < deadline {
             phase = .pausing
             alarm = retry
             return
         }
-        let response: ListResponse =
+        let response: Result<Draft.Page, RequestFailure> =
             blocking.map { .failure(failure($0)) } ?? .success(draft.page(before: gap, at: time))
         phase = .replied
         effects.emit(.reply(response, request: number))
     }
 
-    private func failure(_ gap: PageDraft.Gap) -> RequestFailure {
+    private func failure(_ gap: ScanTally.Gap) -> RequestFailure {
         if gap.isDamage {
             let names = gap.missing.map(\.name).joined(separator: ", ")
-            let cursor = gap.token >> request.cursorShift
-            let skip = cursor < .max >> request.cursorShift ? ", or skip it with the cursor \(cursor + 1)" : ""
+            let skip = draft.advice(skipping: gap)
             return .storage(
                 "the key with the token \(gap.token) is damaged or unavailable at \(names); wait for its repair\(skip)",
                 outcome: .notApplied)

@@ -5,10 +5,10 @@ import StateMachines
 /// Answers to scans are large, and share a connection with exchanges of the membership, transfers and reaping. A scan
 /// is in flight until it is answered or has failed, even if its page has ended without it. So a member that hangs does
 /// not collect requests.
-struct ScanQueue {
+struct ScanQueue<Scan> {
     private struct Line {
         var inFlight = 0
-        var waiting: [(scan: KeyLister.Effect, ticket: ListingTicket)] = []
+        var waiting: [(scan: Scan, ticket: ListingTicket)] = []
     }
 
     private let flightLimit: Int
@@ -24,7 +24,7 @@ struct ScanQueue {
 
     /// Adds a scan, and returns whether it may be sent now. `isWanted` tells whether a page still waits for a scan.
     mutating func add(
-        _ scan: KeyLister.Effect, _ ticket: ListingTicket, for node: NodeID, isWanted: (ListingTicket) -> Bool
+        _ scan: Scan, _ ticket: ListingTicket, for node: NodeID, isWanted: (ListingTicket) -> Bool
     ) -> Bool {
         var line = lines.removeValue(forKey: node) ?? Line()
         defer { lines[node] = line }
@@ -40,7 +40,7 @@ struct ScanQueue {
     }
 
     /// Ends a scan that was in flight, and returns the one to send in its place.
-    mutating func finish(_ ticket: ListingTicket, isWanted: (ListingTicket) -> Bool) -> KeyLister.Effect? {
+    mutating func finish(_ ticket: ListingTicket, isWanted: (ListingTicket) -> Bool) -> Scan? {
         guard let node = nodes.removeValue(forKey: ticket), var line = lines.removeValue(forKey: node) else {
             return nil
         }

@@ -79,12 +79,13 @@ extension ObjectReader {
         return survey
     }
 
-    /// Answers which of these entries are not stored in exactly that state, or still have a value.
+    /// Answers which of these entries are not stored in exactly that state, still have a value, or are kept for feeds.
     func confirm(_ wanted: [OfferRequest.Entry]) throws(StorageFailure) -> ReapAnswer {
+        let held = changes.held
         var indices: [Int] = []
         for (index, entry) in wanted.enumerated() {
             let stored = entries(of: entry.token)
-            var isConfirmed = stored.contains { $0.hash == entry.hash }
+            var isConfirmed = stored.contains { $0.hash == entry.hash && $0.sequence <= held }
             // Recovery may have kept an older record of the key, which would be left after the drop.
             for record in stored where isConfirmed { isConfirmed = try hasNoValue(record) }
             if !isConfirmed { indices.append(index) }

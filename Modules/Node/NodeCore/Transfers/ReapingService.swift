@@ -4,6 +4,7 @@ import Reaping
 import ReplicaHandoff
 import Ring
 import StateMachines
+import Storage
 import WireFormat
 
 /// Decides whose generation this node follows, and whose copies it accepts, and watches whether reaping progresses.
@@ -88,8 +89,10 @@ final class ReapingService {
     /// Notes whether the rounds make progress. Only this node's problems depend on that.
     func watchProgress(at now: Instant) {
         // A pause and a member that is down are problems of their own, and the next round after them starts afresh.
+        // While feeds are read, each owner keeps tombstones for a slightly different time.
         let isBlocked =
             !machines.reaper.blockers.isEmpty && !machines.reaper.isPaused
+            && machines.store?.changes.held ?? .max == .max
             && !cluster.reachability.unreachable.contains { cluster.view.ring.index(of: $0) != nil }
         watch.note(isBlocked: isBlocked, reapedCount: machines.reaper.reapedCount, at: now)
     }

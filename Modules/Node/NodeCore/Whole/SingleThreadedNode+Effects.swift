@@ -40,6 +40,8 @@ extension SingleThreadedNode {
         _ effect: consuming ShardEffect, ofShard index: Int, into effects: inout Effects<NodeEffect>
     ) {
         switch consume effect {
+        case .reply(let response, .client(let client)) where client & Self.queryGetBit != 0:
+            inbox.emit(.query(.got(response, number: client ^ Self.queryGetBit)))
         case .reply(let response, .client(let client)):
             effects.emit(.reply(response, client: client))
         case .reply(let response, .connection(let connection, let requestID)):
@@ -116,6 +118,7 @@ extension SingleThreadedNode {
         case .answerListing(let response, let client):
             effects.emit(.answerListing(response, client: client))
         case .publish(let view):
+            inbox.emit(.query(.viewChanged(view, control.membership)))
             lastPublication += 1
             adoptions[lastPublication] = shards.count
             for index in shards.indices {
@@ -218,7 +221,7 @@ extension SingleThreadedNode {
     /// The initial capacity of a message, in bytes; most messages fit.
     private static let usualByteCount = 256
 
-    private func question(_ kind: FrameKind, _ requestID: UInt64, _ body: (inout ByteBuffer) -> Void) -> Frame {
+    func question(_ kind: FrameKind, _ requestID: UInt64, _ body: (inout ByteBuffer) -> Void) -> Frame {
         // The encoders of replica messages reserve the exact size.
         var payload = kind == .replica ? ByteBuffer() : ByteBuffer(capacity: Self.usualByteCount)
         body(&payload)

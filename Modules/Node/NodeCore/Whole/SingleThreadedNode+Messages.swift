@@ -1,5 +1,6 @@
 import Coordinator
 import Gossip
+import KeyQueries
 import StateMachines
 import Storage
 import WireFormat
@@ -22,6 +23,11 @@ extension SingleThreadedNode {
         into effects: inout Effects<NodeEffect>
     ) {
         do throws(DecodingFailure) {
+            guard frame.kind != .member else {
+                var payload = frame.payload
+                let caller = ControlCaller(connection: connection, requestID: frame.requestID)
+                return inbox.emit(.query(.asked(try MemberQuestion(decoding: &payload), by: caller)))
+            }
             switch try RequestRoute(to: frame.kind, ofPeer: true) {
             case .shard where frame.kind == .consensus:
                 inbox.emit(.atomic(Int(connection) % shards.count, try AtomicEvent(question: frame, over: connection)))
@@ -55,7 +61,9 @@ extension SingleThreadedNode {
         answer frame: Frame, of node: NodeID, lane: Int, at now: Instant, into effects: inout Effects<NodeEffect>
     ) {
         var flaw: String?
-        if lane < shards.count, frame.kind == .consensus {
+        if frame.kind == .member {
+            inbox.emit(.query(.answered(frame, by: node)))
+        } else if lane < shards.count, frame.kind == .consensus {
             inbox.emit(.atomic(lane, AtomicEvent(answer: frame, flaw: &flaw)))
             if let flaw { effects.emit(.observe(.unreadable(flaw))) }
         } else if lane < shards.count {

@@ -2,6 +2,7 @@ import Causality
 import Consensus
 import Coordinator
 public import Gossip
+import KeyQueries
 public import ReplicaHandoff
 public import Ring
 public import StateMachines
@@ -52,6 +53,9 @@ public final class SingleThreadedNode: StateMachine {
     var isMaintenanceDue = false
     let control: ControlPlane
     var controlEffects = Effects<ControlEffect>()
+    let queries: QueryPlane
+    var queryEffects: Effects<QueryEffect> = Effects(capacity: 1)
+    var queryAnswers: [(answer: QueryAnswer, client: UInt64)] = []
     var shards: [RequestShard]
     var shardEffects = Effects<ShardEffect>()
     /// The internal events that wait, and those that are being handled.
@@ -74,6 +78,7 @@ public final class SingleThreadedNode: StateMachine {
         case shard(Int, ShardEvent)
         case atomic(Int, AtomicEvent)
         case control(ControlEvent)
+        indirect case query(QueryEvent)
         case storeHasForgotten(UInt64)
     }
 
@@ -97,6 +102,8 @@ public final class SingleThreadedNode: StateMachine {
         control = ControlPlane(
             own: identity.node, membership: home.membership, restoredIncarnation: identity.incarnation,
             store: store.reader, configuration: configuration.control, seed: seed)
+        queries = QueryPlane(beside: control, store: store.reader, seed: seed, at: now)
+        store.onAwaitedChange = { [mailbox] in mailbox.events.append(.query(.logGrew)) }
         queue = StoreQueue(ring: ring)
         queue.admission = configuration.admission
         ports = (0..<max(configuration.shards, 1)).map { [mailbox] in StoreMailbox.Port(mailbox, shard: $0) }
@@ -203,7 +210,7 @@ public final class SingleThreadedNode: StateMachine {
         if let deadline = calls.nextDeadline {
             earliest = min(earliest, deadline)
         }
-        earliest = min(earliest, maintainsAt)
+        earliest = min(earliest, maintainsAt, queries.nextDeadline ?? .distantFuture)
         return earliest == .distantFuture ? nil : earliest
     }
 
@@ -252,7 +259,9 @@ public final class SingleThreadedNode: StateMachine {
         case .pushPullAnswered(let frame):
             handlePushPull(answer: frame, into: &effects)
         case .notSent(let frame, _, let lane):
-            if frame.kind == .consensus {
+            if frame.kind == .member {
+                inbox.emit(.query(.notSent(requestID: frame.requestID)))
+            } else if frame.kind == .consensus {
                 inbox.emit(.atomic(lane, .answered(CallID(rawValue: frame.requestID), .abstains)))
             } else if lane < shards.count {
                 deliver(toShard: lane, .notSent(CallID(rawValue: frame.requestID)), at: now, into: &effects)
@@ -273,6 +282,7 @@ public final class SingleThreadedNode: StateMachine {
             if lane == nil || lane == shards.count {
                 calls.lost(node).forEach { handle($0) }
                 inbox.emit(.control(.lost(node)))
+                inbox.emit(.query(.lost(node)))
             }
         case .contacted(let node):
             inbox.emit(.control(.contacted(by: node)))
@@ -297,6 +307,8 @@ public final class SingleThreadedNode: StateMachine {
         }
         control.expire(at: now, into: &controlEffects)
         executeControlEffects(at: now, into: &effects)
+        queries.expire(at: now, time: time, into: &queryEffects)
+        executeQueryEffects(into: &effects)
         for index in shards.indices {
             shards[index].expire(at: now, into: &shardEffects)
             executeShardEffects(index, into: &effects)
@@ -388,6 +400,9 @@ public final class SingleThreadedNode: StateMachine {
         case .atomic(let index, let event):
             shards[index].receive(atomic: event, at: now, into: &shardEffects)
             executeShardEffects(index, into: &effects)
+        case .query(let event):
+            queries.receive(event, at: now, time: time, into: &queryEffects)
+            executeQueryEffects(into: &effects)
         case .storeHasForgotten(let count):
             control.storeHasForgotten(count, at: now, into: &controlEffects)
             executeControlEffects(at: now, into: &effects)

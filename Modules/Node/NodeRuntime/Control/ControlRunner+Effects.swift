@@ -94,6 +94,7 @@ extension ControlRunner {
     private func publish(_ view: ClusterView) {
         publishedView.withLock { $0 = view }
         peerEndpoints.update(from: view, on: peers)
+        queries.handle(.viewChanged(view, machine.membership))
         let epoch = view.ring.epoch
         let adoptions = CountdownLatch(shards.count) { self.receive(.viewAdopted(epoch)) }
         for shard in shards {

@@ -85,6 +85,8 @@ extension ControlRunner {
 extension ControlRunner: PeerConnectionsDelegate {
     func peers(_ peers: PeerConnections, received frame: Frame, from peer: NodeID) {
         guard frame.flags.contains(.reply) else { return }
+        guard frame.kind != .member else { return queries.handle(.answered(frame, by: peer)) }
+        guard frame.kind != .channel else { return channels.receive(frame, from: peer) }
         var flaw: String?
         let outcome = calls.answered(frame, by: peer, knowing: machine.membership, flaw: &flaw)
         if let flaw { observers.observe(.unreadable("\(peer): \(flaw)")) }
@@ -105,6 +107,8 @@ extension ControlRunner: PeerConnectionsDelegate {
     func peers(_ peers: PeerConnections, lost peer: NodeID, reason: ConnectionCloseReason) {
         calls.lost(peer).forEach { apply($0) }
         handle(.lost(peer))
+        queries.handle(.lost(peer))
+        channels.lost(peer)
         finishBatch()
     }
 }

@@ -34,6 +34,8 @@ final class ControlRunner: @unchecked Sendable {
     var peers: PeerConnections?
     var peerEndpoints = PeerEndpoints()
     var calls = ControlCalls()
+    private(set) lazy var queries: QueryRunner = QueryRunner(of: self, seed: .random(in: 0 ... .max))
+    var channels: ChannelRelay = ChannelRelay()
     /// The callers that wait for the statistics of another node, by the number of their request.
     var statisticsRequests: [UInt64: @Sendable (NodeStatistics?) -> Void] = [:]
     /// The same for reports about copies.
@@ -80,6 +82,9 @@ final class ControlRunner: @unchecked Sendable {
             self.peers = PeerConnections(with: dialer, on: self.eventLoop, delegate: self, seed: randomSeed)
             self.handle(.start(seeds: seeds.addresses))
             self.handle(.transfer(.inventory(inventory)))
+            self.storage.change { [weak self] store, _ in
+                store.onAwaitedChange = { self?.receive(query: .logGrew) }
+            }
             self.storage.whenDamaged { reports in
                 self.eventLoop.execute {
                     let partitions = PartitionSet(damagedIn: reports, of: self.machine.view.ring.configuration)
@@ -179,6 +184,7 @@ final class ControlRunner: @unchecked Sendable {
             self.commits = [:]
             self.listings.values.forEach { $0(.failure(.stopped)) }
             self.listings = [:]
+            self.channels.stop()
             return self.pushPullClient.take()
         }
         try? await stopping.get()?.close()
@@ -207,7 +213,9 @@ final class ControlRunner: @unchecked Sendable {
         if problem != loggedCatchUpProblem { observers.log?.note(catchUp: problem) }
         loggedCatchUpProblem = problem
         peers?.flush()
-        let deadline = machine.nextDeadline.orEarlier(calls.nextDeadline)
+        guard !isStopped else { return }
+        let deadline = machine.nextDeadline.orEarlier(calls.nextDeadline).orEarlier(queries.nextDeadline).orEarlier(
+            channels.nextDeadline)
         timer.arm(at: deadline, now: Clock.now(), on: eventLoop) { self.expire() }
     }
 
@@ -245,8 +253,10 @@ final class ControlRunner: @unchecked Sendable {
         timer.cancel()
         let now = readClock()
         calls.expire(at: now).forEach { apply($0) }
-        machine.expire(at: now, into: &effects)
+        if machine.nextDeadline.map({ $0 <= now }) ?? false { machine.expire(at: now, into: &effects) }
         carryOutEffects(at: now)
+        queries.expire(at: now)
+        channels.expire(at: now)
         finishBatch()
     }
 }

@@ -2,6 +2,7 @@ import AccessControl
 import Backup
 import Coordinator
 import Gossip
+import KeyQueries
 import NIOCore
 import NodeCore
 import NodeGate
@@ -55,6 +56,7 @@ final class InboundConnection: RPCConnectionDelegate {
 
     /// The way of its requests for keys into the node.
     private let line: WaitingLine?
+    private let queries: ConnectionQueries
     private var client: RequestContext { RequestContext(via: .rpc, by: login?.caller) }
 
     init(
@@ -73,6 +75,7 @@ final class InboundConnection: RPCConnectionDelegate {
         node = connection.remote?.nodeID ?? .zero
         login = service.security == nil ? nil : connection.channel.flatMap(NodeGuard.login)
         line = service.gate.openLine(on: connection.eventLoop)
+        queries = ConnectionQueries(gate: service.gate, control: control)
     }
 
     /// Appends the response that `body` writes, with extension fields if the remote end can read them. Returns whether
@@ -177,6 +180,7 @@ final class InboundConnection: RPCConnectionDelegate {
     func connectionClosed(_ connection: RPCConnection, reason: ConnectionCloseReason) {
         shard.remove(id)
         line?.close()
+        queries.cancelAll()
         // If a connection ends during a read, `connectionReadComplete` is not called. Without this call, the operations
         // that were received would wait until something else happens on this event loop.
         shard.finishBatch()
@@ -187,6 +191,13 @@ final class InboundConnection: RPCConnectionDelegate {
         var payload = frame.payload
         let (caller, control) = (ControlCaller(connection: id, requestID: frame.requestID), control)
         guard frame.kind != .security, frame.kind != .ledger else { return try handleSecurity(frame, for: caller) }
+        switch frame.kind {
+        case .keys: return try queries.begin(frame, for: caller, in: client) { fail(frame, $0) }
+        case .member where isPeer:
+            return control.receive(query: .asked(try MemberQuestion(decoding: &payload), by: caller))
+        case .channel where isPeer: return control.deliver(try ChannelMessage(decoding: &payload), for: caller)
+        default: break
+        }
         switch try RequestRoute(to: frame.kind, ofPeer: isPeer) {
         case .shard where frame.kind == .consensus:
             shard.handle(atomic: try AtomicEvent(question: frame, over: id))

@@ -180,6 +180,7 @@ public final class NodeServer: Sendable {
         guard isFirst else { return await whenStopped() }
         watches.forEach { $0.cancel() }
         for shard in shards { shard.beginStop() }
+        server.endQueries()
         await listener.close()
         let deadline: Instant = Clock.now().advanced(by: grace)
         await waitForWaitingRequests(until: deadline)

@@ -118,6 +118,9 @@ public struct ServerConfiguration: Sendable {
     public var scrubEvery = RepairConfiguration.standardScrubPeriod
     /// The time between two rounds in which the node reaps tombstones. Less than a second counts as one.
     public var reapEvery = ReapConfiguration.standardPeriod
+    /// How long a consumer of a feed may pause without having to list its keys again. Tombstones stay that long while
+    /// feeds are read. Less than a second counts as one.
+    public var feedHistory: Duration = FeedConfiguration.standardHistory
     /// How long the node waits after its start for a holder that fails, before its own copies count for atomic
     /// operations; `nil` to wait until that holder is back or removed.
     package var trustDiskAfter: Duration? = CatchUp.standardPatience
@@ -194,6 +197,7 @@ extension ServerConfiguration {
         control.repair.period = max(compareEvery, .seconds(1))
         control.repair.scrubPeriod = max(scrubEvery, .seconds(1))
         control.reaping = ReapConfiguration(period: max(reapEvery, .seconds(1)))
+        control.feeds.history = min(max(feedHistory, .seconds(1)), .seconds(365 * 86_400))
         control.transferFloor = transferFloor
         control.limitTransfers(to: transferRate.map { UInt64(clamping: $0) })
         return control

@@ -19,6 +19,7 @@ final class LocalNodeService: NodeService {
     let control: ControlRunner
     let backups: BackupService
     private let nextShard = Atomic(0)
+    let lastQuery: Atomic<UInt64> = Atomic(0)
     /// The state at the time when the node stopped, since the event loop of the control plane no longer runs then.
     private let finalState = Mutex<FinalState?>(nil)
     /// Stops the process of the node; `nil` if it is part of another program.

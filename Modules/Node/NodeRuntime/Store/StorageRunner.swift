@@ -44,6 +44,7 @@ final class StorageRunner: Sendable {
     private let queue: Mutex<Queue>
     private let waitingReads = Atomic(0)
     private let waitingTicks = Atomic(0)
+    private let isBuildingKeyTables: Atomic<Bool> = Atomic(false)
     private let writeThread: NIOThreadPool
     private let readThreads: NIOThreadPool
     /// Transfers and comparisons have threads of their own, so that reads of clients never wait behind them.
@@ -121,6 +122,12 @@ final class StorageRunner: Sendable {
         }
     }
 
+    /// Runs `body` on a thread for tasks after the next commit. Its argument is `nil` if the store is closed.
+    func readAfterCommit(_ body: @escaping @Sendable (ObjectReader?) -> Void) {
+        let isTaken = enqueue(.task(.commitOnly) { _ in self.runOnTaskThread { body($0 ? self.reader : nil) } })
+        if !isTaken { body(nil) }
+    }
+
     /// Runs `body` on a thread for tasks, which may wait for the disk. Its argument is `false` if the store is closed.
     func runOnTaskThread(_ body: @escaping @Sendable (_ isOpen: Bool) -> Void) {
         taskThreads.submit { state in
@@ -174,6 +181,12 @@ final class StorageRunner: Sendable {
         change { _, _ in
             self.waitingTicks.wrappingSubtract(1, ordering: .relaxed)
             self.writer.tick()
+        }
+        // A table takes memory while it is sorted.
+        guard writeFailure == nil, !isBuildingKeyTables.exchange(true, ordering: .relaxed) else { return }
+        runOnTaskThread { isOpen in
+            if isOpen { self.reader.buildKeyTables(byteLimit: 64 << 20) }
+            self.isBuildingKeyTables.store(false, ordering: .relaxed)
         }
     }
 

@@ -6,17 +6,17 @@ import StateMachines
 extension ByteBuffer {
     /// Writes a number as a varint; a negative one, which is never valid, as 0.
     @inline(__always)
-    mutating func writeNumber(_ number: Int) {
+    package mutating func writeNumber(_ number: Int) {
         writeVarint(UInt64(max(number, 0)))
     }
 
     /// Decodes a number from ``writeNumber(_:)``. It has no limit, so never allocate by it.
-    mutating func decodeNumber(_ field: @autoclosure () -> String) throws(DecodingFailure) -> Int {
+    package mutating func decodeNumber(_ field: @autoclosure () -> String) throws(DecodingFailure) -> Int {
         try decodeCount(limit: .max, field())
     }
 
     /// Decodes a flag: a byte of 0 or 1.
-    mutating func decodeFlag(_ field: @autoclosure () -> String) throws(DecodingFailure) -> Bool {
+    package mutating func decodeFlag(_ field: @autoclosure () -> String) throws(DecodingFailure) -> Bool {
         switch try decodeInteger(as: UInt8.self, field()) {
         case 0: false
         case 1: true

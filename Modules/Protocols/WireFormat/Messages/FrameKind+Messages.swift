@@ -25,6 +25,12 @@ extension FrameKind {
     package static let security = FrameKind(rawValue: 25)
     /// An `AccessLedger` between members, only over TLS; answered by a `LedgerReply`.
     package static let ledger = FrameKind(rawValue: 26)
+    /// A client's `KeyQuery`; answered by a `QueryAnswer`. The module `KeyQueries` has both.
+    package static let keys: FrameKind = FrameKind(rawValue: 27)
+    /// A `MemberQuestion` between nodes; answered by a `MemberAnswer`. The module `KeyQueries` has both.
+    package static let member: FrameKind = FrameKind(rawValue: 28)
+    /// A `ChannelMessage` between nodes; answered by the number of its receivers.
+    package static let channel: FrameKind = FrameKind(rawValue: 29)
     /// A `BackupRequest` of the command line; answered by a `BackupResponse`. The module `Backup` has both.
     public static let backup = FrameKind(rawValue: 30)
 }

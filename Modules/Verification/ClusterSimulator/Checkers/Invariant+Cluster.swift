@@ -13,6 +13,7 @@ extension Invariant {
         .backupsKeepWrites, .restoresReviveNothing, .votesAreUnique, .ballotsOutliveReaping, .accessIsOnAMajority,
         .tokensAreKept, .revocationsHold, .plaintextStaysOff, .nobodyIsLockedOut, .ledgersComeToRest,
         .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds, .stopsFailNoWrite,
+        .feedsAreComplete, .feedsResume,
     ]
 
     /// All rules that the simulator checks.
@@ -90,6 +91,11 @@ extension Invariant {
     package static let listingsAreComplete = Invariant(
         "listingsAreComplete",
         "a page has each key whose write was acknowledged before it and not deleted, and none whose delete was")
+    package static let feedsAreComplete: Invariant = Invariant(
+        "feedsAreComplete",
+        "a consumer that has caught up knows each acknowledged write, and its map ends equal to the cluster's")
+    package static let feedsResume: Invariant = Invariant(
+        "feedsResume", "neither a pause within the history nor members that are down make a consumer list again")
     package static let incarnationsGrow = Invariant(
         "incarnationsGrow",
         "no node has seen a higher incarnation of a member than the member itself, and a member's incarnation never "

@@ -9,15 +9,18 @@ extension PlantedBug {
         package var seconds = 60
         package var isListing = false
         package var isAtomic = false
+        package var hasFeeds: Bool = false
 
         package init(
-            faults: [FaultKind], nodes: Int = 5, seconds: Int = 60, isListing: Bool = false, isAtomic: Bool = false
+            faults: [FaultKind], nodes: Int = 5, seconds: Int = 60, isListing: Bool = false, isAtomic: Bool = false,
+            hasFeeds: Bool = false
         ) {
             self.faults = faults
             self.nodes = nodes
             self.seconds = seconds
             self.isListing = isListing
             self.isAtomic = isAtomic
+            self.hasFeeds = hasFeeds
         }
     }
 
@@ -73,6 +76,8 @@ extension PlantedBug {
         case .quarantineIsSkipped: Circumstances(faults: [.restoredBackup, .clone, .lateControl, .overload])
         case .absentWitnessVouches: Circumstances(faults: [.restoredBackup, .massRestart, .partition], seconds: 120)
         case .pageOutrunsAMember, .listingSkipsTombstones: Circumstances(faults: [.partition, .kill], isListing: true)
+        case .feedHoldsNothing, .feedSkipsUnreadKeys, .feedReadsOneReplica, .listingTakesCursorLate:
+            Circumstances(faults: [.partition, .kill, .disconnection], hasFeeds: true)
         case .voteReplacesAtOnce, .ballotIgnoresGeneration, .refusalIsNotVoted, .retryRunsAgain, .lostVoteKeepsEpoch,
             .atomicWriteIsStampedAnew, .leaderIgnoresPlainWrites, .unsettledReadIsAnswered, .fallbackOverlooksVote:
             Circumstances(faults: [.partition, .clogging, .disconnection], isAtomic: true)
@@ -105,6 +110,10 @@ extension PlantedBug {
         case .viewOmitsBoots: .restoredPromise
         case .reapingConfirmsOnce: .lateVote
         case .hidingVoteIsReaped: .hiddenValue
+        case .restartForgetsReaping, .feedIgnoresReaping: .longPause
+        case .gapWakesNobody: .overflowingJournals
+        case .rangeOutrunsAMember: .sparseRange
+        case .feedIgnoresBoots: .restoredFeed
         case .backupAcceptsMinority, .oldBackupIsMerged, .restoreSkipsHolders: .backup
         case .tokenOutlivesRevocation, .minorityConfirmsLedger, .ledgerIsConfirmedBeforeStored,
             .requirementOverlooksSilentMember, .newNodeAllowsPlaintext, .rotationOverlooksSilentMember,
@@ -124,7 +133,7 @@ extension PlantedBug {
             .partitionIsClaimedTooEarly, .transferSkipsAKey, .lostAreNotLookedFor, .weightUndoesDeparture,
             .cursorIsAheadOfDisk, .commitIgnoresRisks, .forgettingVacatesSeats, .stopsBeforeOthersKnow,
             .largeDifferenceIsSkipped, .listingSkipsToTheLaterEnd, .absentWitnessVouches, .restartedReplicaIsTrusted,
-            .ownClockDecidesWhatShrinks, .bulkCopyHasReplacedRecords:
+            .ownClockDecidesWhatShrinks, .bulkCopyHasReplacedRecords, .listingTakesCursorLate:
             true
         default: false
         }
@@ -138,6 +147,7 @@ extension PlantedBug {
         options.seconds = circumstances.seconds
         options.isListing = circumstances.isListing
         options.isAtomic = circumstances.isAtomic
+        options.hasFeeds = circumstances.hasFeeds
         options.faults = circumstances.faults
         options.areFaultsFixed = true
         return options

@@ -94,6 +94,9 @@ extension RunOptions {
             case "--atomic":
                 guard let isAtomic = Bool(value) else { return nil }
                 self.isAtomic = isAtomic
+            case "--feeds":
+                guard let hasFeeds = Bool(value) else { return nil }
+                self.hasFeeds = hasFeeds
             case "--partition-days":
                 guard let days = Int(value) else { return nil }
                 partitionDays = days

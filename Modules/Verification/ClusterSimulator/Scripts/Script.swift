@@ -44,6 +44,16 @@ package enum Script: String, CaseIterable, Sendable {
     case lateVote
     /// An owner misses the drop of a record whose vote hides a value.
     case hiddenValue
+    /// A key is deleted and all nodes restart, while a consumer pauses for less than the history (``FeedScript``).
+    case shortPause
+    /// The same for longer, so that the key is reaped.
+    case longPause
+    /// All disks are restored to a time before a write that a consumer has got.
+    case restoredFeed
+    /// A consumer waits while more is written than the journals hold.
+    case overflowingJournals
+    /// An ordered listing goes through keys of which most are deleted.
+    case sparseRange
     /// A backup and a restore under faults (``BackupDrill``).
     case backup
     /// The switch to TLS, rotations of the secret, and tokens under faults (``SecurityDrill``).
@@ -72,7 +82,7 @@ package enum Script: String, CaseIterable, Sendable {
         switch self {
         case .failedSync: 1
         case .stray, .movedPromise: 4
-        case .clonedValue, .restoredPromise: 5
+        case .clonedValue, .restoredPromise, .sparseRange: 5
         default: 3
         }
     }
@@ -84,6 +94,8 @@ package enum Script: String, CaseIterable, Sendable {
         (options.repair.period, options.reaping.period) = (nil, nil)
         // Three generations must pass before an exchange of memberships times out.
         if self == .clonedValue { options.reaping.generationTime = .seconds(1) }
+        options.feeds.history = FeedScript.history
+        if self == .overflowingJournals { options.feeds.journalByteCount = 256 }
         return options
     }
 
@@ -106,6 +118,10 @@ package enum Script: String, CaseIterable, Sendable {
         case .restoredPromise: try atomic.restorePromise()
         case .lateVote: try atomic.delayVote()
         case .hiddenValue: try atomic.uncoverValue()
+        case .shortPause, .longPause: try FeedScript(key: key).pause(isLong: self == .longPause)
+        case .restoredFeed: try FeedScript(key: key).restoreAll()
+        case .overflowingJournals: try FeedScript(key: key).overflowJournals()
+        case .sparseRange: try FeedScript(key: key).listAmongTombstones()
         case .backup, .security, .load: break
         }
     }

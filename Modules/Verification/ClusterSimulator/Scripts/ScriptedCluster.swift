@@ -1,5 +1,6 @@
 import Coordinator
 import Histories
+import KeyQueries
 import NodeCore
 import Ring
 import StateMachines
@@ -14,6 +15,7 @@ final class ScriptedCluster {
     /// The responses that have arrived, by the numbers of their requests.
     private(set) var responses: [Int: Response] = [:]
     private var requestCount = 0
+    private(set) var answers: [Int: QueryAnswer] = [:]
 
     init(options: WorldOptions, seed: UInt64) {
         world = World(options: options, seed: seed)
@@ -51,6 +53,7 @@ final class ScriptedCluster {
         switch next.event {
         case .cluster(let event): if !holds.keep(event) { world.handleClusterEvent(event) }
         case .client(.reply(let operation, let response)): responses[operation] = response
+        case .client(.queried(let number, let answer)): answers[number] = answer
         case .client, .fault, .remedy, .check: break
         }
         return true
@@ -66,6 +69,20 @@ final class ScriptedCluster {
     /// Sends a request to the node of a host, and returns the response, or `nil` if there is none in time.
     func ask(_ request: Request, of host: Int) -> Response? {
         response(to: submit(request, to: host))
+    }
+
+    /// Sends a query to the node of a host without waiting, and returns its number.
+    func submit(_ query: KeyQuery, to host: SimulatedHost) -> Int {
+        requestCount += 1
+        world.submit(query, number: requestCount, to: host)
+        return requestCount
+    }
+
+    /// Sends a query to the node of a host, and returns the answer, or `nil` if there is none in time.
+    func ask(_ query: KeyQuery, of host: SimulatedHost) -> QueryAnswer? {
+        let number: Int = submit(query, to: host)
+        run(for: 10_000, step: 2) { answers[number] != nil }
+        return answers.removeValue(forKey: number)
     }
 
     /// Waits for the response to a request. Returns `nil` if there is none in time.

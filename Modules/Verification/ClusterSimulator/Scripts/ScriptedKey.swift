@@ -16,13 +16,13 @@ struct ScriptedKey {
     /// The owners at the beginning. The first one coordinates the writes, and leads the rounds of reaping.
     let owners: [SimulatedHost]
     let partition: PartitionID
-    private let key = ByteBuffer(string: "scripted")
+    let key: ByteBuffer
     private let token: Token
 
     /// Creates the key in a cluster that is at rest.
-    init(in cluster: ScriptedCluster) {
+    init(_ name: String = "scripted", in cluster: ScriptedCluster) {
         let (world, ring) = (cluster.world, cluster.nodes[0].view.ring)
-        self.cluster = cluster
+        (self.cluster, key) = (cluster, ByteBuffer(string: name))
         token = ring.tokenSpace.token(of: key)
         partition = ring.partition(of: token)
         owners = ring.ownerIDs(of: partition).compactMap { world.directory.hostOfNode[$0] }.map { world.hosts[$0] }

@@ -119,6 +119,7 @@ extension World {
         configuration.control.evictAfter = options.evictAfter
         configuration.control.repair = options.repair
         configuration.control.reaping = options.reaping
+        configuration.control.feeds = options.feeds
         if !options.trustsDisks { configuration.control.trustDiskAfter = nil }
         if host.isEarlierRelease { configuration.control.repair.period = nil }
         configuration.control.inbound.batchBytes = options.transfer.batchBytes

@@ -3,6 +3,7 @@ import Coordinator
 import Gossip
 import Hashing
 import Histories
+import KeyQueries
 import NodeCore
 import Ring
 import StateMachines
@@ -165,6 +166,10 @@ final class World {
                 marks.count(.failedCommit)
                 host.failure = failure
             }
+        case .query(let query, let number):
+            trace.note(17, at: host, now, query.prefix)
+            trace.printer?("\(instant) host \(host.index) < \(query)")
+            node.serve(query, client: UInt64(number), at: instant, into: &effects)
         case .node(let event):
             trace.note(event, at: host, now)
             lateCopies?.note(event, at: host)
@@ -199,6 +204,10 @@ final class World {
             marks.count(.crashAtEffect)
             end(host, by: host.isCrashPowerCut ? .powerCut : .kill)
             return
+        }
+        for (answer, number) in node.takeQueryAnswers() {
+            trace.printer?("\(instant) host \(host.index) > \(answer)")
+            after(clientDelay(), .queried(number: Int(number), answer))
         }
         armTimer(of: host, node)
         scheduleCommitIfNeeded(of: host, node)
@@ -296,7 +305,7 @@ final class World {
     }
 
     /// Draws the delay between a client and a node. Faults of the network do not affect it.
-    private func clientDelay() -> Int64 {
+    func clientDelay() -> Int64 {
         options.hasClientDelay ? options.packetDelay.least + Int64(generator.below(options.packetDelay.spread)) : 0
     }
 

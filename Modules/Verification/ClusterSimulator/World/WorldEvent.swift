@@ -1,4 +1,5 @@
 import Coordinator
+import KeyQueries
 import NodeCore
 import Ring
 import StateMachines
@@ -45,12 +46,18 @@ enum ClientEvent {
     case listingTurn
     /// That client gets a response.
     indirect case listed(request: Int, ListResponse)
+    /// A consumer of a feed begins a turn, or looks whether its query is overdue.
+    case feedTurn(Int, of: Int)
+    /// A query is answered.
+    indirect case queried(number: Int, QueryAnswer)
 }
 
 /// An event for a host, which handles one at a time.
 enum HostEvent {
     /// An event for its node.
     indirect case node(NodeEvent)
+    /// A client's query arrives.
+    indirect case query(KeyQuery, number: Int)
     /// The node's timer is due, unless it was replaced.
     case timer(version: UInt32)
     /// The node commits to its disk.

@@ -53,6 +53,7 @@ public struct WorldOptions: Sendable {
     public var repair = RepairConfiguration()
     /// The pace at which tombstones are reaped.
     var reaping = ReapConfiguration()
+    var feeds: FeedConfiguration = FeedConfiguration()
     /// Whether a replica that starts ever votes without having heard from all other holders.
     var trustsDisks = true
 

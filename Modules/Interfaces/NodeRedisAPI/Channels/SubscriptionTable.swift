@@ -1,0 +1,107 @@
+import KeyQueries
+import NIOCore
+import NodeGate
+import RedisCommands
+import Synchronization
+
+/// A channel or a pattern, to which a client can subscribe.
+enum Topic: Sendable {
+    case channel(ByteBuffer)
+    case pattern(ChannelPattern)
+
+    /// The bytes by which clients know it.
+    var name: ByteBuffer {
+        switch self {
+        case .channel(let name): name
+        case .pattern(let pattern): pattern.text
+        }
+    }
+
+    /// What the gate has to admit for a subscriber.
+    var operation: ClientOperation {
+        switch self {
+        case .channel(let name): ClientOperation(.subscribe, of: .key(name))
+        case .pattern(let pattern): ClientOperation(.subscribe, of: .prefix(pattern.prefix))
+        }
+    }
+
+    /// About the memory that a subscription takes, in bytes.
+    fileprivate var byteCount: Int {
+        switch self {
+        case .channel(let name): 384 + 2 * name.readableBytes
+        case .pattern(let pattern): 512 + 4 * pattern.text.readableBytes + 32 * pattern.cost
+        }
+    }
+}
+
+/// The subscriptions of all clients of this node. Thread-safe.
+///
+/// The node keeps it as a receiver, so it refers to nothing but the mailboxes of open connections.
+final class SubscriptionTable: Sendable {
+    private struct State {
+        var channels: [ByteBuffer: Set<Mailbox>] = [:]
+        var patterns: PatternIndex = PatternIndex()
+        var byteCount: Int = 0
+    }
+
+    private let state: Mutex<State> = Mutex(State())
+    private let byteLimit: Int
+
+    init(byteLimit: Int) {
+        self.byteLimit = byteLimit
+    }
+
+    /// The channels that have subscribers, in no order.
+    var channels: [ByteBuffer] { state.withLock { Array($0.channels.keys) } }
+    var channelCount: Int { state.withLock { $0.channels.count } }
+    var patternCount: Int { state.withLock { $0.patterns.count } }
+
+    func subscriberCount(of channel: ByteBuffer) -> Int { state.withLock { $0.channels[channel]?.count ?? 0 } }
+
+    /// Adds a subscription that does not exist yet.
+    func add(_ mailbox: Mailbox, to topic: Topic) throws(CommandError) {
+        try state.withLock { (state) throws(CommandError) in
+            guard state.byteCount + topic.byteCount <= byteLimit else {
+                throw CommandError(
+                    "the subscriptions of this node's clients take \(byteLimit) bytes, which is the limit: "
+                        + "end some, or use another node")
+            }
+            switch topic {
+            case .channel(let name): state.channels[name, default: []].insert(mailbox)
+            case .pattern(let pattern): try state.patterns.add(mailbox, to: pattern)
+            }
+            state.byteCount += topic.byteCount
+        }
+    }
+
+    /// Removes a subscription that exists. After this call, it adds no message to the mailbox.
+    func remove(_ mailbox: Mailbox, from topic: Topic) {
+        state.withLock { state in
+            state.byteCount -= topic.byteCount
+            switch topic {
+            case .channel(let name):
+                state.channels[name]?.remove(mailbox)
+                if state.channels[name]?.isEmpty == true { state.channels[name] = nil }
+            case .pattern(let pattern):
+                state.patterns.remove(mailbox, from: pattern)
+            }
+        }
+    }
+
+    /// Adds a message to the mailbox of each subscription that matches, and returns their number.
+    func deliver(_ message: ChannelMessage) -> Int {
+        var kept: ChannelMessage?
+        var count: Int = 0
+        func add(matching pattern: ByteBuffer?, to mailboxes: Set<Mailbox>) {
+            let own: ChannelMessage =
+                kept ?? ChannelMessage(channel: message.channel.detached, payload: message.payload.detached)
+            kept = own
+            for mailbox in mailboxes where mailbox.add(Mailbox.Delivery(message: own, pattern: pattern)) { count += 1 }
+        }
+        state.withLock { state in
+            if let mailboxes = state.channels[message.channel] { add(matching: nil, to: mailboxes) }
+            state.patterns.forEachMatch(of: message.channel) { add(matching: $0, to: $1) }
+        }
+        return count
+    }
+}

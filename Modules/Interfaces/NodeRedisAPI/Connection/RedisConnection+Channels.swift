@@ -1,0 +1,120 @@
+import ConnectionAdmission
+import KeyQueries
+import NIOCore
+import NodeCore
+import NodeGate
+import RedisCommands
+
+// Messages, and the confirmations of subscriptions. They go straight to the output, between two replies.
+extension RedisConnection {
+    /// The size of the messages that one turn writes, in bytes. The commands of a subscriber get their turn too.
+    private static let messageBatchBytes: Int = 256 << 10
+
+    /// Publishes a message, and later calls `finish` with the reply, on the event loop.
+    func publish(
+        _ message: ChannelMessage, by caller: Requester?, on eventLoop: any EventLoop,
+        finish: @escaping (Reply) -> Void
+    ) {
+        let bound: NIOLoopBound<(Reply) -> Void> = NIOLoopBound(
+            { reply in
+                finish(reply)
+                self.advanceSoon()
+            }, eventLoop: eventLoop)
+        do {
+            try api.gate.publish(message, in: RequestContext(via: .redis, by: caller)) { result in
+                let reply: Reply =
+                    switch result {
+                    case .success(let count): .integer(count)
+                    case .failure(let failure): Reply(failure)
+                    }
+                eventLoop.execute { bound.value(reply) }
+            }
+        } catch {
+            finish(Reply(error.failure))
+        }
+    }
+
+    /// Changes the subscriptions, and writes a confirmation for each. All earlier replies have been written.
+    func apply(_ change: SubscriptionChange, on eventLoop: any EventLoop) {
+        let subscriber: Subscriber = session.subscriber ?? makeSubscriber(on: eventLoop)
+        defer { session.update(subscriber) }
+        switch change {
+        case .add(let topics):
+            for topic in topics {
+                do {
+                    try subscriber.add(topic)
+                } catch {
+                    return pipeline.finishQuery(with: .reply(.error(error.text)))
+                }
+                let kind: String = if case .pattern = topic { "psubscribe" } else { "subscribe" }
+                push([.string(kind), .bulk(topic.name), .integer(subscriber.count)])
+                // A new pattern is compared with all others.
+                if case .pattern = topic { burst += 64 }
+            }
+        case .remove(let given, let arePatterns):
+            let kind: Reply = .string(arePatterns ? "punsubscribe" : "unsubscribe")
+            let names: [ByteBuffer] = given.isEmpty ? subscriber.names(ofPatterns: arePatterns) : given
+            let counts: [Int] = names.map { name in
+                subscriber.remove(name, isPattern: arePatterns)
+                return subscriber.count
+            }
+            // No message of a channel follows the confirmation. The limit ends this while other channels are busy.
+            _ = writeMessages(from: subscriber.mailbox, byteLimit: api.mailboxByteLimit)
+            guard !subscriber.mailbox.isClosed else { return dropSubscriber() }
+            for (name, count) in zip(names, counts) { push([kind, .bulk(name), .integer(count)]) }
+            if names.isEmpty { push([kind, .null, .integer(subscriber.count)]) }
+        }
+        pipeline.finishQueryWithoutReply()
+    }
+
+    /// Writes some of the messages that wait, if the client reads. Closes the connection if it has lost any.
+    func deliverMessages(from mailbox: Mailbox) {
+        guard !mailbox.isClosed else { return dropSubscriber() }
+        guard phase == .open, isWritable, burst < Self.burstLimit else { return }
+        if !writeMessages(from: mailbox, byteLimit: Self.messageBatchBytes) { advanceSoon() }
+    }
+
+    /// Returns whether the mailbox is empty now.
+    private func writeMessages(from mailbox: Mailbox, byteLimit: Int) -> Bool {
+        let client: RequestContext = RequestContext(via: .redis, by: session.login.caller)
+        var byteCount: Int = 0
+        while byteCount < byteLimit {
+            guard let delivery = mailbox.next() else { return true }
+            byteCount += delivery.byteCount
+            burst += delivery.byteCount / 64
+            let message: ChannelMessage = delivery.message
+            // Since the subscription, its token may have been revoked, or the client may have logged in with another.
+            guard (try? api.gate.admit(Topic.channel(message.channel).operation, in: client)) != nil else { continue }
+            let head: [Reply] = delivery.pattern.map { [Self.patternMessage, .bulk($0)] } ?? [Self.channelMessage]
+            push(head + [.bulk(message.channel), .bulk(message.payload)])
+        }
+        return false
+    }
+
+    private static let channelMessage: Reply = .string("message")
+    private static let patternMessage: Reply = .string("pmessage")
+
+    /// Writes a push of RESP3, which is an array in RESP2.
+    private func push(_ elements: [Reply]) {
+        let (start, version): (Int, ProtocolVersion) = (output.writerIndex, pipeline.writtenVersion)
+        Reply.array(elements).encode(as: version, into: &output)
+        if version == .resp3 { output.setInteger(UInt8(ascii: ">"), at: start) }
+    }
+
+    private func makeSubscriber(on eventLoop: any EventLoop) -> Subscriber {
+        // Nothing else would notice that the host of a quiet subscriber has gone.
+        try? context?.channel.syncOptions?.setOption(.socketOption(.so_keepalive), value: 1)
+        let bound: NIOLoopBound<RedisConnection> = NIOLoopBound(self, eventLoop: eventLoop)
+        let mailbox: Mailbox = Mailbox(byteLimit: api.mailboxByteLimit, within: account.unreadAnswers) {
+            eventLoop.execute { bound.value.advanceSoon() }
+        }
+        return Subscriber(with: mailbox, in: api.subscriptions)
+    }
+
+    private func dropSubscriber() {
+        api.observer?(.dropped(.memory))
+        api.configuration.warn("a Redis connection is closed: its unread messages take too much memory")
+        session.endSubscriptions()
+        close()
+    }
+}

@@ -1,0 +1,90 @@
+import Coordinator
+import KeyQueries
+import NodeCore
+import NodeGate
+import RPC
+import Ring
+import StateMachines
+import WireFormat
+
+/// Passes each published message to all members that can be reached, once, and adds up the numbers of their
+/// subscribers. The messages of one node keep their order, because they share a connection to each member.
+struct ChannelRelay {
+    typealias Completion = @Sendable (Result<Int, RequestFailure>) -> Void
+
+    private struct Publication {
+        let completion: Completion
+        var subscribers: Int
+        var openCalls: Int
+    }
+
+    /// How long a publisher waits for a member. The message may still arrive later.
+    private static let patience: Duration = .seconds(1)
+
+    var receivers: [QueryService.Receiver] = []
+    private var calls: PeerCalls<UInt64> = PeerCalls(capacity: 1 << 16)
+    private var publications: [UInt64: Publication] = [:]
+    private var lastNumber: UInt64 = 0
+
+    var nextDeadline: Instant? { calls.nextDeadline }
+
+    /// Passes a message to this node's subscribers, and returns their number.
+    func deliver(_ message: ChannelMessage) -> Int {
+        receivers.reduce(0) { $0 + $1(message) }
+    }
+
+    mutating func publish(
+        _ message: ChannelMessage, in view: ClusterView, over peers: PeerConnections?, completion: @escaping Completion
+    ) {
+        guard let peers else { return completion(.failure(.stopped)) }
+        if let refusal = Capabilities.channels.refusal(by: view.ring.members) {
+            return completion(.failure(.invalid("publishing: \(refusal)")))
+        }
+        lastNumber += 1
+        var publication: Publication = Publication(completion: completion, subscribers: deliver(message), openCalls: 0)
+        for member in view.ring.members where member.id != view.own && view.isReachable(member.id) {
+            guard let id = calls.begin(lastNumber, to: member.id, until: Clock.now().advanced(by: Self.patience)) else {
+                continue
+            }
+            if peers.send(to: member.id, kind: .channel, requestID: id, { message.encode(into: &$0) }) == .queued {
+                publication.openCalls += 1
+            } else {
+                _ = calls.notSent(id)
+            }
+        }
+        store(publication, as: lastNumber)
+    }
+
+    mutating func receive(_ frame: Frame, from node: NodeID) {
+        guard let number = calls.answered(frame.requestID, by: node) else { return }
+        var payload: ByteBuffer = frame.payload
+        let count: Int? = frame.flags.contains(.failure) ? nil : try? payload.decodeCount(limit: 1 << 32, "subscribers")
+        endCall(of: number, subscribers: count ?? 0)
+    }
+
+    mutating func lost(_ node: NodeID) {
+        for call in calls.lost(node) { endCall(of: call.purpose, subscribers: 0) }
+    }
+
+    mutating func expire(at now: Instant) {
+        for call in calls.expire(at: now) { endCall(of: call.purpose, subscribers: 0) }
+    }
+
+    /// Answers all publishers, and releases the receivers.
+    mutating func stop() {
+        for publication in publications.values { publication.completion(.success(publication.subscribers)) }
+        self = ChannelRelay()
+    }
+
+    private mutating func endCall(of number: UInt64, subscribers: Int) {
+        guard var publication = publications.removeValue(forKey: number) else { return }
+        publication.subscribers += subscribers
+        publication.openCalls -= 1
+        store(publication, as: number)
+    }
+
+    private mutating func store(_ publication: Publication, as number: UInt64) {
+        guard publication.openCalls == 0 else { return publications[number] = publication }
+        publication.completion(.success(publication.subscribers))
+    }
+}

@@ -1,0 +1,69 @@
+import Causality
+import Coordinator
+public import StateMachines
+
+/// A request for the keys that have changed since a cursor.
+public struct ChangesRequest: Hashable, Sendable {
+    /// The longest ``wait``.
+    public static let waitLimit: Duration = .seconds(600)
+
+    /// The bytes with which the keys begin; empty for all keys.
+    public var prefix: ByteBuffer
+    /// The cursor of an earlier page or of a listing, or `nil` to begin now.
+    public var cursor: ChangeCursor?
+    /// How long the node waits for a change if there is none yet.
+    public var wait: Duration
+    /// The most changes in the page, 1 to 1,000.
+    public var limit: Int
+    /// Whether the prefix is the only key.
+    package var isExact: Bool = false
+    /// Whether the client asks again at once. The node then answers in time to keep the client's cursor fresh.
+    package var isRepeated: Bool = false
+
+    /// Creates a request, by default for nothing but a cursor that begins now.
+    public init(
+        prefix: ByteBuffer = ByteBuffer(), cursor: ChangeCursor? = nil, wait: Duration = .zero, limit: Int = 1000
+    ) {
+        (self.prefix, self.cursor, self.wait, self.limit) = (prefix, cursor, wait, limit)
+    }
+
+    /// The reason why no node accepts the request, or `nil` if it is valid.
+    package var flaw: RequestFailure? {
+        guard (.zero...Self.waitLimit).contains(wait) else { return .invalid("a wait must be from 0s to 10m") }
+        return ListRequest(prefix: prefix, limit: limit).flaw
+    }
+}
+
+/// The answer to a ``ChangesRequest``.
+package struct ListedChanges: Equatable, Sendable {
+    package var changes: [KeyState] = []
+    package var cursor: ChangeCursor
+    /// Whether members have further changes, or have not looked at all of their logs yet.
+    package var hasMore: Bool = false
+    /// The cluster's time by which values count as expired, in milliseconds since 1970.
+    package var time: UInt64 = 0
+    /// The number of members that did not answer the last round. It is not sent over RPC.
+    package var silentMembers: Int = 0
+
+    package init(cursor: ChangeCursor) {
+        self.cursor = cursor
+    }
+}
+
+/// A read of a key that is answered once the key meets a condition.
+package struct KeyWait: Equatable, Sendable {
+    package enum Condition: Equatable, Sendable {
+        case hasValue
+        case hasNoValue
+        /// The key has a write that is in none of these contexts, or its values have expired, or it was reaped.
+        case changed(since: [CausalContext])
+    }
+
+    package var get: GetRequest
+    package var condition: Condition
+    package var wait: Duration
+
+    package init(_ get: GetRequest, until condition: Condition, for wait: Duration) {
+        (self.get, self.condition, self.wait) = (get, condition, wait)
+    }
+}
