@@ -140,6 +140,14 @@ import WireFormat
         await node.stop()
     }
 
+    @Test func `a state that no frame can hold ends a feed`() async throws {
+        let node = try await node { _ in .failure(.tooLarge(limit: 16)) }
+        try await withClient(of: node.endpoint) { client in
+            #expect(await drain(client.changes(prefix: "")).end == .failed(.failed(.tooLarge(limit: 16))))
+        }
+        await node.stop()
+    }
+
     @Test func `the rejection by an earlier release says to upgrade`() async throws {
         let node = try await FakeNode.start { _, _ in .failure(.invalid("a message of kind 27 was rejected: kind")) }
         try await withClient(of: node.endpoint) { client in

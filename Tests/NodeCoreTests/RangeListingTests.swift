@@ -51,6 +51,14 @@ import Testing
         #expect(try pages(RangeRequest(), in: cluster).map(\.entries.lines) == [["a=", "b=", "c="]])
     }
 
+    @Test func `a listing that begins a feed reads from a majority`() throws {
+        let view = try VirtualCluster.resting(3).script.nodes[0].view
+        for beginsFeed in [false, true] {
+            let draft = RangeDraft(RangeRequest(beginsFeed: beginsFeed), read: .one, view: view)
+            #expect(draft.gap?.required == (beginsFeed ? 2 : 1))
+        }
+    }
+
     @Test func `a page does without one member, and fails without two`() throws {
         let cluster = try VirtualCluster.resting(3)
         try write(["a", "b"], in: cluster)

@@ -40,6 +40,18 @@ struct QueryTests {
         #expect(rest.changes.isEmpty)
     }
 
+    private func check(manyFeeds store: some KeyValueStore) async throws {
+        let cursor = try await store.perform(ChangesRequest()).cursor
+        try await store.put(String(repeating: "x", count: 1_000_000), for: "large")
+        let count = try await withThrowingTaskGroup { group in
+            for _ in 0..<96 {
+                group.addTask { try await store.changes(prefix: "", after: cursor).first { _ in true } != nil }
+            }
+            return try await group.reduce(0) { $0 + ($1 ? 1 : 0) }
+        }
+        #expect(count == 96)
+    }
+
     @Test("Entries come in the order of their keys, in both directions", arguments: [false, true])
     func ranges(isClient: Bool) async throws {
         try await withStore(isClient: isClient) { try await check(ranges: $0) }
@@ -77,6 +89,11 @@ struct QueryTests {
             let change = try await first
             #expect(change?.read.latest?.text == "value")
         }
+    }
+
+    @Test("A large value reaches more feeds of one client than its connection can queue at once")
+    func manyFeeds() async throws {
+        try await withStore(isClient: true) { try await check(manyFeeds: $0) }
     }
 
     @Test("A cursor of another cluster is a resync")

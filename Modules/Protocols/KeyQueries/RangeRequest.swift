@@ -14,7 +14,8 @@ public struct RangeRequest: Hashable, Sendable {
     public var isReversed: Bool
     /// Whether the page has the values of its keys.
     public var includesValues: Bool
-    /// Whether the pages have the cursor of a feed that continues the listing. Like a feed, this delays reaping.
+    /// Whether the pages have the cursor of a feed that continues the listing. Like a feed, this delays reaping,
+    /// and reads from a majority at least.
     public var beginsFeed: Bool
     /// The most keys in the page, 1 to 1,000.
     public var limit: Int

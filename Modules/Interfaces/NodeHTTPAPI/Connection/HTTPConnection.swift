@@ -52,8 +52,8 @@ final class HTTPConnection: ChannelDuplexHandler {
     var phase = Phase.between
     /// The request that is being received or served, or the last one.
     var currentRequest = CurrentRequest()
-    /// Input after the request that is being served.
-    private(set) var backlog = CircularBuffer<Item>()
+    /// Input after the request that is being served. It begins small, because an item has hundreds of bytes.
+    private(set) var backlog = CircularBuffer<Item>(initialCapacity: 1)
     private var isDraining = false
     private var readWaits = false
     /// Whether the channel is delivering what it has read; `channelReadComplete` follows.

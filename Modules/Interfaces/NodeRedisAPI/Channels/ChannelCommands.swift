@@ -5,6 +5,7 @@ import NIOCore
 import NodeCore
 import NodeGate
 import RedisCommands
+import StateMachines
 
 /// A command that changes the subscriptions of its connection.
 enum SubscriptionChange {

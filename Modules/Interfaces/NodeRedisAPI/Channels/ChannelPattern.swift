@@ -1,5 +1,6 @@
 import NIOCore
 import RedisCommands
+import StateMachines
 
 /// A pattern for the names of channels.
 struct ChannelPattern: Sendable {
@@ -22,11 +23,4 @@ struct ChannelPattern: Sendable {
     func matches(_ channel: ByteBuffer) -> Bool {
         cost == 0 ? channel.begins(with: prefix) : glob.matches(channel)
     }
-}
-
-extension ByteBuffer {
-    func begins(with prefix: ByteBuffer) -> Bool { getSlice(at: readerIndex, length: prefix.readableBytes) == prefix }
-
-    /// The same bytes, without the rest of the command or frame that a slice keeps in memory.
-    var detached: ByteBuffer { storageCapacity <= 2 * readableBytes ? self : ByteBuffer(bytes: readableBytesView) }
 }

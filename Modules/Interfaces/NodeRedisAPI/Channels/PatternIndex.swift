@@ -1,5 +1,6 @@
 import NIOCore
 import RedisCommands
+import StateMachines
 
 /// The patterns that have subscribers, by their literal prefixes. A message only meets those whose prefix it has.
 struct PatternIndex {

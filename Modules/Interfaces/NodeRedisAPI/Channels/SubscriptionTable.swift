@@ -2,6 +2,7 @@ import KeyQueries
 import NIOCore
 import NodeGate
 import RedisCommands
+import StateMachines
 import Synchronization
 
 /// A channel or a pattern, to which a client can subscribe.

@@ -31,7 +31,10 @@ struct RangeDraft: ListingDraft {
 
     init(_ request: RangeRequest, read: QuorumSize, view: ClusterView) {
         (self.request, self.view, range) = (request, view, request.range)
-        tally = ScanTally(view.ring, read: read, primaryRead: request.options.primaryRead)
+        // A write that a smaller quorum misses is before the cursor, so the feed would not have it either.
+        let owners: Int = view.ring.ownerCount
+        let isTooSmall: Bool = request.beginsFeed && 2 * read.resolved(owners: owners) <= owners
+        tally = ScanTally(view.ring, read: isTooSmall ? .quorum : read, primaryRead: request.options.primaryRead)
     }
 
     mutating func plan(_ part: ScanTally.Part) -> [(member: MemberIndex, scan: RangeScan)] {

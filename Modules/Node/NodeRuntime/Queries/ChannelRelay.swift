@@ -14,16 +14,21 @@ struct ChannelRelay {
 
     private struct Publication {
         let completion: Completion
+        let byteCount: Int
         var subscribers: Int
         var openCalls: Int
     }
 
     /// How long a publisher waits for a member. The message may still arrive later.
     private static let patience: Duration = .seconds(1)
+    /// The bytes of open publications from which publishers are refused. Well below what a member's connection queues,
+    /// so that a member which reads loses no message.
+    private static let byteLimit: Int = 8 << 20
 
     var receivers: [QueryService.Receiver] = []
     private var calls: PeerCalls<UInt64> = PeerCalls(capacity: 1 << 16)
     private var publications: [UInt64: Publication] = [:]
+    private var openByteCount: Int = 0
     private var lastNumber: UInt64 = 0
 
     var nextDeadline: Instant? { calls.nextDeadline }
@@ -40,8 +45,12 @@ struct ChannelRelay {
         if let refusal = Capabilities.channels.refusal(by: view.ring.members) {
             return completion(.failure(.invalid("publishing: \(refusal)")))
         }
+        guard openByteCount < Self.byteLimit else { return completion(.failure(.busy(retryAfterMilliseconds: 100))) }
         lastNumber += 1
-        var publication: Publication = Publication(completion: completion, subscribers: deliver(message), openCalls: 0)
+        var publication: Publication = Publication(
+            completion: completion, byteCount: message.channel.readableBytes + message.payload.readableBytes,
+            subscribers: deliver(message), openCalls: 0)
+        openByteCount += publication.byteCount
         for member in view.ring.members where member.id != view.own && view.isReachable(member.id) {
             guard let id = calls.begin(lastNumber, to: member.id, until: Clock.now().advanced(by: Self.patience)) else {
                 continue
@@ -85,6 +94,7 @@ struct ChannelRelay {
 
     private mutating func store(_ publication: Publication, as number: UInt64) {
         guard publication.openCalls == 0 else { return publications[number] = publication }
+        openByteCount -= publication.byteCount
         publication.completion(.success(publication.subscribers))
     }
 }

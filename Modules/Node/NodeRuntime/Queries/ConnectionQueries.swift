@@ -8,6 +8,9 @@ import WireFormat
 
 /// The open queries of an RPC connection. They may wait for minutes, so they end with it.
 final class ConnectionQueries: Sendable {
+    /// The bytes that may wait in the connection before an answer gives way to `busy`.
+    static let queueLimit: Int = 8 << 20
+
     private let gate: Gate
     private let control: ControlRunner
     /// A query is `nil` until it has begun.

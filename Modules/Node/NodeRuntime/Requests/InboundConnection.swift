@@ -81,6 +81,10 @@ final class InboundConnection: RPCConnectionDelegate {
     /// Appends the response that `body` writes, with extension fields if the remote end can read them. Returns whether
     /// the caller must flush the connection; `false` if an earlier call has already returned `true`.
     func reply(kind: FrameKind, requestID: UInt64, _ body: (inout ByteBuffer, _ isExtended: Bool) -> Void) -> Bool {
+        // One write can wake all feeds of a client, whose pages would overflow the queue and end the connection.
+        if kind == .keys, connection.queuedByteCount > ConnectionQueries.queueLimit {
+            return fail(kind: kind, requestID: requestID, .busy(retryAfterMilliseconds: 50))
+        }
         let flags: FrameFlags =
             kind == .replica && readsCongestion && shard.isCongested ? [.reply, .congestion] : .reply
         let outcome = connection.send(kind: kind, flags: flags, requestID: requestID) { body(&$0, readsExtensions) }

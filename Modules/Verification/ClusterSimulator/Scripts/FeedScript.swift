@@ -71,21 +71,24 @@ final class FeedScript {
         }
     }
 
-    /// Most keys of a range are deleted, so that the members' scans end at different keys, with few values among them.
-    func listAmongTombstones() throws(Violation) {
+    /// Most values of a range have expired. They fill the members' scans, which end at different keys, but no page.
+    func listAmongExpired() throws(Violation) {
         var kept: [ScriptedKey] = []
-        for number in 0..<96 {
+        for number in 0..<48 {
             let row: ScriptedKey = ScriptedKey("scripted-\(number)", in: cluster)
-            try row.write(ScriptedKey.value)
-            if number % 3 == 0 { kept.append(row) } else { try row.write(.tombstone) }
+            try row.write(ScriptedKey.value, expiry: number % 3 == 0 ? .never : .after(milliseconds: 50))
+            if number % 3 == 0 { kept.append(row) }
         }
-        for _ in 0..<256 where consumer.listing != nil {
-            if let answer = cluster.ask(consumer.query(limit: 4, wait: .zero), of: key.owners[0]) {
-                consumer.receive(answer)
+        for (limit, isReversed) in [(1, false), (1, true), (2, false), (2, true)] {
+            consumer = FeedConsumer(prefix: key.key, isReversed: isReversed)
+            for _ in 0..<256 where consumer.listing != nil {
+                if let answer = cluster.ask(consumer.query(limit: limit, wait: .zero), of: key.owners[0]) {
+                    consumer.receive(answer)
+                }
             }
+            guard let missing = kept.first(where: { consumer.values(of: $0.key, at: 0).isEmpty }) else { continue }
+            throw Violation(.listingsAreComplete, "an ordered listing lacks \(String(buffer: missing.key))")
         }
-        guard let missing = kept.first(where: { consumer.values(of: $0.key, at: 0).isEmpty }) else { return }
-        throw Violation(.listingsAreComplete, "an ordered listing lacks \(String(buffer: missing.key))")
     }
 
     private func catchUp(expectingValue: Bool) throws(Violation) {

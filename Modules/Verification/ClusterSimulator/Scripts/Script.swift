@@ -52,7 +52,7 @@ package enum Script: String, CaseIterable, Sendable {
     case restoredFeed
     /// A consumer waits while more is written than the journals hold.
     case overflowingJournals
-    /// An ordered listing goes through keys of which most are deleted.
+    /// An ordered listing goes through keys of which most have expired.
     case sparseRange
     /// A backup and a restore under faults (``BackupDrill``).
     case backup
@@ -121,7 +121,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .shortPause, .longPause: try FeedScript(key: key).pause(isLong: self == .longPause)
         case .restoredFeed: try FeedScript(key: key).restoreAll()
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
-        case .sparseRange: try FeedScript(key: key).listAmongTombstones()
+        case .sparseRange: try FeedScript(key: key).listAmongExpired()
         case .backup, .security, .load: break
         }
     }

@@ -31,8 +31,11 @@ struct ScriptedKey {
     // MARK: - Requests
 
     /// Writes at the first owner, which must succeed.
-    func write(_ content: Sibling.Content, to size: QuorumSize = .all, isSloppy: Bool = false) throws(Violation) {
-        let put = PutRequest(key: key, content: content, options: RequestOptions(write: size, sloppy: isSloppy))
+    func write(_ content: Sibling.Content, to size: QuorumSize = .all, isSloppy: Bool = false, expiry: Expiry = .never)
+        throws(Violation)
+    {
+        let put = PutRequest(
+            key: key, content: content, expiry: expiry, options: RequestOptions(write: size, sloppy: isSloppy))
         guard case .written = cluster.ask(.put(put), of: owners[0].index) else {
             throw Violation(.goodput, "a write of the script fails")
         }
