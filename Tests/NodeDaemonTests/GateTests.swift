@@ -79,7 +79,9 @@ private final class RecordingPolicy: Sendable {
             node.embedded.server.gate.close()
             for visit in Visit.all {
                 let answer = try await visit.run(node)
-                let isRefused = answer.contains("0 can be reached") || answer == "\(ClientFailure.closed)"
+                let isRefused =
+                    answer.contains("0 can be reached") || answer.contains("this node is stopping")
+                    || answer == "\(ClientFailure.closed)"
                 let isOnData = visit.operations.contains {
                     [.get, .put, .delete, .list, .watch, .publish, .subscribe].contains($0.kind)
                 }

@@ -125,7 +125,7 @@ struct MemberDesk {
         return .tail(keys, LogPosition(boot: boot, sequence: last))
     }
 
-    /// Adds the present epoch: under a later ring than the requester's, this node may have dropped partitions meanwhile.
+    /// Adds the present epoch: under a later ring than the requester's, this node may have dropped partitions.
     private static func stamped(_ answer: MemberAnswer, by ring: HashRing) -> MemberAnswer {
         switch answer {
         case .scanned(var scanned):
