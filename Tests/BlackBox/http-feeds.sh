@@ -2,6 +2,7 @@
 # runs: beside
 # With curl alone: keys are listed in their order, a read waits for a key, and a feed continues a listing, by long poll
 # and as a stream that resumes at another node. A stop ends the waits, and a cursor from before a reaping gets a 410.
+# shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 start_cluster 3 0
 

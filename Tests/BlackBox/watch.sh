@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # `toystore watch --prefix` misses no final state, deletes included, while the node that it reads from is killed, a
 # member joins and another leaves. A watch resumes from a cursor, and keys are listed in their order.
+# shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 start_cluster 3 0
 export TOYSTORE_NODE=127.0.0.1:${ports[2]}
