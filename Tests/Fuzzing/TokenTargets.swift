@@ -43,7 +43,7 @@ extension FuzzTarget {
             FuzzTarget(texts: ["after=18446744073709551615&limit=1000&prefix=a%2Fb&r=quorum"]) { query in
                 let parameters: QueryParameters? = try? QueryParameters(
                     query: query[...], known: QueryParameters.Name.listing, limits: httpLimits)
-                guard let request = parameters?.listRequest else { return }
+                guard let request = try? parameters?.listing.listRequest(options: RequestOptions()) else { return }
                 require((try? ClusterRequest.list(request).comesBack()) == true, "\(request) cannot be forwarded")
             },
             FuzzTarget(texts: ["9007199254740991 MATCH u*/[0-9]?/[^a]\\a* COUNT 10 TYPE hash", "-1"]) { text in
