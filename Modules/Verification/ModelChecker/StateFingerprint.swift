@@ -26,6 +26,8 @@ struct StateFingerprint {
         // Handoff and gossip are not part of the model: none of their messages arrive, and they change neither a shard
         // nor an object after the start.
         "control", "controlEffects", "calls",
+        // The model has no listings and no feeds.
+        "queries", "queryEffects", "queryAnswers",
         // Tasks within these nodes finish at once.
         "adoptions", "lastPublication", "generator",
         // The position of a record in the log does not count. Its value is added by `init`.
@@ -54,6 +56,8 @@ struct StateFingerprint {
         "configuration", "engine",
         // Only for handoff.
         "hints",
+        // Only for feeds.
+        "onAwaitedChange",
     ]
 
     /// Properties of the store's `Batch` that do not count.
