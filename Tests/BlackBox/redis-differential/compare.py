@@ -26,7 +26,7 @@ class Reply:
         head = stream.readline()
         if not head:
             return cls(b"(the connection is closed)", [])
-        size = int(head[1:]) if head[0] in b"$=*~%" else -1
+        size = int(head[1:]) if head[0] in b"$=*~%>" else -1
         if head[0] in b"$=":
             return cls(head + stream.read(size + 2) if size >= 0 else head, [])
         return cls(head, [cls.read(stream) for _ in range(size * 2 if head[0] in b"%" else size)])
