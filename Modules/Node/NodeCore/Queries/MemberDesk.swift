@@ -38,7 +38,7 @@ struct MemberDesk {
     init(_ reader: ObjectReader, configuration: FeedConfiguration, readLimit: Int, boot: UInt64, at now: Instant) {
         (self.reader, self.configuration, self.readLimit, self.boot) = (reader, configuration, readLimit, boot)
         hold = ReapHold(history: configuration.history)
-        // The times of the last run are unknown, so its reads count as reads of this moment.
+        // The store keeps the position of a hold, but not its time, so a start renews it for a whole history.
         if reader.changes.held != .max { hold.noteRead(upTo: reader.changes.held, at: now) }
     }
 
