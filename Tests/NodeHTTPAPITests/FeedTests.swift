@@ -92,16 +92,20 @@ struct FeedTests {
         }
     }
 
-    @Test func `a passing failure is retried each second, ten times in a row`() throws {
+    @Test(arguments: [
+        busy, .failed(.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied)),
+        .failed(.timeout(required: 2, available: 1, outcome: .notApplied)),
+    ])
+    func `a passing failure is retried each second, ten times in a row`(failure: QueryAnswer) throws {
         let connection = try streaming()
         for round in [1, 2] {
             for _ in 1...10 {
-                #expect(try connection.answer(Self.busy) == "" && connection.node.openQueryCount == 0)
+                #expect(try connection.answer(failure) == "" && connection.node.openQueryCount == 0)
                 connection.advance(1)
             }
             if round == 1 { try connection.answer(Sample.page(cursor: 2)) }
         }
-        #expect(try connection.answer(Self.busy).hasPrefix("event: problem\n"))
+        #expect(try connection.answer(failure).hasPrefix("event: problem\n"))
         connection.advance(1)
         #expect(connection.node.openQueryCount == 0)
     }

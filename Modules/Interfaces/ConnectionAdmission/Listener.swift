@@ -12,6 +12,8 @@ package struct Listener: Sendable {
     package var watermarks = ChannelOptions.Types.WriteBufferWaterMark(low: 32 << 10, high: 64 << 10)
     /// Whether a connection stays open for responses after the client has ended its input.
     package var allowsHalfClosure = false
+    /// The size of a connection's buffer for input, until its reads show that it needs another.
+    package var firstReadBytes: Int = 2048
 
     private let kind: ListenFailure.Listener
     private let endpoint: Endpoint
@@ -46,6 +48,10 @@ package struct Listener: Sendable {
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.allowRemoteHalfClosure, value: allowsHalfClosure)
             .childChannelOption(.writeBufferWaterMark, value: watermarks)
+            .childChannelOption(
+                .recvAllocator,
+                value: AdaptiveRecvByteBufferAllocator(minimum: 64, initial: firstReadBytes, maximum: 65536)
+            )
             .childChannelInitializer { channel in
                 guard connections.add(channel) else { return channel.close() }
                 return channel.eventLoop.makeCompletedFuture {

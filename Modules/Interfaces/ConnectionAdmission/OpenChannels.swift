@@ -20,13 +20,14 @@ package final class OpenChannels: Sendable {
     /// are closed.
     package func close(grace: Duration) async {
         let open = channels.withLock { $0.take() ?? [:] }.values
-        for channel in open {
-            channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent())
-            let deadline = channel.eventLoop.scheduleTask(in: TimeAmount(grace)) { channel.close(promise: nil) }
-            channel.closeFuture.whenComplete { _ in deadline.cancel() }
+        for channel in open { channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent()) }
+        // One timer for all, because an event loop searches all of its timers to cancel one.
+        let deadline: Scheduled<Void>? = open.first?.eventLoop.scheduleTask(in: TimeAmount(grace)) {
+            for channel in open { channel.close(promise: nil) }
         }
         for channel in open {
             try? await channel.closeFuture.get()
         }
+        deadline?.cancel()
     }
 }

@@ -65,6 +65,8 @@ public struct HTTPAPI: Sendable {
             for: .http, at: Endpoint(host: host, port: port), on: group, prepareChannel: configuration.prepareChannel
         ) { try serve($0) }
         listener.allowsHalfClosure = true
+        // Most requests are shorter, and a client that waits keeps the buffer.
+        listener.firstReadBytes = 1024
         listener.watermarks = .init(low: 8 << 10, high: 16 << 10)
         return HTTPApplication(
             service: ListenerService(listener, stopGrace: configuration.stopGrace) { endpoint in

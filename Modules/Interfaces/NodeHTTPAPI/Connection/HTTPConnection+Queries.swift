@@ -78,11 +78,10 @@ extension HTTPConnection {
         }
     }
 
-    /// Sends a comment. Its time is rounded to seconds, so that an event loop wakes once for many streams.
+    /// Sends a comment, unless the client is behind.
     func keepChangeStreamAlive() {
         guard let context else { return }
-        let excess: Int64 = Int64(context.eventLoop.now.uptimeNanoseconds % 1_000_000_000)
-        arm(after: ChangeStream.keepAliveInterval - .nanoseconds(excess))
+        arm(after: ChangeStream.keepAliveInterval)
         guard context.channel.isWritable else { return }
         outbound.writeStaticString(Self.keepAliveComment)
         isUnflushed = true

@@ -5,6 +5,7 @@ import NodeCore
 extension HTTPConnection {
     /// The size of a body that may stay in memory for as long as its response takes.
     private static let smallBodyBytes = 64 << 10
+    private static let longDelay: Duration = .seconds(20)
 
     // MARK: - Clients that do not send
 
@@ -14,10 +15,15 @@ extension HTTPConnection {
         arm(after: min(limits.idleTimeout, limits.requestTimeout, limits.lingerTimeout))
     }
 
-    /// Checks the time after a delay.
+    /// Checks the time after a delay. A long one ends at the whole second before, so that an event loop wakes once for
+    /// many quiet connections.
     func arm(after delay: Duration) {
         guard let context else { return }
-        timer = context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(delay)) { self.checkTime() }
+        var deadline: UInt64 = (context.eventLoop.now + TimeAmount(delay)).uptimeNanoseconds
+        if delay >= Self.longDelay { deadline -= deadline % 1_000_000_000 }
+        timer = context.eventLoop.assumeIsolated().scheduleTask(deadline: .uptimeNanoseconds(deadline)) {
+            self.checkTime()
+        }
     }
 
     private func checkTime() {
