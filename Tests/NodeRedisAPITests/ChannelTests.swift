@@ -131,6 +131,17 @@ func push(_ words: String..., count: Int? = nil, type: String = "*") -> String {
         #expect(subscriber.replies() == "" && !subscriber.channel.isActive)
     }
 
+    @Test func `a message counts once, however many subscribers wait for it`() throws {
+        let unread = subscriber.api.connections.unreadAnswers
+        subscriber.send("SUBSCRIBE a", "PSUBSCRIBE a* ? *")
+        let others = unread.limit - 1
+        unread.change(by: others)
+        #expect(node.deliver(ByteBuffer(repeating: 1, count: 1 << 20), to: "a") == 4)
+        #expect((unread.byteCount - others) >> 20 == 1)
+        _ = try subscriber.channel.finish()
+        #expect(unread.byteCount == others)
+    }
+
     @Test func `only small messages are delivered while too many replies are unread`() {
         let unread = subscriber.api.connections.unreadAnswers
         subscriber.send("SUBSCRIBE a")

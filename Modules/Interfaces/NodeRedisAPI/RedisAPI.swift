@@ -58,7 +58,8 @@ public final class RedisAPI: Sendable {
         self.observer = observer
         refusals = RefusalLog(warn: configuration.warn, count: configuration.countRefusal)
         mailboxByteLimit = max(connections.unreadAnswers.limit / 4, 2 * service.valueByteLimit + Mailbox.allowance)
-        subscriptions = SubscriptionTable(byteLimit: configuration.inputByteLimit / 4)
+        subscriptions = SubscriptionTable(
+            byteLimit: configuration.inputByteLimit / 4, within: connections.unreadAnswers)
         gate.addReceiver { [subscriptions] in subscriptions.deliver($0) }
     }
 

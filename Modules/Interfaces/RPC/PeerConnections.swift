@@ -69,6 +69,12 @@ public final class PeerConnections {
         return links[peer]?.isOpen ?? false
     }
 
+    /// Returns the bytes that wait in the connection to a peer.
+    package func queuedByteCount(for peer: NodeID) -> Int {
+        eventLoop.assertInEventLoop()
+        return links[peer]?.queuedByteCount ?? 0
+    }
+
     /// Queues a frame for a peer until the next ``flush()``, and opens the connection if there is none.
     public func send(
         to peer: NodeID, kind: FrameKind, flags: FrameFlags = [], requestID: UInt64, payload: ByteBuffer

@@ -38,6 +38,10 @@ final class PeerLink: RPCConnectionDelegate {
         if case .open = state { true } else { false }
     }
 
+    var queuedByteCount: Int {
+        if case .open(let connection) = state { connection.queuedByteCount } else { 0 }
+    }
+
     /// Why there is no ``connectionForSending()``.
     var closeReason: ConnectionCloseReason {
         if case .waiting(let reason, _) = state { reason } else { .closedHere }

@@ -11,6 +11,8 @@ package struct ChannelMessage: Equatable, Sendable {
         (self.channel, self.payload) = (channel, payload)
     }
 
+    package var byteCount: Int { channel.readableBytes + payload.readableBytes }
+
     package func encode(into buffer: inout ByteBuffer) {
         buffer.writePrefixed(channel)
         buffer.writePrefixed(payload)

@@ -9,14 +9,15 @@ import Synchronization
 /// It never makes a publisher wait. If it overflows, it discards everything, and the connection has to end.
 final class Mailbox: Sendable, Hashable {
     struct Delivery: Sendable {
-        let message: ChannelMessage
+        /// The memory that it takes besides its message, in bytes.
+        static let overhead: Int = 128
+
+        let shared: SharedMessage
         /// The pattern that has matched, or `nil` for a subscription to the channel itself.
         let pattern: ByteBuffer?
 
-        /// The memory that it takes, in bytes.
-        var byteCount: Int {
-            128 + message.channel.readableBytes + message.payload.readableBytes + (pattern?.readableBytes ?? 0)
-        }
+        /// About the bytes that the connection writes for it.
+        var byteCount: Int { Self.overhead + shared.message.byteCount + (pattern?.readableBytes ?? 0) }
     }
 
     private struct State {
@@ -47,13 +48,13 @@ final class Mailbox: Sendable, Hashable {
     func add(_ delivery: Delivery) -> Bool {
         let (isAdded, wakes): (Bool, Bool) = state.withLock { state in
             guard !state.isClosed else { return (false, false) }
-            guard state.byteCount + delivery.byteCount <= (budget.haveRoom ? byteLimit : Self.allowance) else {
+            guard state.byteCount + delivery.byteCount <= (delivery.shared.hadRoom ? byteLimit : Self.allowance) else {
                 close(&state)
                 return (false, true)
             }
             state.deliveries.append(delivery)
             state.byteCount += delivery.byteCount
-            budget.change(by: delivery.byteCount)
+            budget.change(by: Delivery.overhead)
             return (true, state.deliveries.count == 1)
         }
         if wakes { wake() }
@@ -65,7 +66,7 @@ final class Mailbox: Sendable, Hashable {
         state.withLock { state in
             guard let delivery = state.deliveries.popFirst() else { return nil }
             state.byteCount -= delivery.byteCount
-            budget.change(by: -delivery.byteCount)
+            budget.change(by: -Delivery.overhead)
             // The room that a burst has needed is not in any budget.
             if state.deliveries.isEmpty { state.deliveries = [] }
             return delivery
@@ -77,7 +78,7 @@ final class Mailbox: Sendable, Hashable {
     }
 
     private func close(_ state: inout State) {
-        budget.change(by: -state.byteCount)
+        budget.change(by: -state.deliveries.count * Delivery.overhead)
         state = State(isClosed: true)
     }
 

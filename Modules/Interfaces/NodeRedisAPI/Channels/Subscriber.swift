@@ -1,5 +1,6 @@
 import NIOCore
 import RedisCommands
+import StateMachines
 
 /// The subscriptions of one connection. It is only used on that connection's event loop.
 final class Subscriber {
@@ -22,9 +23,7 @@ final class Subscriber {
 
     /// Returns the names of all channels, or of all patterns, in the order of their bytes.
     func names(ofPatterns: Bool) -> [ByteBuffer] {
-        (ofPatterns ? patterns : channels).keys.sorted {
-            $0.readableBytesView.lexicographicallyPrecedes($1.readableBytesView)
-        }
+        (ofPatterns ? patterns : channels).keys.sorted { $0.precedes($1) }
     }
 
     /// Subscribes, unless it has done so before.

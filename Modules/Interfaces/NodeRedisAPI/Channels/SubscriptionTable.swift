@@ -1,3 +1,4 @@
+import ConnectionAdmission
 import KeyQueries
 import NIOCore
 import NodeGate
@@ -47,9 +48,10 @@ final class SubscriptionTable: Sendable {
 
     private let state: Mutex<State> = Mutex(State())
     private let byteLimit: Int
+    private let budget: UnreadAnswers
 
-    init(byteLimit: Int) {
-        self.byteLimit = byteLimit
+    init(byteLimit: Int, within budget: UnreadAnswers) {
+        (self.byteLimit, self.budget) = (byteLimit, budget)
     }
 
     /// The channels that have subscribers, in no order.
@@ -91,13 +93,13 @@ final class SubscriptionTable: Sendable {
 
     /// Adds a message to the mailbox of each subscription that matches, and returns their number.
     func deliver(_ message: ChannelMessage) -> Int {
-        var kept: ChannelMessage?
+        var kept: SharedMessage?
         var count: Int = 0
         func add(matching pattern: ByteBuffer?, to mailboxes: Set<Mailbox>) {
-            let own: ChannelMessage =
-                kept ?? ChannelMessage(channel: message.channel.detached, payload: message.payload.detached)
-            kept = own
-            for mailbox in mailboxes where mailbox.add(Mailbox.Delivery(message: own, pattern: pattern)) { count += 1 }
+            let shared: SharedMessage = kept ?? SharedMessage(copying: message, within: budget)
+            kept = shared
+            let delivery: Mailbox.Delivery = Mailbox.Delivery(shared: shared, pattern: pattern)
+            for mailbox in mailboxes where mailbox.add(delivery) { count += 1 }
         }
         state.withLock { state in
             if let mailboxes = state.channels[message.channel] { add(matching: nil, to: mailboxes) }

@@ -82,7 +82,7 @@ extension RedisConnection {
             guard let delivery = mailbox.next() else { return true }
             byteCount += delivery.byteCount
             burst += delivery.byteCount / 64
-            let message: ChannelMessage = delivery.message
+            let message: ChannelMessage = delivery.shared.message
             // Since the subscription, its token may have been revoked, or the client may have logged in with another.
             guard (try? api.gate.admit(Topic.channel(message.channel).operation, in: client)) != nil else { continue }
             let head: [Reply] = delivery.pattern.map { [Self.patternMessage, .bulk($0)] } ?? [Self.channelMessage]

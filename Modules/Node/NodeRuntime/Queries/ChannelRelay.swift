@@ -21,9 +21,10 @@ struct ChannelRelay {
 
     /// How long a publisher waits for a member. The message may still arrive later.
     private static let patience: Duration = .seconds(1)
-    /// The bytes of open publications from which publishers are refused. Well below what a member's connection queues,
-    /// so that a member which reads loses no message.
+    /// The bytes of open publications from which publishers are refused, so that a member which reads loses no message.
     private static let byteLimit: Int = 8 << 20
+    /// The bytes in a member's connection from which it gets no message. The control plane needs the rest of the queue.
+    static let queueLimit: Int = 16 << 20
 
     var receivers: [QueryService.Receiver] = []
     private var calls: PeerCalls<UInt64> = PeerCalls(capacity: 1 << 16)
@@ -48,13 +49,13 @@ struct ChannelRelay {
         guard openByteCount < Self.byteLimit else { return completion(.failure(.busy(retryAfterMilliseconds: 100))) }
         lastNumber += 1
         var publication: Publication = Publication(
-            completion: completion, byteCount: message.channel.readableBytes + message.payload.readableBytes,
+            completion: completion, byteCount: message.byteCount,
             subscribers: deliver(message), openCalls: 0)
         openByteCount += publication.byteCount
         for member in view.ring.members where member.id != view.own && view.isReachable(member.id) {
-            guard let id = calls.begin(lastNumber, to: member.id, until: Clock.now().advanced(by: Self.patience)) else {
-                continue
-            }
+            guard peers.queuedByteCount(for: member.id) < Self.queueLimit,
+                let id = calls.begin(lastNumber, to: member.id, until: Clock.now().advanced(by: Self.patience))
+            else { continue }
             if peers.send(to: member.id, kind: .channel, requestID: id, { message.encode(into: &$0) }) == .queued {
                 publication.openCalls += 1
             } else {
