@@ -49,6 +49,20 @@ import Testing
         }
     }
 
+    @Test func `a key that was absent before its first write is delivered when it is absent again`() {
+        let absent = KeyState(key: ByteBuffer(string: "k"), object: Object())
+        var cursor = start
+        for hash: UInt64 in [1, 2] {
+            var round = FeedRound(ChangesRequest(cursor: cursor), view: view, formerMembers: 0)
+            var page = LogPage(position: LogPosition(boot: 1, sequence: hash), generation: .first)
+            page.reports = [LogPage.Report(key: absent.key, hash: hash, position: page.position)]
+            round.add(page, from: 0)
+            let result = round.page(with: [absent]).page
+            #expect(result.changes == [absent])
+            cursor = result.cursor
+        }
+    }
+
     @Test func `nothing unread was reaped within three generations, but it may be lost`() {
         #expect(step(start, [.reaped, .reaped, .reaped], generation: 2, former: 2) != nil)
         #expect(step(start, [.lost, .lost, sure], generation: 0) == nil)

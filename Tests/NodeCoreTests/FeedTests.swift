@@ -123,6 +123,23 @@ extension [KeyState] {
         #expect(cluster.script.nodes.allSatisfy { $0.queries.consumerCount == 0 })
     }
 
+    @Test func `a consumer does not hold the sources that a client has made up`() throws {
+        var cursor = try cluster.changes(ChangesRequest()).cursor
+        let sources = cursor.sources
+        cursor.sources += Array(repeating: sources[0], count: 4000)
+        #expect(try cluster.changes(ChangesRequest(cursor: cursor)).cursor.sources == sources)
+    }
+
+    @Test func `consumers that wait leave room for a listing`() throws {
+        let cluster = try VirtualCluster.resting(3) { $0.feeds.consumerLimit = 16 }
+        let waiting = (0..<16).map { _ in
+            cluster.script.submit(.changes(ChangesRequest(wait: .seconds(60))), to: cluster.hosts[0])
+        }
+        cluster.run(.seconds(1))
+        #expect(waiting.compactMap { cluster.script.answers[$0] } == [.failed(.busy(retryAfterMilliseconds: 1000))])
+        #expect(try cluster.ask(.range(RangeRequest(beginsFeed: true)), of: 0).range?.changes != nil)
+    }
+
     @Test func `a node that is cut off sends its waiting consumers away`() throws {
         let waiting = begin(.changes(ChangesRequest(wait: .seconds(600))))
         cluster.partition([0], from: [1, 2])

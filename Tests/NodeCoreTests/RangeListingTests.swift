@@ -38,7 +38,7 @@ import Testing
             #expect(pages.flatMap(\.entries).lines == (isReversed ? expected.reversed() : expected))
             #expect(pages.allSatisfy { $0.entries.count <= limit && $0.changes == nil })
         }
-        #expect(cluster.script.nodes.allSatisfy { $0.reader.changes.held == .max })
+        #expect(cluster.script.nodes.allSatisfy { $0.reader.changes.reapableThrough == .max })
     }
 
     @Test func `each page has the cursor from before the first, and large values end a page`() throws {

@@ -92,7 +92,7 @@ struct ChangeLogTests {
         let first = try node.write(1).sequence
         try node.commit()
         #expect(try node.write(2).sequence == first + 1)
-        node.changes.held = first
+        node.changes.reapableThrough = first
         try node.commit()
         #expect(try node.record.flatMap(FeedRecord.init)?.held == first)
         #expect(node.log.engine.usage(of: .meta, tokens: 2...2).records == 1)
@@ -113,9 +113,9 @@ struct ChangeLogTests {
     @Test(arguments: [false, true]) func `a start knows where earlier boots ended, and the hold`(isCrash: Bool) throws {
         var node = try FeedStore()
         try node.beginFeed(boot: 7)
-        node.changes.held = try node.write(1).sequence
+        node.changes.reapableThrough = try node.write(1).sequence
         try node.commit()
-        let (held, first) = (node.changes.held, try node.write(2).sequence)
+        let (held, first) = (node.changes.reapableThrough, try node.write(2).sequence)
         #expect(node.changes.end == first && node.changes.end(ofBoot: 7) == nil)
         // No feed reads the store in the second run.
         node = try node.restarted(isCrash: isCrash)
@@ -126,7 +126,7 @@ struct ChangeLogTests {
         let second = try node.write(4).sequence
         node = try node.restarted(isCrash: isCrash)
         #expect([7, 8, 9, 0].map(node.changes.end(ofBoot:)) == [first, second, nil, nil])
-        #expect(node.changes.held == held)
+        #expect(node.changes.reapableThrough == held)
     }
 
     @Test func `the record has the last 32 boots`() throws {
@@ -207,7 +207,7 @@ struct ChangeLogTests {
     func `a record of another generation or format is distrusted and replaced`(isOtherFormat: Bool) throws {
         var node = try FeedStore()
         try node.beginFeed(boot: 7)
-        node.changes.held = 1
+        node.changes.reapableThrough = 1
         let old = try node.write(1)
         // A release without feeds moves on to another generation, and leaves the record as it is.
         var (batch, stale) = (WriteBatch(), try #require(try node.record))
@@ -218,7 +218,9 @@ struct ChangeLogTests {
         batch.put(.meta, token: 2, key: FeedRecord.key, value: stale, hash: 0, state: .deleted)
         try node.log.engine.append(batch, durability: .sync)
         node = try node.restarted()
-        #expect(node.changes.end(ofBoot: 7) == nil && node.changes.held == .max && node.changes.reaped >= old.sequence)
+        #expect(
+            node.changes.end(ofBoot: 7) == nil && node.changes.reapableThrough == .max
+                && node.changes.reaped >= old.sequence)
         try node.commit()
         #expect(try node.record == FeedRecord(generation: ReapGeneration(1), reaped: node.changes.reaped).encoded)
     }

@@ -1,5 +1,6 @@
 import Causality
 import StateMachines
+import Synchronization
 import Testing
 import VirtualDisk
 
@@ -54,6 +55,23 @@ struct KeyReadingCostTests {
         #expect(log.reader.tokens(withPrefix: ByteBuffer(string: "key/"), from: 0) == nil)
         #expect(log.reader.tokens(withPrefix: ByteBuffer(), from: 0) == nil)
         #expect(log.reader.tokens(withPrefix: ByteBuffer(string: "key/0001"), from: 0)?.count == 100)
+    }
+
+    @Test func `small pages of a prefix with many keys are left to the index`() throws {
+        let log = try KeyedLog { $0.segmentByteCount = 4 << 20 }
+        try log.set(numberedKeys(0..<5000, prefix: "a") + numberedKeys(0..<36_000), valueCount: 0)
+        #expect(log.reader.tokens(withPrefix: ByteBuffer(string: "a"), from: 0, forPageOf: 10) == nil)
+        #expect(log.reader.tokens(withPrefix: ByteBuffer(string: "a"), from: 0, forPageOf: 1000)?.count == 5000)
+    }
+
+    @Test func `a search that can use the index does not build many tables`() throws {
+        let (log, prefix) = (try KeyedLog { $0.segmentByteCount = 16 << 10 }, ByteBuffer(string: "key/00001"))
+        log.engine.tables.withLock { $0.optionalByteLimit = 32 << 10 }
+        try log.set(numberedKeys(0..<1000))
+        let reads = log.meter.reads { #expect(log.reader.tokens(withPrefix: prefix, from: 0) == nil) }
+        #expect(reads.isEmpty)
+        log.reader.buildKeyTables(byteLimit: .max)
+        #expect(log.reader.tokens(withPrefix: prefix, from: 0)?.count == 10)
     }
 
     @Test func `a listing reads only the part of the last segment that is new`() throws {

@@ -68,6 +68,11 @@ struct KeyTableTests {
         #expect(table.directory.encode(seed: 0).readableBytes < 4 * keys.count)
     }
 
+    @Test func `long keys that differ early have few fences`() {
+        let table = table(of: numberedKeys(0..<640).map { $0 + Key(repeating: 1, count: 1000) })
+        #expect(table.directory.fences.count <= 10)
+    }
+
     @Test func `the longest keys are listed from a file`() throws {
         var log = try KeyedLog()
         let keys = (0..<6).map { Key(repeating: 1, count: WriteBatch.keyByteLimit - 1) + [$0] }

@@ -20,10 +20,10 @@ struct KeySearch {
     /// The tokens that are left of those from the key tables.
     private var candidates: ArraySlice<UInt64>?
 
-    /// Creates a search from a token on, which may leave out what was written up to a sequence number.
-    init(in reader: ObjectReader, prefix: ByteBuffer, from token: UInt64, after sequence: UInt64 = 0) {
+    /// Creates a search for a page of keys from a token on. It may leave out what was written up to a sequence number.
+    init(in reader: ObjectReader, prefix: ByteBuffer, from token: UInt64, after sequence: UInt64 = 0, limit: Int) {
         (self.reader, self.prefix) = (reader, prefix)
-        candidates = reader.tokens(withPrefix: prefix, from: token, after: sequence)?[...]
+        candidates = reader.tokens(withPrefix: prefix, from: token, after: sequence, forPageOf: limit)?[...]
     }
 
     /// Returns index entries as `ObjectReader.page` does, but only those that may have the prefix. The ranges of the

@@ -41,7 +41,7 @@ extension ObjectReader {
             // Nearly all scans for strays end here.
             let summaries = summaries(in: space)
             guard scan.partitions.contains(where: { summaries[Int($0.index)].records > 0 }) else { return scanned }
-            var search = KeySearch(in: self, prefix: scan.prefix, from: scan.from)
+            var search = KeySearch(in: self, prefix: scan.prefix, from: scan.from, limit: scan.limit)
             var budget = ScanBudget(keys: max(scan.limit, 1))
             for partition in scan.partitions where scanned.next == nil {
                 let tokens = space.tokens(of: partition)

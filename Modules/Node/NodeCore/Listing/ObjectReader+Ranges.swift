@@ -47,7 +47,8 @@ extension ObjectReader {
         of entries: [IndexEntry], whole: Bool
     ) throws(StorageFailure) -> (states: [ByteBuffer: Object], unreadable: [UInt64], bytes: Int) {
         guard whole else {
-            let (copies, unreadable, bytes) = try KeySearch(in: self, prefix: ByteBuffer(), from: 0).copies(of: entries)
+            let (copies, unreadable, bytes) = try KeySearch(in: self, prefix: ByteBuffer(), from: 0, limit: 0).copies(
+                of: entries)
             return (Dictionary(copies.map { ($0.state.key, $0.state.object) }) { $1 }, unreadable, bytes)
         }
         let (copies, unreadable) = try current(of: entries)

@@ -56,7 +56,9 @@ final class ConsumerDesk {
         let consumer: Consumer = Consumer(
             interest, client: client, waitEnd: now.advanced(by: wait),
             deadline: now.advanced(by: max(wait, configuration.listing.timeout)))
-        guard let slot = consumers.insert(consumer, alarm: nil) else {
+        // Those that wait leave room for those that do not, such as listings.
+        let limit: Int = configuration.feeds.consumerLimit
+        guard wait == .zero || count < limit - limit / 16, let slot = consumers.insert(consumer, alarm: nil) else {
             return effects.emit(.reply(.failed(.busy(retryAfterMilliseconds: 1000)), client: client))
         }
         slots[client] = slot

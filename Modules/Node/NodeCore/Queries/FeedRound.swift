@@ -110,7 +110,9 @@ struct FeedRound {
                 of: state.key, hash: hash, dueReports: view.ring.ownerCount)
             page.changes.append(state)
             page.cursor.deliveries.removeAll { $0.key == delivery.key }
-            if reportCounts[hash, default: 0] < delivery.dueReports { page.cursor.deliveries.append(delivery) }
+            // Only the empty state can return after later ones, and then it is a change.
+            guard !state.object.isEmpty, reportCounts[hash, default: 0] < delivery.dueReports else { continue }
+            page.cursor.deliveries.append(delivery)
         }
         page.cursor.deliveries = page.cursor.deliveries.compactMap { delivery in
             var delivery: ChangeCursor.Delivery = delivery
@@ -172,6 +174,19 @@ struct FeedRound {
     }
 
     private func tag(_ member: Int) -> UInt64 { ChangeCursor.tag(of: view.ring.members[member].id) }
+}
+
+extension ChangeCursor {
+    /// More former members than any round tolerates.
+    private static let formerSourceLimit: Int = 64
+
+    /// Drops the sources that cannot matter in a ring, because a client chooses how many a waiting consumer holds.
+    mutating func trim(to ring: HashRing) {
+        guard sources.count > ring.members.count + Self.formerSourceLimit else { return }
+        var members: Set<UInt64> = Set(ring.members.map { Self.tag(of: $0.id) })
+        let others: ArraySlice<Source> = sources.filter { !members.contains($0.member) }.prefix(Self.formerSourceLimit)
+        sources = sources.filter { members.remove($0.member) != nil } + others
+    }
 }
 
 extension Membership {

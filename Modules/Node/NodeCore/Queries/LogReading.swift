@@ -64,7 +64,8 @@ struct LogReading {
         let end: UInt64 = page.position.search?.end ?? reader.changes.end
         let summaries: [PartitionSummary] = reader.summaries(in: space)
         var next: UInt64? = page.position.search?.token ?? 0
-        var search: KeySearch = KeySearch(in: reader, prefix: read.prefix, from: next ?? 0, after: start)
+        var search: KeySearch = KeySearch(
+            in: reader, prefix: read.prefix, from: next ?? 0, after: start, limit: read.limit)
         var left: (entries: Int, records: Int, bytes: Int) = (1 << 18, 8192, 16 << 20)
         while let first = next, !isFull, left.entries > 0, left.records > 0, left.bytes > 0 {
             let partition: PartitionID = space.partition(of: first)

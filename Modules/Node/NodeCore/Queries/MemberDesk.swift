@@ -39,7 +39,7 @@ struct MemberDesk {
         (self.reader, self.configuration, self.readLimit, self.boot) = (reader, configuration, readLimit, boot)
         hold = ReapHold(history: configuration.history)
         // The store keeps the position of a hold, but not its time, so a start renews it for a whole history.
-        if reader.changes.held != .max { hold.noteRead(upTo: reader.changes.held, at: now) }
+        if reader.changes.reapableThrough != .max { hold.noteRead(upTo: reader.changes.reapableThrough, at: now) }
     }
 
     var nextDeadline: Instant? { hold.nextLapse.orEarlier(journalEnd).orEarlier(tails.first?.end) }
@@ -89,7 +89,7 @@ struct MemberDesk {
         while let tail = tails.first, tail.end <= now {
             effects.emit(.answer(keys(after: tails.removeFirst().position), to: tail.requester))
         }
-        if hold.expire(at: now) { reader.changes.held = hold.sequence }
+        if hold.expire(at: now) { reader.changes.reapableThrough = hold.sequence }
         if let end = journalEnd, end <= now {
             journalEnd = nil
             reader.changes.keepJournal(byteLimit: 0)
@@ -105,7 +105,7 @@ struct MemberDesk {
         journalEnd = now.advanced(by: Self.journalTime)
         guard isFeed else { return false }
         hold.noteRead(upTo: reader.changes.end, at: now)
-        if !PlantedBug.feedHoldsNothing.isPlanted { reader.changes.held = hold.sequence }
+        if !PlantedBug.feedHoldsNothing.isPlanted { reader.changes.reapableThrough = hold.sequence }
         return reader.changes.name(boot: boot)
     }
 
@@ -137,34 +137,5 @@ struct MemberDesk {
         case .tail, .differentView, .busy, .failed:
             return answer
         }
-    }
-}
-
-/// Decides which records a store keeps from being reaped: those that it has written since the earliest read of a feed
-/// within the history.
-struct ReapHold {
-    private let history: Duration
-    /// The end of the log at the first read in each sixteenth of the history, and the time of that read.
-    private var reads: [(sequence: UInt64, time: Instant)] = []
-
-    init(history: Duration) {
-        self.history = history
-    }
-
-    /// The sequence number after which no record may be reaped.
-    var sequence: UInt64 { reads.first?.sequence ?? .max }
-
-    /// One sixteenth is for the later reads of a slot, and one for a position that was taken from a tail.
-    var nextLapse: Instant? { reads.first?.time.advanced(by: history + history / 8) }
-
-    mutating func noteRead(upTo sequence: UInt64, at now: Instant) {
-        if reads.last.map({ $0.time.advanced(by: history / 16) < now }) ?? true { reads.append((sequence, now)) }
-    }
-
-    /// Forgets the reads that are older than the history, and returns whether there were any.
-    mutating func expire(at now: Instant) -> Bool {
-        let count: Int = reads.count
-        while let lapse = nextLapse, lapse <= now { reads.removeFirst() }
-        return reads.count < count
     }
 }

@@ -2,27 +2,7 @@ import Coordinator
 import KeyQueries
 import Ring
 import StateMachines
-import Storage
 import WireFormat
-
-/// The settings of feeds.
-package struct FeedConfiguration: Sendable {
-    package static let standardHistory: Duration = .seconds(900)
-
-    /// How long a store keeps what was written after a feed has read it.
-    package var history: Duration = standardHistory
-    /// The size of a store's journal while consumers read it, in bytes.
-    package var journalByteCount: Int = 4 << 20
-    /// The most requests that a node has open. Further ones are answered with `busy`.
-    package var consumerLimit: Int = 1 << 16
-    /// The most of them that ask members or read keys at a time. Further ones wait for their turn.
-    package var checkLimit: Int = 32
-
-    package init() {}
-
-    /// The longest time for which a member leaves a tail unanswered.
-    var heartbeat: Duration { max(min(history / 16, .seconds(20)), .milliseconds(100)) }
-}
 
 /// An event for a ``QueryPlane``.
 package enum QueryEvent: Sendable {
@@ -73,30 +53,4 @@ package enum QueryPurpose: Hashable, Sendable {
 package enum QueryRequester: Hashable, Sendable {
     case own(QueryPurpose)
     case peer(ControlCaller)
-}
-
-/// A question that needs the disk.
-package struct StoreRead: Sendable {
-    package let requester: QueryRequester
-    let question: MemberQuestion
-    let boot: UInt64
-    let space: TokenSpace
-
-    package func perform(on reader: ObjectReader) -> MemberAnswer {
-        do throws(StorageFailure) {
-            switch question {
-            case .scan(let scan, _):
-                return .scanned(try reader.range(scan, in: space))
-            case .read(let read):
-                return try reader.scanSoundStore { (_) throws(StorageFailure) in
-                    let reading: LogReading = LogReading(read, of: reader, boot: boot)
-                    return .read(try reading.answer(in: space))
-                }
-            case .tail:
-                return .failed
-            }
-        } catch {
-            return error == .busy ? .busy : .failed
-        }
-    }
 }

@@ -119,6 +119,7 @@ package final class QueryPlane {
             list(request, client: client)
         case .changes(var request):
             request.prefix = request.prefix.detached
+            request.cursor?.trim(to: view.ring)
             consumers.add(
                 .feed(request), waiting: request.isRepeated ? min(request.wait, history / 4) : request.wait,
                 client: client)

@@ -92,7 +92,7 @@ final class ReapingService {
         // While feeds are read, each owner keeps tombstones for a slightly different time.
         let isBlocked =
             !machines.reaper.blockers.isEmpty && !machines.reaper.isPaused
-            && machines.store?.changes.held ?? .max == .max
+            && machines.store?.changes.reapableThrough ?? .max == .max
             && !cluster.reachability.unreachable.contains { cluster.view.ring.index(of: $0) != nil }
         watch.note(isBlocked: isBlocked, reapedCount: machines.reaper.reapedCount, at: now)
     }

@@ -44,11 +44,11 @@ extension ObjectReader {
         let summaries = summaries(in: space)
         let candidates = partitions.filtered { summaries[Int($0.index)].transientRecords > 0 }
         let (entries, next) = page(of: candidates, from: from, limit: limit, space)
-        let held = changes.held
+        let reapable = changes.reapableThrough
         var found: [OfferRequest.Entry] = []
         for entry in entries where entry.isDeleted || entry.mayHaveEnded || PlantedBug.unexpiredValueIsReaped.isPlanted
         {
-            if entry.sequence <= held, try hasNoValue(entry) { found.append(OfferRequest.Entry(entry)) }
+            if entry.sequence <= reapable, try hasNoValue(entry) { found.append(OfferRequest.Entry(entry)) }
         }
         return .scanned(found, next: next)
     }

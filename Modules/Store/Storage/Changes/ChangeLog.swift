@@ -30,7 +30,7 @@ package final class ChangeLog: Sendable {
     package var reaped: UInt64 { state.withLock { $0.record.reaped } }
 
     /// The sequence number after which no record may be reaped, or the highest one if any may.
-    package var held: UInt64 {
+    package var reapableThrough: UInt64 {
         get { state.withLock { $0.record.held } }
         set { state.withLock { $0.record.held = newValue } }
     }

@@ -62,8 +62,9 @@ struct KeyTableBuilder: Sendable {
             while let first = rest.first {
                 let bound: Slice<UnsafeRawBufferPointer> = Self.bound(before: first, after: previous, in: arena)
                 let start: Int = blocks.writerIndex
-                // A block has a key for each byte of its bound, so that the bounds take a byte for each key.
-                let count: Int = Self.writeBlock(of: rest, atLeast: bound.count, in: arena, seed: seed, to: &blocks)
+                // So that a fence takes about a byte for each key, and so does its bound.
+                let least: Int = max(bound.count, 64)
+                let count: Int = Self.writeBlock(of: rest, atLeast: least, in: arena, seed: seed, to: &blocks)
                 previous = rest[rest.startIndex + count - 1]
                 rest = rest.dropFirst(count)
                 directory.fences.append(

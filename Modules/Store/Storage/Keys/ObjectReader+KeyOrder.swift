@@ -43,15 +43,19 @@ extension ObjectReader {
     }
 
     /// Returns sorted tokens from `first` on, among them those of all objects that have a prefix and were written after
-    /// a sequence number. Returns `nil` if they are too many, or if the key tables cannot be had.
-    package func tokens(withPrefix prefix: ByteBuffer, from first: UInt64, after sequence: UInt64 = 0) -> [UInt64]? {
-        // On a full disk, each call would build the missing tables again.
-        guard prefix.readableBytes > 0, (engine as? LogEngine)?.hasRoomForTable(of: 0) ?? true else { return nil }
+    /// a sequence number. Returns `nil` if the index finds a page of that many keys sooner, or tables are missing.
+    package func tokens(
+        withPrefix prefix: ByteBuffer, from first: UInt64, after sequence: UInt64 = 0, forPageOf keyCount: Int = 1000
+    ) -> [UInt64]? {
+        guard prefix.readableBytes > 0, (engine as? LogEngine)?.hasTablesAtHand ?? true else { return nil }
         let range: KeyRange = KeyRange(prefix: prefix)
         return try? engine.withKeyTables { (set) throws(StorageFailure) -> [UInt64]? in
             let tables: [KeyTable] = set.tables.filter { $0.directory.newestSequence > sequence }
-            // If a large part of the keys has the prefix, the index finds a page of them sooner.
-            let limit: Int = min(max(usage(of: 0...UInt64.max).records / 8, 4096), Self.collectionLimit)
+            // For each page, the tables yield all m matches, and the index has keyCount × records / m records read. A
+            // record costs about as much as eight matches.
+            let records: Int = usage(of: 0...UInt64.max).records
+            let breakEven: Int = Int((8 * Double(keyCount) * Double(records)).squareRoot())
+            let limit: Int = max(min(breakEven, records / 8, Self.collectionLimit), 4096)
             guard tables.reduce(0, { $0 + $1.leastCount(in: range) }) <= limit else { return nil }
             var tokens: Set<UInt64> = Set(set.unknown.map(\.token).filter { $0 >= first })
             for table in tables {

@@ -26,6 +26,8 @@ struct SegmentTables: Sendable {
     private var bytesRead: Int = 0
     private var skippedBuilds: Int = 0
     var isClosed: Bool = false
+    /// The bytes of segments without a table up to which a reader builds them although it could do without.
+    var optionalByteLimit: Int = 128 << 20
 
     /// Returns tables with the key of each object that is stored from before this call until after it.
     ///
@@ -63,6 +65,18 @@ struct SegmentTables: Sendable {
             skippedBuilds = 0
             if part.stored != nil { parts[segment.number] = nil }
         }
+    }
+
+    /// Returns whether the sealed segments that lack a table are few.
+    mutating func areNearlyBuilt(in engine: LogEngine) -> Bool {
+        guard (try? begin(in: engine)) != nil else { return false }
+        let missing: Int = engine.catalog.withLock { catalog in
+            catalog.segments.dropLast().reduce(0) { sum, segment in
+                files?.contains(segment.number) == true || parts[segment.number]?.unknown != nil
+                    ? sum : sum + segment.end
+            }
+        }
+        return missing <= optionalByteLimit
     }
 
     /// Removes the file of a table that cannot be read, so that it is built again.
@@ -144,6 +158,9 @@ struct SegmentTables: Sendable {
 }
 
 extension LogEngine {
+    /// Whether a reader gets the tables without much building. On a full disk, each would build the missing ones again.
+    var hasTablesAtHand: Bool { hasRoomForTable(of: 0) && tables.withLock { $0.areNearlyBuilt(in: self) } }
+
     /// Returns whether a file leaves the reserve free. Unlike a batch, it cannot use the space of the last segment.
     func hasRoomForTable(of byteCount: Int) -> Bool {
         ((try? fileSystem.space(directory).free) ?? .max) - byteCount >= reserve.floor(for: .write)

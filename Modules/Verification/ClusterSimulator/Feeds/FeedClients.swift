@@ -5,7 +5,8 @@ import KeyQueries
 import NodeCore
 import StateMachines
 
-/// The consumers of feeds in runs with ``RunOptions/hasFeeds``. They pause, move between nodes, and lose answers.
+/// The consumers of feeds in runs with ``RunOptions/hasFeeds``. They pause, move between nodes, and lose answers
+/// or the ends of pages.
 final class FeedClients {
     struct Client {
         var consumer: FeedConsumer
@@ -14,7 +15,7 @@ final class FeedClients {
         var turn: Int = 0
         /// Its open query, and when that was sent, in nanoseconds.
         var open: (query: KeyQuery, began: Int64, host: SimulatedHost, life: UInt32)?
-        /// When it last asked and got everything that all members but one had, in nanoseconds.
+        /// When it last asked and got everything that all members but one had, without a doubt, in nanoseconds.
         var caughtUp: Int64 = 0
     }
 
@@ -85,10 +86,15 @@ final class FeedClients {
         clients[index].open = nil
         pause(index)
         guard isHurried || !generator.chance(1, in: 32) else { return nil }
+        if case .changes(let page) = answer, !isHurried, generator.chance(1, in: 32) {
+            // It stops within the page, and continues from the previous cursor.
+            clients[index].consumer.apply(page.changes.prefix(Int(generator.below(UInt64(page.changes.count + 1)))))
+            return nil
+        }
         clients[index].consumer.receive(answer)
         switch (answer, open.query) {
         case (.changes(let page), _) where !page.hasMore && page.silentMembers <= 1:
-            clients[index].caughtUp = open.began
+            if page.cursor.sources.allSatisfy({ $0.doubt == .none }) { clients[index].caughtUp = open.began }
         case (.range, .range(let request)) where request.after == nil: clients[index].caughtUp = open.began
         default: break
         }

@@ -31,17 +31,21 @@ struct FeedConsumer {
     mutating func receive(_ answer: QueryAnswer) {
         switch answer {
         case .range(let page):
-            for entry in page.entries { states[entry.key] = entry.object }
+            apply(page.entries)
             (listing, cursor) = (page.next == nil ? nil : listing, page.changes)
             listing?.after = page.next
         case .changes(let page):
-            for change in page.changes { states[change.key] = change.object }
+            apply(page.changes)
             cursor = page.cursor
         case .resync:
             self = FeedConsumer(prefix: prefix)
         case .key, .failed:
             break
         }
+    }
+
+    mutating func apply(_ changes: some Sequence<KeyState>) {
+        for change in changes { states[change.key] = change.object }
     }
 
     /// Returns the dots of the values that it has for a key at a time, in milliseconds since 1970.
