@@ -329,7 +329,7 @@ let package = Package(
             [
                 "StateMachines", "Causality", "Coordinator", "Gossip", "Ring", "Storage", "VirtualDisk", "PosixDisk",
                 "NodeCore", "AsyncNodeService", "RPC", "StoreFixture", "Backup", "ReplicaHandoff",
-                "WireFormat", nioCore,
+                "WireFormat", "KeyQueries", "NodeGate", "NodeMetrics", nioCore,
                 nioPosix, logging, "RequestTracing", tracing, inMemoryTracing,
             ]),
         module(

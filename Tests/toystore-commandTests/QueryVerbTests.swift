@@ -67,6 +67,8 @@ import Testing
             #expect(lines[2].hasSuffix(#""cursor":"\#(Self.cursor(2).text)","key":"a","values":[]}"#))
             guard case .changes(let feed)? = node.keyQueries.last else { throw CancellationError() }
             #expect(feed.cursor == Self.cursor(1) && !feed.isExact)
+            guard case .range(let range)? = node.keyQueries.first else { throw CancellationError() }
+            #expect(range.beginsFeed && range.options.read == .quorum)
         }
     }
 
@@ -94,6 +96,10 @@ import Testing
             let output = await node.toystore("watch", "k", "--count", "3")
             #expect(output.status == .success && output.text == "value\tk\told\nabsent\tk\nvalue\tk\told\n")
             #expect(node.keyQueries.allSatisfy { if case .changes(let feed) = $0 { feed.isExact } else { false } })
+            #expect(node.requests.count == 2)
+            for case .get(let get) in node.requests {
+                #expect(get.options.read == .quorum && get.options.sloppy == false)
+            }
         }
     }
 

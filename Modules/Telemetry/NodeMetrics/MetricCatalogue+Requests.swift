@@ -31,6 +31,9 @@ extension MetricCatalogue {
         .gauge("toystore_request_window", "Small requests that may be in service at once. It shrinks under overload.") {
             $0.runtime.admission.limit
         },
+        .gauge("toystore_consumers", "Open requests for the changes of a feed, and reads that wait for a key.") {
+            $0.runtime.consumers
+        },
         .gauge("toystore_memory_limit_bytes", "The lowest limit on the node's memory. Near it, new keys are refused.") {
             $0.runtime.memoryLimit
         },

@@ -52,6 +52,8 @@ package struct NodeReadings: Sendable {
         package var requestsInFlight = 0
         /// The requests that wait at the gate, the limit on those in service, and the time that all have waited.
         package var admission: (waiting: Int, limit: Int, waitedNanoseconds: Int64) = (0, 0, 0)
+        /// The reads of keys and feeds that wait for a change, or are being checked for one.
+        package var consumers: Int = 0
         /// The lowest limit on the node's memory, in bytes.
         package var memoryLimit: Int?
         /// The number of connected clients, and its limit.

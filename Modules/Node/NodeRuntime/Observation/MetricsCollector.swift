@@ -61,6 +61,7 @@ struct MetricsCollector: Sendable {
             runtime.admission = (waiting, limit, traffic.waitedNanoseconds)
         }
         runtime.memoryLimit = storage.memoryLimit
+        runtime.consumers = control.queries.consumerCount
         runtime.clients = (clients.count, clients.limit)
         runtime.unreadBytes = clients.unreadAnswers.byteCount
         runtime.storage = storage.statistics
