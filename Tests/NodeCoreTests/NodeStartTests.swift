@@ -1,11 +1,12 @@
 import Hashing
 import NodeCore
-import Ring
 import StateMachines
 import Storage
 import Testing
 import VirtualDisk
 import WireFormat
+
+@testable import Ring
 
 @Suite("What a node does when it starts")
 struct NodeStartTests {
@@ -235,5 +236,13 @@ struct NodeStartTests {
         membership.amend(members[0].id) { $0.name = "other" }
         let renamed = try #require(RestartChanges(from: members[0], in: membership, configuration: ring))
         #expect("\(renamed)" == "name \"n1\" is now \"other\"; no partition moves")
+
+        var directed = members[0]
+        directed.directive = try #require(directed.directive.with(weight: 50))
+        membership = Membership([directed] + members.dropFirst())
+        membership.amend(directed.id) { $0.weight = 200 }
+        #expect(
+            RestartChanges(from: directed, in: membership, configuration: ring)?.description
+                == "weight 100 is now 200 (which toystore weight has overridden); no partition moves")
     }
 }

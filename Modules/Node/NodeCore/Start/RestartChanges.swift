@@ -16,6 +16,8 @@ public struct RestartChanges: Hashable, Sendable, CustomStringConvertible {
     public let changes: [Change]
     /// The number of copies of partitions that move because of the changes.
     public let transfers: Int
+    /// The changed settings that an operator's directive overrides.
+    private let overridden: [String]
 
     /// Compares a member's record before the restart with its record in `membership`. Returns `nil` if nothing has
     /// changed. O(partitions × members) if something has.
@@ -29,6 +31,8 @@ public struct RestartChanges: Hashable, Sendable, CustomStringConvertible {
         ]
         changes = settings.filter { $0.1 != $0.2 }.map { Change(setting: $0.0, old: $0.1, new: $0.2) }
         guard !changes.isEmpty else { return nil }
+        let directed: [String: Bool] = ["zone": new.directive.zone != nil, "weight": new.directive.weight != nil]
+        overridden = changes.map(\.setting).filter { directed[$0] == true }
         let before = Membership(membership.records.map { $0.id == old.id ? old : $0 })
         let plan = RingPlan(
             from: HashRing(before, configuration: configuration), to: HashRing(membership, configuration: configuration)
@@ -38,7 +42,10 @@ public struct RestartChanges: Hashable, Sendable, CustomStringConvertible {
 
     /// `weight 100 is now 200: 85 copies of partitions move`.
     public var description: String {
-        let settings = changes.map { "\($0.setting) \($0.old) is now \($0.new)" }.joined(separator: ", ")
+        let settings = changes.map {
+            "\($0.setting) \($0.old) is now \($0.new)"
+                + (overridden.contains($0.setting) ? " (which toystore \($0.setting) has overridden)" : "")
+        }.joined(separator: ", ")
         return transfers == 0
             ? "\(settings); no partition moves"
             : "\(settings); \(transfers) copies of partitions move between members"
