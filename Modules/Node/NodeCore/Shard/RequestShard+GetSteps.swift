@@ -13,17 +13,9 @@ extension RequestShard {
         _ step: GetStep?, of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         guard let step, !step.isEmpty else { return }
-        // Only a key with a register can need its proposer to answer in place of the read.
-        if gets.change(slot, { $0.coordination.merged?.hasRegister == true }) == true, let work = gets[slot],
-            handOverToProposer(slot, work, before: step, at: now, into: &effects)
-        {
-            return
-        }
+        if isHandedOver(slot, before: step, at: now, into: &effects) { return }
         if !step.ask.isEmpty { gets.change(slot) { $0.ask(step.ask, as: slot, into: &effects) } }
-        // Most reads have two steps: one only asks, and the other ends the read. Neither copies the entry.
-        guard step.isFinished || step.hasReply || !(step.writeBack | step.repair).isEmpty,
-            let work = step.isFinished && step.writeBack.isEmpty ? gets.remove(slot) : gets[slot]
-        else { return }
+        guard let work = work(for: step, of: slot) else { return }
         if let result = work.coordination.result, !step.writeBack.isEmpty {
             writeBack(result, to: step.writeBack, of: slot, work, at: now, into: &effects)
         }
@@ -33,13 +25,32 @@ extension RequestShard {
         }
         if !step.repair.isEmpty { repair(step.repair, after: work, into: &effects) }
         if step.isFinished {
-            gets.remove(slot)
+            if !step.writeBack.isEmpty { gets.remove(slot) }
         } else if step.hasReply {
             // Wait for the other replicas, to repair them, but not long. Otherwise a slow replica would fill the table
             // with reads whose clients have their replies.
             gets.setAlarm(
                 .repair, at: min(work.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay)), of: slot)
         }
+    }
+
+    /// Returns whether the key's proposer answers in place of the read, which only a key with a register can need.
+    @inline(__always)
+    private mutating func isHandedOver(
+        _ slot: SlotID, before step: GetStep, at now: Instant, into effects: inout Effects<ShardEffect>
+    ) -> Bool {
+        guard gets.change(slot, { $0.coordination.merged?.hasRegister == true }) == true, let work = gets[slot] else {
+            return false
+        }
+        return handOverToProposer(slot, work, before: step, at: now, into: &effects)
+    }
+
+    /// Returns the read, or `nil` if the step only asks. The last step takes it out of the table, unless a write-back
+    /// needs it there. So a read with the usual two steps is never copied.
+    @inline(__always)
+    private mutating func work(for step: GetStep, of slot: SlotID) -> GetWork? {
+        if step.isFinished, step.writeBack.isEmpty { return gets.remove(slot) }
+        return step.hasReply || !(step.writeBack | step.repair).isEmpty ? gets[slot] : nil
     }
 
     /// Passes the result to the client, or to the write that needed the read.
@@ -50,7 +61,7 @@ extension RequestShard {
         case .caller(let caller):
             replyToClient(response, caller, at: now, into: &effects)
         case .callerUnlessVoted(let caller, let operation, _):
-            endSearch(of: operation, work, with: response, to: caller, at: now, into: &effects)
+            replyWithoutVote(of: operation, work, with: response, to: caller, at: now, into: &effects)
         case .write(let slot):
             let failure: RequestFailure? = if case .failed(let failure) = response { failure } else { nil }
             retryPut(slot, recovered: work.coordination.merged, failure: failure, at: now, into: &effects)

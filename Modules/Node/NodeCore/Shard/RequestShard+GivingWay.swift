@@ -24,7 +24,7 @@ extension RequestShard {
             beginPut(put, from: caller, began: now, deadline: half, at: now, into: &effects)
         } else {
             let recipient = ReadRecipient.callerUnlessVoted(caller, operation, deadline: deadline)
-            beginGet(search(put.key), for: recipient, began: now, deadline: deadline, at: now, into: &effects)
+            beginGet(readForVote(put.key), for: recipient, began: now, deadline: deadline, at: now, into: &effects)
         }
     }
 
@@ -47,13 +47,13 @@ extension RequestShard {
         let deadline = put.deadline.advanced(byNanoseconds: put.began.nanoseconds(to: put.deadline))
         let patience = min(now.nanoseconds(to: deadline) / 2, 2 * configuration.fallbackDelay)
         beginGet(
-            search(put.request.key, of: size), for: .callerUnlessVoted(put.caller, operation, deadline: deadline),
+            readForVote(put.request.key, of: size), for: .callerUnlessVoted(put.caller, operation, deadline: deadline),
             began: now, deadline: operation.givesWayBlindly ? now.advanced(byNanoseconds: patience) : deadline,
             at: now, into: &effects)
     }
 
     /// Passes on the response of the read that has looked for a vote, and has not found one.
-    mutating func endSearch(
+    mutating func replyWithoutVote(
         of operation: AtomicOperation, _ work: GetWork, with response: Response, to caller: Caller, at now: Instant,
         into effects: inout Effects<ShardEffect>
     ) {
@@ -66,7 +66,7 @@ extension RequestShard {
     }
 
     /// Returns the read that looks for a vote. It prefers the replicas that cannot have forgotten one.
-    private func search(_ key: ByteBuffer, of size: QuorumSize? = nil) -> GetRequest {
+    private func readForVote(_ key: ByteBuffer, of size: QuorumSize? = nil) -> GetRequest {
         var request = GetRequest(key: key, options: RequestOptions(read: size))
         request.isStrictForRegisters = true
         return request

@@ -78,10 +78,7 @@ struct ObjectWriter {
         _ incoming: Object, token: UInt64, key: ByteBuffer, wall: UInt64, reportsUnseen: Bool = false,
         into batch: inout Batch
     ) throws(StorageFailure) -> PreparedOperation {
-        // The record's epoch ends with it. If this node has dots in the context, its next one would add an actor.
-        if !incoming.context.vector.entries.contains(where: { $0.actor.node == epochs.actor }),
-            let sequence = batch.record(replacedBy: incoming, token: token, key: key)
-        {
+        if let sequence = record(replacedBy: incoming, token: token, key: key, in: batch) {
             if let refusal = admit(incoming, key: key, replacing: Batch.LocalCopy(), wall: wall, in: &batch) {
                 return .refused(refusal)
             }
@@ -103,6 +100,16 @@ struct ObjectWriter {
         if !copy.isKnown { countRebuiltCopy() }
         batch.put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence, isNew: copy.isNew)
         return result
+    }
+
+    /// Returns the sequence number of the local record if it need not be read: the index shows that it is just the
+    /// state that the incoming write has replaced, so the merge would be the incoming object.
+    private func record(replacedBy incoming: Object, token: UInt64, key: ByteBuffer, in batch: borrowing Batch)
+        -> UInt64?
+    {
+        // The record's epoch ends with it. If this node has dots in the context, its next one would add an actor.
+        guard !incoming.context.vector.entries.contains(where: { $0.actor.node == epochs.actor }) else { return nil }
+        return batch.record(replacedBy: incoming, token: token, key: key)
     }
 
     /// Returns why there is no room for another replica's copy. If there is, the clock follows its timestamps.
