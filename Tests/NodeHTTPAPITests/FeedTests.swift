@@ -80,6 +80,17 @@ struct FeedTests {
         #expect(try connection.received() == String(repeating: ": keep-alive\n\n", count: 10))
     }
 
+    @Test func `the timers of quiet connections fall on whole seconds`() throws {
+        let connection = try EmbeddedConnection()
+        try connection.get("/v1/changes?wait=1m")
+        connection.channel.embeddedEventLoop.advanceTime(by: .milliseconds(30_700))
+        try connection.answer(Sample.page(cursor: 1))
+        try connection.get("/v1/changes", Self.events)
+        try connection.answer(Sample.page(cursor: 1))
+        connection.channel.embeddedEventLoop.advanceTime(by: .milliseconds(29_300))
+        #expect(try connection.received() == ": keep-alive\n\n")
+    }
+
     @Test func `a resync and a denial end a stream with their problem`() throws {
         for (answer, name, status) in [
             (QueryAnswer.resync("a\nb"), "resync", 410), (.failed(.denied("no")), "problem", 403),

@@ -120,7 +120,7 @@ func push(_ words: String..., count: Int? = nil, type: String = "*") -> String {
     }
 
     @Test func `a subscriber that does not read is disconnected at its limit`() {
-        let unread = subscriber.api.connections.unreadAnswers
+        let unread = subscriber.api.waitingMessages
         subscriber.send("SUBSCRIBE a")
         subscriber.channel.isWritable = false
         subscriber.channel.pipeline.fireChannelWritabilityChanged()
@@ -132,7 +132,7 @@ func push(_ words: String..., count: Int? = nil, type: String = "*") -> String {
     }
 
     @Test func `a message counts once, however many subscribers wait for it`() throws {
-        let unread = subscriber.api.connections.unreadAnswers
+        let unread = subscriber.api.waitingMessages
         subscriber.send("SUBSCRIBE a", "PSUBSCRIBE a* ? *")
         let others = unread.limit - 1
         unread.change(by: others)
@@ -142,8 +142,25 @@ func push(_ words: String..., count: Int? = nil, type: String = "*") -> String {
         #expect(unread.byteCount == others)
     }
 
-    @Test func `only small messages are delivered while too many replies are unread`() {
-        let unread = subscriber.api.connections.unreadAnswers
+    @Test func `a large message is not written while too many replies are unread`() {
+        let (unread, large) = (subscriber.api.connections.unreadAnswers, String(repeating: "x", count: 20_000))
+        subscriber.send("SUBSCRIBE a")
+        unread.change(by: unread.limit)
+        for payload in ["1", large] { node.deliver(ByteBuffer(string: payload), to: "a") }
+        subscriber.wait(.seconds(1))
+        #expect(subscriber.replies() == push("message", "a", "1"))
+        unread.change(by: -unread.limit)
+        subscriber.wait(.milliseconds(50))
+        #expect(subscriber.replies() == push("message", "a", large))
+    }
+
+    @Test func `a short pattern matches after a longer one was added`() {
+        subscriber.send("PSUBSCRIBE long.* s*")
+        #expect(publisher.send("PUBLISH s 1", "PUBLISH long.1 2") == ":1|:1|")
+    }
+
+    @Test func `only small messages are delivered while too many wait`() {
+        let unread = subscriber.api.waitingMessages
         subscriber.send("SUBSCRIBE a")
         unread.change(by: unread.limit)
         #expect(publisher.send("PUBLISH a 1") == ":1|" && subscriber.replies() == push("message", "a", "1"))

@@ -20,7 +20,9 @@ public final class RedisAPI: Sendable {
     let scripts = KnownScripts()
     let refusals: RefusalLog
     let subscriptions: SubscriptionTable
-    /// The bytes of the messages that may wait for one subscriber, which must not use up the budget of all clients.
+    /// The budget of the messages that wait for all subscribers. Once they are written, they are unread answers.
+    let waitingMessages: UnreadAnswers
+    /// The bytes of the messages that may wait for one subscriber, which must not use up that budget.
     let mailboxByteLimit: Int
 
     /// The bytes that count towards ``RedisAPIConfiguration/inputByteLimit``.
@@ -58,8 +60,8 @@ public final class RedisAPI: Sendable {
         self.observer = observer
         refusals = RefusalLog(warn: configuration.warn, count: configuration.countRefusal)
         mailboxByteLimit = max(connections.unreadAnswers.limit / 4, 2 * service.valueByteLimit + Mailbox.allowance)
-        subscriptions = SubscriptionTable(
-            byteLimit: configuration.inputByteLimit / 4, within: connections.unreadAnswers)
+        waitingMessages = UnreadAnswers(limit: 2 * mailboxByteLimit)
+        subscriptions = SubscriptionTable(byteLimit: configuration.inputByteLimit / 4, within: waitingMessages)
         gate.addReceiver { [subscriptions] in subscriptions.deliver($0) }
     }
 

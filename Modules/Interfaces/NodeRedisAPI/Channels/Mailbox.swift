@@ -4,7 +4,8 @@ import KeyQueries
 import NIOCore
 import Synchronization
 
-/// The messages that one subscriber's connection has not written yet. They count as unread answers. Thread-safe.
+/// The messages that one subscriber's connection has not written yet. They count in a budget of all mailboxes.
+/// Thread-safe.
 ///
 /// It never makes a publisher wait. If it overflows, it discards everything, and the connection has to end.
 final class Mailbox: Sendable, Hashable {
@@ -26,7 +27,7 @@ final class Mailbox: Sendable, Hashable {
         var isClosed: Bool = false
     }
 
-    /// The bytes that a mailbox may hold even if the budget for unread answers is used up.
+    /// The bytes that a mailbox may hold even if the budget is used up.
     static let allowance: Int = 16 << 10
 
     private let state: Mutex<State> = Mutex(State())
@@ -60,6 +61,9 @@ final class Mailbox: Sendable, Hashable {
         if wakes { wake() }
         return isAdded
     }
+
+    /// The size of the oldest message, or 0 if there is none.
+    var nextByteCount: Int { state.withLock { $0.deliveries.first?.byteCount ?? 0 } }
 
     /// Removes the oldest message.
     func next() -> Delivery? {

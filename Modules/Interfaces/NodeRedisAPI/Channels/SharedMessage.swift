@@ -3,7 +3,7 @@ import KeyQueries
 import NIOCore
 import StateMachines
 
-/// The one copy of a published message that its subscribers share. It counts as an unread answer while it exists.
+/// The one copy of a published message that its subscribers share. It counts in their budget while it exists.
 final class SharedMessage: Sendable {
     let message: ChannelMessage
     /// Whether the budget had room before this message, which is the same for all of its subscribers.

@@ -8,6 +8,8 @@ final class Subscriber {
     static let topicLimit: Int = 65_536
 
     let mailbox: Mailbox
+    /// Whether its next message waits for a timer, because too many answers are unread.
+    var awaitsRoom: Bool = false
     private let table: SubscriptionTable
     private var channels: [ByteBuffer: Topic] = [:]
     private var patterns: [ByteBuffer: Topic] = [:]

@@ -9,6 +9,15 @@ import RedisCommands
 extension RedisConnection {
     /// The size of the messages that one turn writes, in bytes. The commands of a subscriber get their turn too.
     private static let messageBatchBytes: Int = 256 << 10
+    /// The time after which a connection looks again whether there is room for a large message.
+    private static let roomDelay: TimeAmount = .milliseconds(50)
+
+    /// Why a connection has stopped to write messages.
+    private enum MessageStop {
+        case empty, byteLimit
+        /// The next one is large, and too many answers are unread. Each connection writes a copy of its own.
+        case noRoom
+    }
 
     /// Publishes a message, and later calls `finish` with the reply, on the event loop.
     func publish(
@@ -59,8 +68,8 @@ extension RedisConnection {
                 return subscriber.count
             }
             // No message of a channel follows the confirmation. The limit ends this while other channels are busy.
-            _ = writeMessages(from: subscriber.mailbox, byteLimit: api.mailboxByteLimit)
-            guard !subscriber.mailbox.isClosed else { return dropSubscriber() }
+            let stop: MessageStop = writeMessages(from: subscriber.mailbox, byteLimit: api.mailboxByteLimit)
+            guard stop != .noRoom, !subscriber.mailbox.isClosed else { return dropSubscriber() }
             for (name, count) in zip(names, counts) { push([kind, .bulk(name), .integer(count)]) }
             if names.isEmpty { push([kind, .null, .integer(subscriber.count)]) }
         }
@@ -68,18 +77,29 @@ extension RedisConnection {
     }
 
     /// Writes some of the messages that wait, if the client reads. Closes the connection if it has lost any.
-    func deliverMessages(from mailbox: Mailbox) {
-        guard !mailbox.isClosed else { return dropSubscriber() }
-        guard phase == .open, isWritable, burst < Self.burstLimit else { return }
-        if !writeMessages(from: mailbox, byteLimit: Self.messageBatchBytes) { advanceSoon() }
+    func deliverMessages(to subscriber: Subscriber, on eventLoop: any EventLoop) {
+        guard !subscriber.mailbox.isClosed else { return dropSubscriber() }
+        guard phase == .open, isWritable, burst < Self.burstLimit, !subscriber.awaitsRoom else { return }
+        switch writeMessages(from: subscriber.mailbox, byteLimit: Self.messageBatchBytes) {
+        case .empty:
+            break
+        case .byteLimit:
+            advanceSoon()
+        case .noRoom:
+            subscriber.awaitsRoom = true
+            eventLoop.assumeIsolated().scheduleTask(in: Self.roomDelay) {
+                subscriber.awaitsRoom = false
+                self.advanceSoon()
+            }
+        }
     }
 
-    /// Returns whether the mailbox is empty now.
-    private func writeMessages(from mailbox: Mailbox, byteLimit: Int) -> Bool {
+    private func writeMessages(from mailbox: Mailbox, byteLimit: Int) -> MessageStop {
         let client: RequestContext = RequestContext(via: .redis, by: session.login.caller)
         var byteCount: Int = 0
         while byteCount < byteLimit {
-            guard let delivery = mailbox.next() else { return true }
+            guard account.unreadAnswers.haveRoom || mailbox.nextByteCount <= Mailbox.allowance else { return .noRoom }
+            guard let delivery = mailbox.next() else { return .empty }
             byteCount += delivery.byteCount
             burst += delivery.byteCount / 64
             let message: ChannelMessage = delivery.shared.message
@@ -88,7 +108,7 @@ extension RedisConnection {
             let head: [Reply] = delivery.pattern.map { [Self.patternMessage, .bulk($0)] } ?? [Self.channelMessage]
             push(head + [.bulk(message.channel), .bulk(message.payload)])
         }
-        return false
+        return .byteLimit
     }
 
     private static let channelMessage: Reply = .string("message")
@@ -105,7 +125,7 @@ extension RedisConnection {
         // Nothing else would notice that the host of a quiet subscriber has gone.
         try? context?.channel.syncOptions?.setOption(.socketOption(.so_keepalive), value: 1)
         let bound: NIOLoopBound<RedisConnection> = NIOLoopBound(self, eventLoop: eventLoop)
-        let mailbox: Mailbox = Mailbox(byteLimit: api.mailboxByteLimit, within: account.unreadAnswers) {
+        let mailbox: Mailbox = Mailbox(byteLimit: api.mailboxByteLimit, within: api.waitingMessages) {
             eventLoop.execute { bound.value.advanceSoon() }
         }
         return Subscriber(with: mailbox, in: api.subscriptions)

@@ -85,7 +85,7 @@ final class RedisConnection: ChannelDuplexHandler {
     func advance() {
         isAdvanceScheduled = false
         guard let context, phase != .closing else { return }
-        if let mailbox = session.subscriber?.mailbox { deliverMessages(from: mailbox) }
+        if let subscriber = session.subscriber { deliverMessages(to: subscriber, on: context.eventLoop) }
         var accepted = 0
         while self.context != nil, phase != .closing, !pipeline.isCutShort {
             if output.readableBytes < Pipeline.byteTarget, let reply = pipeline.writeNextReply(into: &output) {

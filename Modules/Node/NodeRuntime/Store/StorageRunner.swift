@@ -178,15 +178,11 @@ final class StorageRunner: Sendable {
     /// Performs periodic maintenance. Call it once a second.
     func tick() {
         waitingTicks.wrappingAdd(1, ordering: .relaxed)
-        change { store, _ in
+        change { _, _ in
             self.waitingTicks.wrappingSubtract(1, ordering: .relaxed)
             self.writer.tick()
-            if store.memoryPressure == .none { self.buildKeyTables() }
         }
-    }
-
-    /// Begins to build missing key tables, unless that is in progress. A table takes memory while it is sorted.
-    private func buildKeyTables() {
+        // A table takes memory while it is sorted.
         guard writeFailure == nil, !isBuildingKeyTables.exchange(true, ordering: .relaxed) else { return }
         runOnTaskThread { isOpen in
             if isOpen { self.reader.buildKeyTables(byteLimit: 64 << 20) }
