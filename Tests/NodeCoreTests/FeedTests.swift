@@ -123,6 +123,16 @@ extension [KeyState] {
         #expect(cluster.script.nodes.allSatisfy { $0.queries.consumerCount == 0 })
     }
 
+    @Test func `a feed is woken after another with a prefix as long has ended`() throws {
+        let waiting = ["a/", "b/"].map {
+            begin(.changes(ChangesRequest(prefix: ByteBuffer(string: $0), wait: .seconds(60))))
+        }
+        for (number, key) in zip(waiting, ["a/1", "b/1"]) {
+            try put(key)
+            #expect(answer(to: number)?.changes?.changes.lines == ["\(key)=1"])
+        }
+    }
+
     @Test func `a consumer does not hold the sources that a client has made up`() throws {
         var cursor = try cluster.changes(ChangesRequest()).cursor
         let sources = cursor.sources

@@ -51,8 +51,8 @@ import Testing
         #expect(try pages(RangeRequest(), in: cluster).map(\.entries.lines) == [["a=", "b=", "c="]])
     }
 
-    @Test func `a listing that begins a feed reads from a majority`() throws {
-        let view = try VirtualCluster.resting(3).script.nodes[0].view
+    @Test(arguments: [2, 3]) func `a listing that begins a feed reads from a majority`(members: Int) throws {
+        let view = try VirtualCluster.resting(members).script.nodes[0].view
         for beginsFeed in [false, true] {
             let draft = RangeDraft(RangeRequest(beginsFeed: beginsFeed), read: .one, view: view)
             #expect(draft.gap?.required == (beginsFeed ? 2 : 1))

@@ -40,7 +40,8 @@ extension NodeServer {
 
     fileprivate func awaitConsumers(_ count: Int) async throws {
         while await !metrics().text(in: .prometheus).contains("\ntoystore_consumers \(count)\n") {
-            try Task.checkCancellation()
+            // Each scrape takes time of the event loop that this waits for.
+            try await Task.sleep(for: .milliseconds(10))
         }
     }
 
@@ -83,8 +84,9 @@ struct QueryServingTests {
         // The client reads nothing until the node has written all answers.
         let pause = DispatchSemaphore(value: 0)
         group.next().execute { pause.wait() }
-        _ = await node.put("large", String(repeating: "x", count: 1_000_000))
-        try? await node.awaitConsumers(0)
+        if case .written = await node.put("large", String(repeating: "x", count: 1_000_000)) {
+            try? await node.awaitConsumers(0)
+        }
         for eventLoop in node.group.makeIterator() { try await eventLoop.submit {}.get() }
         pause.signal()
 
@@ -121,14 +123,16 @@ struct QueryServingTests {
         let (node, other) = (cluster.nodes[0], cluster.nodes[1])
         other.gate.addReceiver { _ in 1 }
         while await node.publish(1, ofSize: 1) != [.success(1)] { try Task.checkCancellation() }
+        let (control, others) = (node.server.control, other.server.control)
+        let id = try await others.eventLoop.submit { others.machine.view.own }.get()
         let (pause, eventLoops) = (DispatchSemaphore(value: 0), Array(other.group.makeIterator()))
         for eventLoop in eventLoops { eventLoop.execute { pause.wait() } }
-        let (control, id) = (node.server.control, other.server.control.machine.view.own)
+        var most = 0
         for _ in 1...4 {
             _ = await node.publish(8, ofSize: 1 << 20)
-            let queued = try? await control.eventLoop.submit { control.peers?.queuedByteCount(for: id) }.get()
-            #expect(queued ?? 0 < ChannelRelay.queueLimit + 2 << 20)
+            most = max(most, try await control.eventLoop.submit { control.peers?.queuedByteCount(for: id) ?? 0 }.get())
         }
+        #expect(most > 0 && most < ChannelRelay.queueLimit + 2 << 20)
         for _ in eventLoops { pause.signal() }
         await cluster.stop()
     }

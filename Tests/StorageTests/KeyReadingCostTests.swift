@@ -72,6 +72,10 @@ struct KeyReadingCostTests {
         #expect(reads.isEmpty)
         log.reader.buildKeyTables(byteLimit: .max)
         #expect(log.reader.tokens(withPrefix: prefix, from: 0)?.count == 10)
+
+        // Only readers build the tables of segments that are mostly garbage.
+        for _ in 0..<100 { try log.set(numberedKeys(0..<10)) }
+        #expect(log.reader.tokens(withPrefix: prefix, from: 0)?.count == 10)
     }
 
     @Test func `a listing reads only the part of the last segment that is new`() throws {

@@ -16,6 +16,10 @@ struct QueryTests {
         #expect(try await keys(store.entries(prefix: "t/", to: "t/c", reversed: true)) == ["t/b!", "t/a!"])
         await #expect(throws: ClientFailure.self) { try await keys(store.entries(prefix: "", from: "b", to: "a")) }
 
+        await #expect(throws: ClientFailure.self) {
+            try await keys(store.entries(prefix: "", options: RequestOptions(read: .count(9))))
+        }
+
         // The context of an entry is good for a write.
         let read = try #require(try await store.perform(RangeRequest(includesValues: true)).entries.first?.read)
         try await store.put("new", for: "s", seeing: read.seen)

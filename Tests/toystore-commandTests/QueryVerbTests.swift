@@ -49,6 +49,15 @@ import Testing
         }
     }
 
+    @Test(arguments: [["--from", "a"], ["--to", "c"], ["--reverse"], ["--values"]])
+    func `each option of a range implies the order`(option: [String]) async throws {
+        try await StoringNode.run { node in
+            node.answerQueries(with: [Self.listed()])
+            let output = await toystoreProgram(["keys", "--node", node.address] + option)
+            #expect(output.status == .success && node.keyQueries.count == 1)
+        }
+    }
+
     @Test func `a value can break neither a line nor a terminal`() {
         let bytes: [UInt8] = Array("a\\\t\r\u{1b}\u{9b}€".utf8) + [0xFF, 0x41, 0xE2, 0x82]
         #expect(KeyLines.escaped(ByteBuffer(bytes: bytes)) == #"a\\\t\r\x1B\xC2\x9B€\xFFA\xE2\x82"#)

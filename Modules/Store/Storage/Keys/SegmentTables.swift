@@ -26,7 +26,7 @@ struct SegmentTables: Sendable {
     private var bytesRead: Int = 0
     private var skippedBuilds: Int = 0
     var isClosed: Bool = false
-    /// The bytes of segments without a table up to which a reader builds them although it could do without.
+    /// The bytes of segments that await their build, up to which a reader builds them although it could do without.
     var optionalByteLimit: Int = 128 << 20
 
     /// Returns tables with the key of each object that is stored from before this call until after it.
@@ -53,10 +53,7 @@ struct SegmentTables: Sendable {
         var number: UInt32 = 0
         while bytesRead < byteLimit, case (let segment, false)? = engine.segment(from: number) {
             number = segment.number + 1
-            // Compaction takes a segment with little live data soon, and a damaged one first.
-            guard files?.contains(segment.number) == false, parts[segment.number]?.unknown == nil,
-                segment.condition == .sound, segment.liveBytes >= segment.end / 4
-            else { continue }
+            guard awaitsBuild(segment) else { continue }
             guard engine.hasRoomForTable(of: segment.end) else { return }
             // Set first, because the attempt may throw.
             skippedBuilds = Self.buildsAfterFailure
@@ -67,16 +64,20 @@ struct SegmentTables: Sendable {
         }
     }
 
-    /// Returns whether the sealed segments that lack a table are few.
+    /// Returns whether ``build(in:byteLimit:)`` has little left to do.
     mutating func areNearlyBuilt(in engine: LogEngine) -> Bool {
         guard (try? begin(in: engine)) != nil else { return false }
         let missing: Int = engine.catalog.withLock { catalog in
-            catalog.segments.dropLast().reduce(0) { sum, segment in
-                files?.contains(segment.number) == true || parts[segment.number]?.unknown != nil
-                    ? sum : sum + segment.end
-            }
+            catalog.segments.dropLast().reduce(0) { $0 + (awaitsBuild($1) ? $1.end : 0) }
         }
         return missing <= optionalByteLimit
+    }
+
+    /// Returns whether a sealed segment lacks a file that is worth building before a reader needs it. Compaction takes
+    /// a segment with little live data soon, and a damaged one first.
+    private func awaitsBuild(_ segment: SegmentState) -> Bool {
+        files?.contains(segment.number) == false && parts[segment.number]?.unknown == nil
+            && segment.condition == .sound && segment.liveBytes >= segment.end / 4
     }
 
     /// Removes the file of a table that cannot be read, so that it is built again.
