@@ -129,7 +129,8 @@ struct Leave: Verb {
             case .notReady: break
             default: throw CommandFailure(.no, "cannot stop \(member.name): \(answer.detail)")
             }
-            let status = try await changing.cluster.status(on: console)
+            // Not from the node that has applied the change, which this command may have stopped.
+            let status = try await cluster.status(on: console)
             let current = status.members.first { $0.id == member.id }
             if let current, current.isLeaving || current.hasLeft {
                 wasLeaving = true

@@ -230,6 +230,26 @@ import WireFormat
         }
     }
 
+    @Test func `the wait for a member does not need the node that was asked first`() async throws {
+        let stops = Mutex([#"{"outcome":"not-ready","detail":"wait"}"#, #"{"outcome":"applied","detail":"it stops"}"#])
+        let plan =
+            #"{"plan":"p","changes":[{"leave":"c"}],"bytesTotal":0,"failuresTolerated":1,"warnings":[],"moves":[]}"#
+        try await StoringNode.run(answering: { request in
+            if case .stop = request { stops.withLock { $0.removeFirst() } } else { Self.status(state: "leaving") }
+        }) { leaver in
+            try await StoringNode.run(answering: { request in
+                switch request {
+                case .plan: Self.answer("planned", plan)
+                case .commit: Self.answer("applied", plan)
+                default: stops.withLock { $0.count } == 2 ? Self.status(address: leaver.address) : "stopped"
+                }
+            }) { first in
+                let shown = await first.toystore("leave", "--stop", "cleo")
+                #expect(shown.status == .success, "\(shown.complaint)")
+            }
+        }
+    }
+
     @Test func `a departure can be cancelled, unless it is too late`() async throws {
         let operators = Operators(commits: [Self.answer("too-late")])
         try await StoringNode.run(answering: operators.answer) { node in
