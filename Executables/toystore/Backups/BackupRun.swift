@@ -129,7 +129,7 @@ struct BackupRun: Sendable {
             .cannotServe,
             """
             the backup lacks \(subject):\(causes)
-            An earlier backup in the directory is unchanged. Try again once that is resolved\(advice)
+            The keys of an earlier backup in the directory are unchanged. Try again once that is resolved\(advice)
             """)
     }
 }

@@ -46,7 +46,7 @@ public struct Reaper: TransferMachine, Sendable {
         self.configuration = configuration
     }
 
-    /// The number of keys that this node's rounds have removed since it started.
+    /// The number of keys that this node's rounds have had dropped since it started. A store may have kept some.
     public var reapedCount: Int { reapedBefore + (round?.reapedCount ?? 0) }
 
     /// Whether a round is yet to end that an operator waits for: one that was asked for, or the last before a pause.

@@ -3,7 +3,7 @@ public import StateMachines
 
 /// The pace of an ``InboundTransfer``.
 public struct InboundTransferConfiguration: Sendable {
-    /// The maximum number of holders to pull from at the same time. At most two batches of each are in memory.
+    /// The maximum number of holders to pull or copy from at a time. At most two batches of each pull are in memory.
     public var streams: Int
     /// The approximate size of a batch, in bytes.
     public var batchBytes: Int

@@ -36,6 +36,7 @@ extension ObjectReader {
                 return replicas.isOwner(index) || replicas.isHolder(index) && heldKeys.contains(entry.key)
             })
         else { return .reject(.failed(RestoreReply.notOwnerReason)) }
+        // Without their registers: the votes in a backup are not those of these replicas.
         return .merge(entries.map { TransferEntry(key: $0.key, object: $0.object.visible, generation: stamp) })
     }
 
