@@ -15,7 +15,7 @@ extension RequestShard {
         guard let step, !step.isEmpty else { return }
         if isHandedOver(slot, before: step, at: now, into: &effects) { return }
         if !step.ask.isEmpty { gets.change(slot) { $0.ask(step.ask, as: slot, into: &effects) } }
-        guard let work = work(for: step, of: slot) else { return }
+        guard let work = takeWork(for: step, of: slot) else { return }
         if let result = work.coordination.result, !step.writeBack.isEmpty {
             writeBack(result, to: step.writeBack, of: slot, work, at: now, into: &effects)
         }
@@ -48,7 +48,7 @@ extension RequestShard {
     /// Returns the read, or `nil` if the step only asks. The last step takes it out of the table, unless a write-back
     /// needs it there. So a read with the usual two steps is never copied.
     @inline(__always)
-    private mutating func work(for step: GetStep, of slot: SlotID) -> GetWork? {
+    private mutating func takeWork(for step: GetStep, of slot: SlotID) -> GetWork? {
         if step.isFinished, step.writeBack.isEmpty { return gets.remove(slot) }
         return step.hasReply || !(step.writeBack | step.repair).isEmpty ? gets[slot] : nil
     }
