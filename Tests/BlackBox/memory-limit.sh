@@ -53,11 +53,13 @@ stop_node 1
 # The setting, at a node whose values are in memory. It stays below the limit, and deletes make room.
 start n1 --port "${ports[1]}" --engine memory --memory-limit 96MiB
 says n1 '^ready ' 60
-answers 204 PUT 0 "$folder/large" || fail "the first value is refused" "$folder/body"
+answers 204 PUT small "$folder/small" || fail "the first value is refused" "$folder/body"
+answers 204 PUT 0 "$folder/large" || fail "the first large value is refused" "$folder/body"
 for ((count = 1; count < 200; count++)); do answers 204 PUT "$count" "$folder/large" || break; done
+# Before anything is freed, which may end the pressure.
+answers 503 PUT small "$folder/large" || fail "a value in memory can grow"
 serves_the_rest 1
 used=$(awk '/^RssAnon/ { print int($2 / 1024) }' "/proc/$pid/status")
 ((used >= 64 && used < 96)) || fail "the node uses $used MiB after $count values"
-answers 503 PUT 0 "$folder/large" || fail "a value in memory can grow"
 for ((key = 2; key < count; key++)); do answers 204 DELETE "$key" || fail "a delete fails" "$folder/body"; done
 eventually answers 204 PUT after "$folder/large"
