@@ -12,16 +12,16 @@ struct NodeCommand: AsyncParsableCommand {
         abstract: "Run one node of a Toystore cluster: storage, gossip, RPC and HTTP in one process.",
         usage: "toystore-node [<options>]",
         discussion: """
-            Every option is also a key of the configuration file (--http-port is http-port) and an environment \
-            variable (TOYSTORE_HTTP_PORT). An option overrides the environment, which overrides the file. An unknown \
-            setting or an invalid value is rejected, with the place where it was found.
+            Every setting but --config is also a key of the configuration file (--http-port is http-port), and \
+            each is an environment variable (TOYSTORE_HTTP_PORT). An option overrides the environment, which overrides \
+            the file. An unknown setting or an invalid value is rejected, with the place where it was found.
 
             The node prints a line that starts with “ready” once it serves, and logs to standard error. On SIGTERM or SIGINT \
             it finishes the requests in flight and exits with 0. SIGHUP only makes it read its secret and \
             certificates again.
 
             EXIT STATUS:
-              0  stopped by SIGTERM or SIGINT
+              0  stopped by SIGTERM, SIGINT or toystore leave
               1  the node could not start, or had to stop
               2  wrong usage or invalid configuration
 

@@ -56,7 +56,7 @@ struct ChangeOptions: ParsableArguments {
         let (json, answer) = try await commit(token, on: console)
         if answer.outcome == .outdated, let plan = answer.plan {
             try show(answer, json: json, members, on: console)
-            throw CommandFailure(.no, "\(answer.detail). To apply the new plan: \(Commit.command(for: plan.plan))")
+            throw CommandFailure(.no, "\(answer.detail). To apply the new plan: \(Commit.command(for: plan.token))")
         }
         try check(answer, is: .applied)
         try show(answer, json: json, members, on: console)
@@ -84,8 +84,8 @@ struct ChangeOptions: ParsableArguments {
         // A new plan may have other risks than those that `--force` has accepted.
         let commitLimit = force.isEmpty ? 3 : 1
         for _ in 0..<commitLimit {
-            guard let plan = answer.plan?.plan, [.planned, .outdated].contains(answer.outcome) else { break }
-            (json, answer) = try await commit(plan, on: console)
+            guard let token = answer.plan?.token, [.planned, .outdated].contains(answer.outcome) else { break }
+            (json, answer) = try await commit(token, on: console)
         }
         return (json, answer)
     }
@@ -100,7 +100,7 @@ struct ChangeOptions: ParsableArguments {
             // Without a terminal for the output, nobody has seen the plan.
             guard risks.isEmpty, console.isTerminal, let readAnswer = console.readAnswer else {
                 let added = risks.map { " --force \($0)" }.joined()
-                let command = Commit.command(for: plan.plan, accepting: force + risks)
+                let command = Commit.command(for: plan.token, accepting: force + risks)
                 try console.write("nothing has changed; to apply this, add --commit\(added), or run\n  \(command)\n")
                 return answer
             }
@@ -109,7 +109,7 @@ struct ChangeOptions: ParsableArguments {
                 throw CommandFailure(.no, "nothing has changed")
             }
             let json: ByteBuffer
-            (json, answer) = try await commit(plan.plan, on: console)
+            (json, answer) = try await commit(plan.token, on: console)
             if answer.outcome == .outdated {
                 console.complain("\(answer.detail); this is the new plan:\n")
                 try show(answer, json: json, members, on: console)
@@ -122,9 +122,9 @@ struct ChangeOptions: ParsableArguments {
     }
 
     private func commit(
-        _ plan: String, on console: Console
+        _ token: String, on console: Console
     ) async throws(CommandFailure) -> (ByteBuffer, MembershipAnswer) {
-        let request = ByteBuffer(string: CommitRequest(plan: plan, force: force).json)
+        let request = ByteBuffer(string: CommitRequest(plan: token, force: force).json)
         let json = try await cluster.withClient(
             on: console, to: "change the membership",
             unanswered: "The change may have taken effect: look at toystore status before you try again."

@@ -63,7 +63,7 @@ struct KeyWrite {
             case .unchanged(let context): .unchanged(since: ContextToken(context, key: key.bytes))
             }
         let request = AtomicRequest(change, of: key.bytes, if: condition)
-        return try await client.perform(request, fallback: conditions.atomic ? .never : .withoutMajority)?.written
+        return try await client.perform(request, givesWay: conditions.atomic ? .never : .withoutMajority)?.written
     }
 
     /// Returns what the options ask for that an atomic write does not do.

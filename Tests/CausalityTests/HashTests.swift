@@ -33,7 +33,7 @@ import Testing
         let objects = [dot("a", 1), dot("a", 2), dot("a", 3), dot("b", 1), dot("b", 2)].reduce([Object()]) {
             objects, dot in
             let states = [
-                Object(), Object(carrying: CausalContext([dot])),
+                Object(), Object(context: CausalContext([dot]), siblings: []),
                 Object(Sibling(dot: dot, timestamp: .zero, content: .tombstone)),
             ]
             return objects.flatMap { object in

@@ -10,11 +10,20 @@ import Testing
         #expect(Object([("a", 1, ["old"]), ("b", 1, [])]).unseen(by: write) == nil)
         #expect(Object([("a", 3, ["later"]), ("b", 1, [])]).unseen(by: write) == nil)
         let gaps = Object(context: CausalContext([dot("a", 5), dot("c", 3)]), siblings: [])
-        #expect(gaps.unseen(by: write) == CausalContext([dot("c", 3)]))
-        #expect(Object([("b", 2, ["live"])]).unseen(by: write) == Object([("b", 2, [])]).context)
+        #expect(gaps.unseen(by: write)?.context == CausalContext([dot("c", 3)]))
+        #expect(Object([("b", 2, ["live"])]).unseen(by: write) == Object([("b", 2, [])]))
         #expect(
             Object([("a", 3, ["later"]), ("c", 1, [])]).unseen(by: write)
-                == Object([("a", 2, []), ("c", 1, [])]).context)
+                == Object([("a", 2, []), ("c", 1, [])]))
+    }
+
+    @Test func `siblings that were left out for a quarantine do not count as replaced`() {
+        let whole = Object([("a", 3, ["third", "second"]), ("b", 1, ["other"]), ("c", 4, [])])
+        var part = whole.withoutSiblings(knownTo: CausalContext([dot("a", 2), dot("b", 1)]))
+        #expect(part.siblings.map(\.dot) == [dot("a", 3)] && part.context.contains(dot("c", 4)))
+        #expect(part.context.contains(dot("a", 3)) && !part.context.contains(dot("a", 2)))
+        part.merge(whole)
+        #expect(part == whole)
     }
 
     @Test func `a change of an object leaves its copies as they were`() {

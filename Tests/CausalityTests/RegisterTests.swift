@@ -61,6 +61,14 @@ private func copies(seed: UInt64) -> [Object] {
         #expect(copy.merged(other).values == ["put", "won"])
     }
 
+    @Test func `the value of a vote goes to a quarantine, without its register`() {
+        var copy = Object()
+        copy.vote("vote", in: ballot(1), as: actor("a"))
+        let known = copy.write("beside", seeing: .seen(CausalContext()), as: "b")
+        let unknown = copy.withoutSiblings(knownTo: CausalContext([known]))
+        #expect(unknown.values == ["vote"] && !unknown.hasRegister)
+    }
+
     @Test func `a folded vote has removed what it hid, but not its own value`() {
         var copy = Object()
         copy.write("put", seeing: .everythingHere, as: "a")

@@ -1,5 +1,7 @@
-import ClusterSimulator
+import Histories
 import Testing
+
+@testable import ClusterSimulator
 
 /// Complete runs.
 @Suite struct RunTests {
@@ -47,5 +49,24 @@ import Testing
         for mark in [Mark.unavailable, .timeout, .unknownOutcome, .brokenConnection, .kill, .powerCut, .failedCommit] {
             #expect(outcome.marks[mark] == 0, "\(mark)")
         }
+        #expect(!outcome.report.contains("not checked"))
+    }
+
+    @Test func `a report says why some rules were not checked`() {
+        var options = RunOptions(seed: 1)
+        (options.seconds, options.faults, options.areFaultsFixed) = (2, [.join], true)
+        let report = Simulation(options).run().report
+        #expect(
+            report.hasPrefix("pass")
+                && report.hasSuffix("some rules were not checked, because of faults that move partitions"))
+    }
+
+    @Test func `a report names the drill that has failed`() {
+        var outcome = RunOutcome(
+            options: RunOptions(seed: 1), faults: FaultOptions(), violation: Violation(.goodput, "slow"), seconds: 0,
+            events: 0, traceHash: 0, operations: 0, parts: [], marks: Marks())
+        #expect(!outcome.report.contains("drill"))
+        outcome.failedDrill = "load"
+        #expect(outcome.report.contains("\nin the drill for load, "))
     }
 }

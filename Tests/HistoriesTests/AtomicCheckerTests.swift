@@ -124,12 +124,12 @@ import Testing
         #expect(rules(.quorum, Self.found(9, "plain"), in: .mixed) == [true, true])
     }
 
-    @Test(arguments: [AtomicOperation.Fallback.withoutMajority, .withoutVote])
+    @Test(arguments: [AtomicOperation.GivingWay.withoutMajority, .withoutVote])
     func `an operation gives way only under faults, without an effect, and not to a vote`(
-        fallback: AtomicOperation.Fallback
+        givesWay: AtomicOperation.GivingWay
     ) {
         let write: Call = (Self.set("a"), 0...1, Self.written(1))
-        let delete = AtomicCall.Kind.atomic(AtomicOperation(.delete, fallback: fallback))
+        let delete = AtomicCall.Kind.atomic(AtomicOperation(.delete, givesWay: givesWay))
         #expect(Self.passes([write, (delete, 2...3, .absent)]) == [true, false])
         #expect(Self.passes([write, (delete, 2...3, .absent), (Self.read, 4...5, .absent)]) == [false, false])
         #expect(Self.passes([write, (delete, 2...3, Self.found(1, "a"))]) == [false, false])

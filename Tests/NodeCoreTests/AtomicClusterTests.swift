@@ -30,10 +30,10 @@ import WireFormat
         owners = try cluster.owners(of: "k")
     }
 
-    private func set(_ value: String, _ fallback: AtomicOperation.Fallback = .never, at owner: Int = 0) throws
+    private func set(_ value: String, _ givesWay: AtomicOperation.GivingWay = .never, at owner: Int = 0) throws
         -> Response
     {
-        let operation = AtomicOperation(.set(ByteBuffer(string: value), contentType: "", .never), fallback: fallback)
+        let operation = AtomicOperation(.set(ByteBuffer(string: value), contentType: "", .never), givesWay: givesWay)
         return try cluster.ask(.put(PutRequest(key: key, atomic: operation)), of: owners[owner])
     }
 
@@ -88,8 +88,8 @@ import WireFormat
     {
         let cluster = try VirtualCluster.resting(5, seed: 2)
         let owners = try cluster.owners(of: "k")
-        func increment(_ fallback: AtomicOperation.Fallback) throws -> Response {
-            let operation = AtomicOperation(.increment(1), fallback: fallback)
+        func increment(_ givesWay: AtomicOperation.GivingWay) throws -> Response {
+            let operation = AtomicOperation(.increment(1), givesWay: givesWay)
             return try cluster.ask(.put(PutRequest(key: key, atomic: operation)), of: owners[0])
         }
         _ = try cluster.put("k", "1", of: 0, RequestOptions(write: .all))
@@ -107,7 +107,7 @@ import WireFormat
         let owners = try cluster.owners(of: "k")
         func set(if condition: AtomicOperation.Condition) throws -> Response {
             let operation = AtomicOperation(
-                .set(key, contentType: "", .never), if: condition, fallback: .withoutMajority)
+                .set(key, contentType: "", .never), if: condition, givesWay: .withoutMajority)
             return try cluster.ask(.put(PutRequest(key: key, atomic: operation)), of: owners[0])
         }
         cluster.partition(Array(owners[1...]), from: (0..<5).filter { !owners[1...].contains($0) })
@@ -123,7 +123,7 @@ import WireFormat
         configuration.write = write
         var shard = RequestShard(configuration: configuration, view: try #require(cluster.hosts[owners[0]].node).view)
         var effects = Effects<ShardEffect>()
-        let put = PutRequest(key: key, atomic: AtomicOperation(.delete, fallback: .withoutMajority))
+        let put = PutRequest(key: key, atomic: AtomicOperation(.delete, givesWay: .withoutMajority))
         shard.receive(.request(.put(put), from: .client(1)), at: .zero, into: &effects)
         let reads = effects.takeAll().contains { if case .load = $0 { true } else { false } }
         let proposes = !shard.atomicEffects.isEmpty
@@ -149,7 +149,7 @@ import WireFormat
         .map { $0 != nil }
         try #require(haveCopy == [false, true, false])
 
-        let delete = PutRequest(key: key, atomic: AtomicOperation(.delete, fallback: .withoutVote))
+        let delete = PutRequest(key: key, atomic: AtomicOperation(.delete, givesWay: .withoutVote))
         let response = try cluster.ask(.put(delete), of: owners[2])
         #expect(response.dot != nil, "\(response)")
     }

@@ -87,9 +87,8 @@ import VirtualDisk
         try add(Self.value)
         _ = store.prepare(.reaping(.enter(ReapGeneration(2))), wall: 0)
         try store.commit()
-        let merge = StoreOperation(
-            merging: try #require(stored), token: Self.token, key: Self.key, generation: .first, reportsUnseen: true)
-        #expect(store.prepare(merge, wall: 0) == .refused(.otherGeneration))
+        let write = ClientWrite(replicating: try #require(stored), token: Self.token, key: Self.key, generation: .first)
+        #expect(store.prepare(.write(write), wall: 0) == .refused(.otherGeneration))
     }
 
     @Test func `a clock that is ten seconds ahead does not go back`() throws {

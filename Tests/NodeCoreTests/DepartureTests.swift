@@ -1,3 +1,4 @@
+import ReplicaHandoff
 import Ring
 import StateMachines
 import Testing
@@ -22,7 +23,7 @@ import Testing
     private mutating func advance(hasHandedOver: Bool = true) -> Departure.Step? {
         guard let record = membership[ids[0]] else { return nil }
         let ring = ring
-        return departure.advance(record, in: ring, hasHandedOver: hasHandedOver)
+        return departure.advance(record, in: ring, remains: hasHandedOver ? .nothing : .copies)
     }
 
     private mutating func hear(_ known: Membership, from index: Int) {
@@ -38,6 +39,19 @@ import Testing
         steps.append(advance())
         #expect(steps == [nil, nil, nil, .leaveRing])
         #expect(departure.partitionCount == 4 && departure.isUnderWay)
+    }
+
+    @Test(arguments: [false, true])
+    mutating func `only a removal gives up what the start could not read`(isRemoved: Bool) {
+        membership.apply(isRemoved ? .remove(ids[0]) : .leave(ids[0]))
+        let control = ControlPlane(
+            own: ids[0], membership: membership, restoredIncarnation: 1,
+            configuration: ControlConfiguration(cluster: "virtual", ring: configuration), seed: 1)
+        var inventory = StoreInventory(partitions: .none(of: 4), hintRecipients: [], dirtyPartitions: [])
+        inventory.hasUnreadLog = true
+        var effects = Effects<ControlEffect>()
+        control.receive(.transfer(.inventory(inventory)), at: .zero, into: &effects)
+        #expect(control.background.remains == (isRemoved ? .nothing : .unreadLog))
     }
 
     @Test mutating func `a departure that is cancelled ends`() {

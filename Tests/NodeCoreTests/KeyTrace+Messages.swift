@@ -31,14 +31,18 @@ extension KeyTrace {
         case .ask(let frame, let node, _):
             guard let text = text(ofRequest: frame), let other = cluster.hosts.firstIndex(where: { $0.id == node })
             else { return }
-            calls[Call(frame, from: index, to: other), default: 0] += 1
+            let call = Call(frame, from: index, to: other)
+            calls[call, default: 0] += 1
+            var payload = frame.payload
+            if frame.kind == .handoff, case .reap? = try? HandoffRequest(decoding: &payload) { reapCalls.insert(call) }
             add("\(name) → \(self.name(of: node))", text)
         case .answer(let frame, let connection):
             let other = cluster.world.connections.requester(over: Int(connection))
             let call = Call(frame, from: other, to: index)
             guard let count = calls[call] else { return }
             calls[call] = count > 1 ? count - 1 : nil
-            add("\(name) → \(self.name(of: cluster.hosts[other].id))", text(ofResponse: frame))
+            let answer = reapCalls.contains(call) ? text(ofReapAnswer: frame) : nil
+            add("\(name) → \(self.name(of: cluster.hosts[other].id))", answer ?? text(ofResponse: frame))
         case .reply(let response, _):
             add("\(name) → client", text(of: response))
         default:
@@ -137,6 +141,15 @@ extension KeyTrace {
         case .inspect, .direct: nil
         case .deliver(let entries, _):
             entries.isEmpty ? nil : "store " + entries.map { text(of: $0.object) }.joined(separator: ", ")
+        }
+    }
+
+    private func text(ofReapAnswer frame: Frame) -> String? {
+        var payload = frame.payload
+        return switch (try? HandoffResponse(decoding: &payload)).flatMap({ ReapRequest.reply(in: $0).answer }) {
+        case .confirmed(except: []): "confirmed"
+        case .dropped: "dropped"
+        default: nil
         }
     }
 

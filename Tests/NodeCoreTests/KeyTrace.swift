@@ -35,6 +35,7 @@ final class KeyTrace {
     private(set) var lines: [(who: String, what: String)] = []
     /// The number of requests with each ID whose answers belong to the trace.
     var calls: [Call: Int] = [:]
+    var reapCalls: Set<Call> = []
     private var names: [NodeID: String] = [:]
     private var epochs: [NodeID: [UInt64]] = [:]
     private var states: [Int: State] = [:]

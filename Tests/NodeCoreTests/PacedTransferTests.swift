@@ -35,7 +35,7 @@ import Testing
         if hasRequests { control.receive(.measured(RequestLatencies()), at: .zero, into: &effects) }
         control.receive(.backupRead(byteCount: 1 << 16), at: Self.later, into: &effects)
         #expect(control.pauseEnd == (hasRequests ? Self.later.advanced(by: .milliseconds(30)) : nil))
-        let task = control.pacing.paced(.scan(all, from: 0, limit: 1024), at: Self.later)
+        let task = control.background.pacing.paced(.scan(all, from: 0, limit: 1024), at: Self.later)
         #expect(task == .scan(all, from: 0, limit: hasRequests ? 256 : 1024))
     }
 
@@ -46,6 +46,15 @@ import Testing
         control.receive(
             .stored(.transfer(.outbound, .ignored), .scanned([], next: nil)), at: Self.later, into: &effects)
         #expect(control.pauseEnd == Self.later.advanced(by: .microseconds(15_625)))
+    }
+
+    @Test(arguments: [TransferKind.outbound, .hints])
+    func `loading for a push causes a pause, and loading the keys of single hints does not`(kind: TransferKind) {
+        let control = Self.control()
+        var effects = Effects<ControlEffect>()
+        control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
+        control.receive(.stored(.transfer(kind, .ignored), .loaded([], byteCount: 0)), at: Self.later, into: &effects)
+        #expect((control.pauseEnd != nil) == (kind == .outbound))
     }
 
     private static func control(floor: Int = DutyCycle.standardFloor) -> ControlPlane {

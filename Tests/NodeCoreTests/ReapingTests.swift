@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import Hashing
+import Reaping
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -44,6 +45,23 @@ import WireFormat
             cluster.run(.seconds(1))
             #expect(recordCounts[0] == count)
         }
+    }
+
+    @Test func `a leader whose tombstone no other owner confirms says that reaping has stalled`() throws {
+        let cluster = try VirtualCluster.resting(3) { $0.reaping.period = .seconds(20) }
+        let (ring, lonely) = (try #require(cluster.hosts[0].node).view.ring, ByteBuffer(string: "lonely"))
+        let owner = ring.ownerIDs(of: ring.partition(of: Token(key: lonely)))[0]
+        let leader = try #require(cluster.hosts.firstIndex { $0.id == owner })
+        var (object, payload) = (Object(), ByteBuffer())
+        object.write(.tombstone, timestamp: .zero, seeing: .everythingHere, as: ActorID(node: .zero, epoch: 1))
+        ReplicaRequest.store(key: lonely, object: object, purpose: .repair).encode(into: &payload)
+        cluster.inject(.replica, payload, into: leader)
+        var verdicts: [Bool] = []
+        for _ in 0..<2 {
+            cluster.run(.seconds(60))
+            verdicts.append(try cluster.problems(at: leader).contains { $0.kind == "reaping" })
+        }
+        #expect(verdicts == [false, true])
     }
 
     @Test func `a replica answers only reads that began under an overlapping generation`() throws {

@@ -11,7 +11,7 @@ extension RequestShardTests {
         effects.compactMap { effect in
             switch effect {
             case .store(let call, .merge): call
-            case .store(let call, .write(let write)) where write.replicatedObject != nil: call
+            case .store(let call, .write(let write)): if case .replica = write.stage { call } else { nil }
             default: nil
             }
         }
@@ -34,7 +34,7 @@ extension RequestShardTests {
             .tombstone, timestamp: .zero, seeing: .everythingHere, as: ActorID(node: Self.ids[1], epoch: 1))
         var written = Object()
         written.write(.tombstone, timestamp: .zero, seeing: .everythingHere, as: ActorID(node: Self.ids[0], epoch: 1))
-        let report = Object(carrying: try #require(pulled.unseen(by: written)))
+        let report = try #require(pulled.unseen(by: written))
         var effects = run.receive(.prepared(merge, .written(object: report, dot: dot)))
         effects += run.receive(.committed(merge, nil))
         effects += run.receive(.replicaResponse(try #require(Self.calls(again).first), .stored(durable: true)))

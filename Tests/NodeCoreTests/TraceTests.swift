@@ -191,7 +191,7 @@ import VirtualDisk
             """
             The key was deleted. Its first owner makes sure that all owners have the tombstone. Then all members advance by
             four generations, so that they reject any older copy that is still under way. Only then is it dropped.
-            The questions are the phases: survey, confirm, measure, advance (four times), confirm again, and drop.
+            The questions are the phases: baseline, confirm, measure, advance (four times), confirm again, and drop.
             """)
     }
 

@@ -46,9 +46,9 @@ struct AtomicTests {
 
     private func request(
         _ change: AtomicOperation.Change, if condition: AtomicOperation.Condition,
-        fallback: AtomicOperation.Fallback = .never
+        givesWay: AtomicOperation.GivingWay = .never
     ) -> Request {
-        let operation = AtomicOperation(change, if: condition, siblings: .all, returning: .object, fallback: fallback)
+        let operation = AtomicOperation(change, if: condition, siblings: .all, returning: .object, givesWay: givesWay)
         return .put(PutRequest(key: Self.key, atomic: operation))
     }
 
@@ -56,7 +56,7 @@ struct AtomicTests {
         let (old, new) = (Self.object("0"), Self.object("1"))
         let put = try await ask("PUT", "ttl=1", ["If-Match": Self.tag(old)], body: "1", script: [Self.written(new)])
         let set = AtomicOperation.Change.set(ByteBuffer(string: "1"), contentType: "", .after(milliseconds: 1000))
-        #expect(put.requests == [request(set, if: .unchanged(since: old.context), fallback: .withoutMajority)])
+        #expect(put.requests == [request(set, if: .unchanged(since: old.context), givesWay: .withoutMajority)])
         #expect(put.response.status == 204 && put.response["X-Toystore-Atomic"] == "true")
         #expect(put.response["ETag"] == Self.tag(new) && put.response["X-Toystore-Context"] == Self.context(new))
 

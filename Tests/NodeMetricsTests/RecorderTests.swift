@@ -113,7 +113,7 @@ extension MetricsRecorder {
             return CountedEvent.allCases.filter { recorder.count(of: $0) != before[$0.rawValue] }
         }
         let strict = PutRequest(key: key, atomic: AtomicOperation(.delete))
-        let yielding = PutRequest(key: key, atomic: AtomicOperation(.delete, fallback: .withoutVote))
+        let yielding = PutRequest(key: key, atomic: AtomicOperation(.delete, givesWay: .withoutVote))
         let written = Response.written(dot: Dot(actor: ActorID(node: .zero, epoch: 1), counter: 1), object: nil)
         #expect(count(strict, written) == [.atomicDone])
         #expect(count(yielding, .failed(.preconditionFailed)) == [.atomicConditionFailed])

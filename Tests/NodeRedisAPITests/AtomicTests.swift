@@ -25,7 +25,7 @@ import Testing
         return try commands.map { command in
             try connect(isStrict: isStrict).send(command)
             switch try #require(node.held.last).request {
-            case .put(let put): return put.atomic.map { "\($0.fallback)" } ?? "plain"
+            case .put(let put): return put.atomic.map { "\($0.givesWay)" } ?? "plain"
             case .get(let get) where get.options.sloppy: return get.isStrictForRegisters ? "read" : "sloppy"
             case .get(let get): return get.options.read == .quorum ? "strict" : "strict without a majority"
             }
@@ -102,7 +102,7 @@ import Testing
         connection.release(at: 1)
         connection.release()
         let again = try #require(node.held.first?.request)
-        let delete = AtomicOperation(.delete, fallback: .withoutVote)
+        let delete = AtomicOperation(.delete, givesWay: .withoutVote)
         #expect(again == .put(PutRequest(key: ByteBuffer(string: "a"), atomic: delete)))
         #expect(connection.release() == ":1|" && node.siblings(of: "a").isEmpty)
     }

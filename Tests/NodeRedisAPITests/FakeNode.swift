@@ -85,7 +85,7 @@ final class FakeNode: NodeService, QueryService, @unchecked Sendable {
     }
 
     private func apply(_ operation: AtomicOperation, to key: ByteBuffer, at timestamp: HybridTimestamp) -> Response {
-        let givesWay = operation.fallback == .withoutVote || operation.fallback == .withoutMajority && !hasMajority
+        let givesWay = operation.givesWay == .withoutVote || operation.givesWay == .withoutMajority && !hasMajority
         if givesWay, !keysWithVotes.contains(key) { return read(key) }
         guard hasMajority else {
             return .failed(.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied))

@@ -21,7 +21,7 @@ func survey(_ generation: UInt64, _ condition: StoreSurvey.Condition = .sound) -
 }
 
 @Suite struct ReapRoundTests {
-    /// The steps of a round without faults: survey, confirm, measure, four advances, confirm again, drop.
+    /// The steps of a round without faults: baseline, confirm, measure, four advances, confirm again, drop.
     private static let polls = [0, 2, 3, 4, 5, 6]
 
     /// Runs a round among members of generation 10. `change` can alter the answer of one member in one step.
@@ -32,7 +32,7 @@ func survey(_ generation: UInt64, _ condition: StoreSurvey.Condition = .sound) -
         var (dropped, generation) = ([Entry](), UInt64(10))
         for step in 0..<20 where !round.isOver {
             let answers: [ReapRound.Reply] = round.requests.map { node, request in
-                var response: ReapAnswer? = .unconfirmed([])
+                var response: ReapAnswer? = .confirmed(except: [])
                 if case .poll(let next, let since) = request {
                     #expect(since == (step == 0 ? .max : 100 * node.low))
                     #expect(next.number <= generation + 1)
@@ -91,7 +91,7 @@ func survey(_ generation: UInt64, _ condition: StoreSurvey.Condition = .sound) -
 
     @Test(arguments: 0..<3)
     func `a key that has changed while the generations advanced is not dropped anywhere`(owner: Int) {
-        #expect(run(step: 7, at: owner) { $0 = .unconfirmed([1]) } == ([entries[0]], 14, [nodes[owner]]))
+        #expect(run(step: 7, at: owner) { $0 = .confirmed(except: [1]) } == ([entries[0]], 14, [nodes[owner]]))
         #expect(run(step: 7, at: owner) { $0 = nil } == ([], 14, [nodes[owner]]))
     }
 
@@ -106,7 +106,7 @@ func survey(_ generation: UInt64, _ condition: StoreSurvey.Condition = .sound) -
                 round.requests.map { node, request in
                     switch request {
                     case .poll(let next, _): (node, .surveyed(survey(next.number)))
-                    case .confirm: (node, .unconfirmed([]))
+                    case .confirm: (node, .confirmed(except: []))
                     case .drop: (node, .dropped)
                     }
                 })
@@ -116,8 +116,8 @@ func survey(_ generation: UInt64, _ condition: StoreSurvey.Condition = .sound) -
 
     @Test(arguments: 0..<3)
     func `a key leaves the round if an owner does not confirm it`(owner: Int) {
-        #expect(run(step: 1, at: owner) { $0 = .unconfirmed([1]) } == ([entries[0]], 14, [nodes[owner]]))
-        for response in [ReapAnswer.unconfirmed([0, 1]), .unconfirmed([2]), nil] {
+        #expect(run(step: 1, at: owner) { $0 = .confirmed(except: [1]) } == ([entries[0]], 14, [nodes[owner]]))
+        for response in [ReapAnswer.confirmed(except: [0, 1]), .confirmed(except: [2]), nil] {
             #expect(run(step: 1, at: owner) { $0 = response } == ([], 10, [nodes[owner]]))
         }
     }

@@ -19,7 +19,7 @@ import Testing
         let dot = Dot(actor: ActorID(node: .zero, epoch: 1), counter: 1)
         let object = Object(Sibling(dot: dot, timestamp: HybridTimestamp(rawValue: 1), content: .tombstone))
         var (recovered, replicated) = (write, write)
-        (recovered.recovered, replicated.stage) = (object, .replicated(object))
+        (recovered.recovered, replicated.stage) = (object, .replica(object))
         #expect([write, recovered, replicated].map(\.variableByteCount) == [8, 40, 40])
     }
 }

@@ -2,16 +2,17 @@
 let goldenHelp = """
     OVERVIEW: Run one node of a Toystore cluster: storage, gossip, RPC and HTTP in one process.
 
-    Every option is also a key of the configuration file (--http-port is http-port) and an environment
-    variable (TOYSTORE_HTTP_PORT). An option overrides the environment, which overrides the file. An
-    unknown setting or an invalid value is rejected, with the place where it was found.
+    Every setting but --config is also a key of the configuration file (--http-port is http-port), and
+    each is an environment variable (TOYSTORE_HTTP_PORT). An option overrides the environment, which
+    overrides the file. An unknown setting or an invalid value is rejected, with the place where it was
+    found.
 
     The node prints a line that starts with “ready” once it serves, and logs to standard error. On
     SIGTERM or SIGINT it finishes the requests in flight and exits with 0. SIGHUP only makes it read
     its secret and certificates again.
 
     EXIT STATUS:
-      0  stopped by SIGTERM or SIGINT
+      0  stopped by SIGTERM, SIGINT or toystore leave
       1  the node could not start, or had to stop
       2  wrong usage or invalid configuration
 
@@ -43,7 +44,7 @@ let goldenHelp = """
                               belongs to one. (default: none)
 
     CLUSTER:
-      --name <name>           The node's name, unique in its cluster. (default: <host>-<port>)
+      --name <name>           The node's name, unique in its cluster. (default: <advertise>-<port>)
       --zone <name>           What fails together with the node, such as a rack; replicas are placed in
                               different zones.
       --weight <number>       The node's share of the data, relative to other members. (default: 100)

@@ -7,8 +7,8 @@ import StateMachines
 /// Proves under one membership that some tombstones are no longer needed, and removes them.
 ///
 /// ```
-///   survey ─► confirm ─► measure ─► advance × 4 ─► confirm again ─► drop ─► over
-///   members    owners    members      members          owners       owners
+///   baseline ─► confirm ─► measure ─► advance × 4 ─► confirm again ─► drop ─► over
+///   members      owners    members      members          owners       owners
 /// ```
 /// The round ends early if a member does not answer, or may have forgotten something. It leaves out the keys that an
 /// owner has in another state, and the partitions that any other member has used. The module's page has the proof.
@@ -17,7 +17,7 @@ struct ReapRound: Sendable {
 
     private enum Phase: Equatable {
         /// Each member reports its last sequence number. Later polls ask for the partitions written after it.
-        case survey
+        case baseline
         /// Each owner confirms that it has exactly these tombstones.
         case confirm
         /// Each member reports its generation. No copy of a deleted value carries a higher one than these.
@@ -36,7 +36,7 @@ struct ReapRound: Sendable {
 
     let view: TransferView
     private let configuration: ReapConfiguration
-    private var phase = Phase.survey
+    private var phase = Phase.baseline
     /// The entries that the phase still has to confirm or drop.
     private var pending: ArraySlice<Entry>
     private var confirmed: [Entry] = []
@@ -76,9 +76,11 @@ struct ReapRound: Sendable {
     /// The requests of the next step.
     var requests: [(NodeID, ReapRequest)] {
         switch phase {
-        case .survey, .measure: polls(highest)
+        case .baseline: polls(highest)
+        case .confirm: confirmations
+        case .measure: polls(highest)
         case .advance(let next, _): polls(next)
-        case .confirm, .confirmAgain: shares.map { ($0.owner, .confirm($0.entries)) }
+        case .confirmAgain: confirmations
         case .drop: shares.map { ($0.owner, .drop($0.entries)) }
         case .over: []
         }
@@ -87,17 +89,13 @@ struct ReapRound: Sendable {
     /// Handles the answers to the ``requests``, in the same order.
     mutating func handle(_ replies: [Reply]) {
         switch phase {
-        case .survey:
+        case .baseline:
             guard review(replies) != nil else { return }
             pending = ArraySlice(pending.filter(isInRound))
             phase = .confirm
         case .confirm:
             guard confirm(replies), pending.isEmpty else { return }
             phase = confirmed.isEmpty ? .over : .measure
-        case .confirmAgain:
-            guard confirm(replies) else { return }
-            phase = .confirmAgain(isFirstBatch: false)
-            if pending.isEmpty { proceedWithConfirmed(to: .drop) }
         case .measure:
             guard let lowest = review(replies) else { return }
             phase = .advance(next: lowest.advanced(by: 1), goal: highest.advanced(by: Self.distance))
@@ -106,6 +104,10 @@ struct ReapRound: Sendable {
             phase = .advance(next: lowest.advanced(by: 1), goal: goal)
             if PlantedBug.reapingConfirmsOnce.isPlanted, lowest >= goal { return proceedWithConfirmed(to: .drop) }
             if lowest >= goal { proceedWithConfirmed(to: .confirmAgain(isFirstBatch: true)) }
+        case .confirmAgain:
+            guard confirm(replies) else { return }
+            phase = .confirmAgain(isFirstBatch: false)
+            if pending.isEmpty { proceedWithConfirmed(to: .drop) }
         case .drop:
             guard require(replies, { $0.answer == .dropped }) else { return }
             reapedCount += batch.count
@@ -122,6 +124,8 @@ struct ReapRound: Sendable {
         // The first poll has no baseline, and asks about no earlier writes.
         return members.map { ($0, .poll(generation, since: baselines[$0]?.sequence ?? .max)) }
     }
+
+    private var confirmations: [(NodeID, ReapRequest)] { shares.map { ($0.owner, .confirm($0.entries)) } }
 
     private var batch: ArraySlice<Entry> {
         pending.prefix(phase == .drop ? configuration.batchLimit : configuration.scanLimit)
@@ -153,7 +157,8 @@ struct ReapRound: Sendable {
     private mutating func confirm(_ replies: [Reply]) -> Bool {
         var rejected: Set<Entry> = []
         for (share, reply) in zip(shares, replies) {
-            guard case .unconfirmed(let indices) = reply.answer, indices.allSatisfy(share.entries.indices.contains)
+            guard case .confirmed(except: let indices) = reply.answer,
+                indices.allSatisfy(share.entries.indices.contains)
             else {
                 blockers.insert(reply.node)
                 phase = .over

@@ -22,7 +22,7 @@ public struct BulkRequest: Hashable, Sendable {
     public var partitions: PartitionSet
     /// What the holder is asked to do.
     public var step: Step
-    /// The epoch of the sender's ring.
+    /// The epoch of the sender's ring. The holder does not compare it, because no claim rests on a bulk copy.
     public var epoch: RingEpoch
 
     /// Creates a request.

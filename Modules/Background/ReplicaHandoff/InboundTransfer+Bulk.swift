@@ -13,8 +13,8 @@ extension InboundTransfer {
         pruneBulkCopies(view)
         var wanted = PartitionSet.none(of: view.partitionCount)
         for source in sources where view.isReachable(source.node) { wanted.formUnion(source.wanted) }
-        bulkPlan.keepOnly(needed)
-        let new = bulkPlan.takeNew(of: wanted.subtracting(view.held))
+        bulkHistory.keepOnly(needed)
+        let new = bulkHistory.takeNew(of: wanted.subtracting(view.held))
         startBulkCopies(of: new, view, into: &effects)
     }
 
@@ -71,7 +71,7 @@ extension InboundTransfer {
         }
         guard let bulk = sources[index].bulk, bulk.isOver else { return }
         sources[index].bulk = nil
-        bulkPlan.noteEnd(of: bulk)
+        bulkHistory.noteEnd(of: bulk)
     }
 
     /// Sends the requests of bulk copies that are due, as far as the memory for batches allows.

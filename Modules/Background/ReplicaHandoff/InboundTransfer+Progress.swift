@@ -68,7 +68,7 @@ extension InboundTransfer {
         }
         return Progress(
             partitionsDone: transferredCount, partitionsTotal: transferredCount + needed.count,
-            partitionsCopied: bulkPlan.copied.count + Int(beingCopied.reduce(0, +)),
+            partitionsCopied: bulkHistory.copied.count + Int(beingCopied.reduce(0, +)),
             partitionsDamaged: damaged.count,
             bytesDone: list.reduce(0) { $0 &+ $1.bytesDone }, bytesLeft: bytesLeft, bytesPerSecond: rate,
             remaining: isKnown && !needed.isEmpty ? .milliseconds(Int64(seconds * 1000)) : nil, sources: list)
@@ -88,7 +88,7 @@ extension InboundTransfer {
 
     /// For each partition of which no holder has sent everything, the one that probably will.
     private var expectedSenders: [NodeID] {
-        var missing = needed.subtracting(claims.claimed).subtracting(bulkPlan.copied)
+        var missing = needed.subtracting(claims.claimed).subtracting(bulkHistory.copied)
         for source in sources {
             if let bulk = source.bulk { missing.subtract(bulk.partitions) }
             missing.subtract(source.done)

@@ -87,7 +87,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
     /// holders.
     var needed: PartitionSet
     var damageRepair: DamageRepair
-    var bulkPlan: BulkPlan
+    var bulkHistory: BulkHistory
     var claims: Claims
     var sources = InboundSources()
     var throttle: Throttle
@@ -103,7 +103,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
         throttle = Throttle(bytesPerSecond: configuration.bytesPerSecond)
         needed = .none(of: partitionCount)
         damageRepair = DamageRepair(partitionCount: partitionCount)
-        bulkPlan = BulkPlan(partitionCount: partitionCount)
+        bulkHistory = BulkHistory(partitionCount: partitionCount)
         claims = Claims(partitionCount: partitionCount)
     }
 

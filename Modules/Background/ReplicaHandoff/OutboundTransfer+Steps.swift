@@ -3,7 +3,7 @@ import Ring
 import StateMachines
 
 extension OutboundTransfer {
-    /// Adopts a new view, and schedules or ends the push of each partition by this node's ``Role`` for it.
+    /// Adopts a new view, and schedules or ends the push of each partition by this node's ``OutboundRole`` for it.
     mutating func change(to view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>) {
         let before = self.view
         self.view = view
@@ -13,44 +13,38 @@ extension OutboundTransfer {
         for index in 0..<UInt32(pending.capacity) {
             let partition = PartitionID(index: index)
             switch role(for: partition, in: view) {
-            case .releasing where !pending.contains(partition):
-                // The first push.
-                queue.schedule(partition, at: now)
-            case .sharingFormerStrays, .releasing:
+            case .handingOver where !pending.contains(partition):
+                scheduleFirstPush(of: partition, at: now)
+            case .sharingFormerStrays, .handingOver:
                 reconsider(partition, view, before: before, at: now)
-            case .awaitingRelinquishment, .keeping:
+            case .handedOver, .keeping:
                 forget(partition)
             case .stray where before.map({ !mayDrop(partition, $0) }) ?? false:
-                // The second push: one that began while this node owned or held the partition does not drop entries.
-                // There must be only one push for each partition, since only one is informed of new entries.
-                pushes.removeAll { $0.push.partition == partition }
-                queue.schedule(partition, at: now)
+                scheduleSecondPush(of: partition, at: now)
             case .stray:
                 if pending.contains(partition) { reconsider(partition, view, before: before, at: now) }
             }
         }
-        handedOver.schedule(expectingMore: isReleasing(in: view), at: now)
+        handedOver.schedule(expectingMore: isHandingOver(in: view), at: now)
         handedOver.emitIfDue(timeout: configuration.requestTimeout, at: now, into: &effects)
     }
 
-    /// What this node has to do with its entries of a partition.
-    private enum Role {
-        /// It owns the partition, or holds it for owners that do not yet. Requests need the entries.
-        case keeping
-        /// It only holds the partition, and so does every owner. It sends them the entries, in order to relinquish it.
-        case releasing
-        /// It has done so, and waits until the view no longer shows it as a holder.
-        case awaitingRelinquishment
-        /// It neither owns nor holds the partition, and drops what the owners have confirmed.
-        case stray
-        /// It has become an owner before it was rid of its strays. It keeps them, and sends them to the other owners.
-        case sharingFormerStrays
+    /// Schedules the push after which the node stops being a holder.
+    private mutating func scheduleFirstPush(of partition: PartitionID, at now: Instant) {
+        queue.schedule(partition, at: now)
     }
 
-    private func role(for partition: PartitionID, in view: TransferView) -> Role {
+    /// Schedules the push that drops the entries. One that began while this node owned or held the partition does not,
+    /// and ends here: only one push of a partition is informed of new entries.
+    private mutating func scheduleSecondPush(of partition: PartitionID, at now: Instant) {
+        pushes.removeAll { $0.push.partition == partition }
+        queue.schedule(partition, at: now)
+    }
+
+    private func role(for partition: PartitionID, in view: TransferView) -> OutboundRole {
         if formerStrays.contains(partition) { return .sharingFormerStrays }
         if view.releasable.contains(partition) {
-            return handedOver.partitions.contains(partition) ? .awaitingRelinquishment : .releasing
+            return handedOver.partitions.contains(partition) ? .handedOver : .handingOver
         }
         return mayDrop(partition, view) ? .stray : .keeping
     }
@@ -93,19 +87,19 @@ extension OutboundTransfer {
     }
 
     /// Queues a partition of which every owner has this node's entries. `expire` relinquishes it after a delay.
-    private mutating func queueForRelinquishing(_ partition: PartitionID, _ view: TransferView, at now: Instant) {
+    private mutating func noteHandedOver(_ partition: PartitionID, _ view: TransferView, at now: Instant) {
         forget(partition)
         handedOver.add(partition)
-        handedOver.schedule(expectingMore: isReleasing(in: view), at: now)
+        handedOver.schedule(expectingMore: isHandingOver(in: view), at: now)
     }
 
-    /// Returns whether a releasable partition is due or being pushed.
-    private func isReleasing(in view: TransferView) -> Bool {
+    /// Returns whether the first push of some partition is due or under way.
+    private func isHandingOver(in view: TransferView) -> Bool {
         !pending.intersection(view.releasable).subtracting(queue.parked).isEmpty
     }
 
-    /// Schedules releasable partitions that were parked until all shards use the current view.
-    mutating func resumeReleasable(at now: Instant) {
+    /// Schedules the first pushes that were parked until all shards use the current view.
+    mutating func resumeHandovers(at now: Instant) {
         guard let view, view.epoch == adopted else { return }
         for partition in queue.parked where view.releasable.contains(partition) {
             queue.schedule(partition, at: now)
@@ -189,7 +183,7 @@ extension OutboundTransfer {
         if PlantedBug.holderLetsGoTooEarly.isPlanted || PlantedBug.ownersAreNotCounted.isPlanted,
             view.releasable.contains(partition)
         {
-            queueForRelinquishing(partition, view, at: now)
+            noteHandedOver(partition, view, at: now)
             return
         }
         let owners = otherOwners(of: partition, view)
@@ -237,9 +231,9 @@ extension OutboundTransfer {
         guard push.outcome != .failed else { return delay(partition, at: now) }
         guard active.targetsEveryOwner else { return awaitOtherOwners(after: active, view, at: now) }
         switch (push.outcome, role(for: partition, in: view)) {
-        case (.confirmed, .releasing):
+        case (.confirmed, .handingOver):
             // Damaged entries do not prevent the handover, since a read would not find them here either.
-            queueForRelinquishing(partition, view, at: now)
+            noteHandedOver(partition, view, at: now)
         case (.confirmed, .sharingFormerStrays):
             forget(partition)
         case (.confirmed, .stray) where !active.hasNewEntries && !push.hasDamagedEntries:

@@ -102,7 +102,7 @@ public struct OutboundTransfer: TransferMachine, Sendable {
             if let view { queue.endBackoffs(at: now) { view.isOwner(node, of: $0) } }
         case .viewAdopted(let epoch):
             adopted = epoch
-            resumeReleasable(at: now)
+            resumeHandovers(at: now)
         case .inventory(let inventory):
             for partition in inventory.partitions {
                 addStray(partition, at: now)

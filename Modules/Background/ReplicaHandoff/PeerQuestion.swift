@@ -2,8 +2,8 @@ package import Ring
 
 /// A request of reaping, repair or a listing to a member, with the type of its answer.
 ///
-/// The released protocol carries these requests in the frames of handoff, and borrows the answers of its tasks. Only
-/// this file knows which: the machines ask and are answered in their own terms.
+/// These requests share the frames and the answers of handoff. This file turns such an answer into that of its
+/// question, so the machines ask and are answered in their own terms.
 package protocol PeerQuestion: Sendable {
     associatedtype Answer: Sendable
 
@@ -117,22 +117,10 @@ extension ReapRequest: PeerQuestion {
     package static func answer(in result: StorageAnswer) -> ReapAnswer? {
         switch result {
         case .inspected(.surveyed(let survey)): .surveyed(survey)
-        case .missing(let indices): .unconfirmed(indices)
+        case .missing(let indices): .confirmed(except: indices)
         case .done: .dropped
         default: nil
         }
-    }
-}
-
-extension StorageAnswer {
-    /// Creates the result that carries an answer: the inverse of ``ReapRequest/answer(in:)``.
-    package init(carrying answer: ReapAnswer) {
-        self =
-            switch answer {
-            case .surveyed(let survey): .inspected(.surveyed(survey))
-            case .unconfirmed(let indices): .missing(indices)
-            case .dropped: .done
-            }
     }
 }
 

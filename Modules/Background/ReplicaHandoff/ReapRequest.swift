@@ -16,8 +16,8 @@ public enum ReapRequest: Equatable, Sendable {
 package enum ReapAnswer: Equatable, Sendable {
     /// The state of its store, after a poll.
     case surveyed(StoreSurvey)
-    /// The indices of the entries that it cannot confirm.
-    case unconfirmed([Int])
+    /// It has exactly these tombstones, except those at the indices.
+    case confirmed(except: [Int])
     /// It has removed the tombstones.
     case dropped
 }

@@ -69,14 +69,17 @@ package final class Gate: Sendable {
     package func admit(_ request: Request, in context: RequestContext) throws(GateRefusal) -> AdmittedRequest {
         try admit(ClientOperation(request), in: context)
         return AdmittedRequest(
-            request: writeTerms == nil ? try understandable(request) : request, context: context, gate: self)
+            request: isOwnNode ? request : try understandable(request), context: context, gate: self)
     }
+
+    /// Whether a Toystore node is behind the gate, rather than a service of another program.
+    private var isOwnNode: Bool { writeTerms != nil }
 
     /// Returns a request that the service of another program understands. An atomic operation gives way to a
     /// read if it may, as it does beside members of an earlier release.
     private func understandable(_ request: Request) throws(GateRefusal) -> Request {
         guard case .put(let put) = request, let operation = put.atomic else { return request }
-        guard operation.fallback != .never else {
+        guard operation.givesWay != .never else {
             throw .unsupported("the service behind this port has no atomic operations")
         }
         return .get(GetRequest(key: put.key))
@@ -88,32 +91,32 @@ package final class Gate: Sendable {
     ) {
         do {
             try admit(ClientOperation(request), in: context)
-            guard writeTerms == nil else { return pass(request, in: context, completion: completion) }
-            pass(try understandable(request), in: context, completion: completion)
+            enqueue(isOwnNode ? request : try understandable(request), in: context, completion: completion)
         } catch {
             completion(.failed(error.failure))
         }
     }
 
-    /// Passes an admitted request to the node when that has room.
-    fileprivate func pass(
+    /// Passes an admitted request to the node: at once if that has room, and otherwise after a wait in its line.
+    fileprivate func enqueue(
         _ request: Request, in context: RequestContext, completion: @escaping @Sendable (Response) -> Void
     ) {
         let interface: ClientInterface = context.interface
         guard let line = context.line ?? ownLine else {
             return node.serve(request, via: interface, completion: completion)
         }
+        // The line calls the outer closure only if the request has to wait, and the inner one when its wait is over.
         let passage = line.enter(request, in: context) {
             { [trace = ServiceContext.current] passage, request in
                 ServiceContext.$current.withValue(trace) {
-                    self.pass(request, via: interface, by: passage, completion: completion)
+                    self.begin(request, via: interface, by: passage, completion: completion)
                 }
             }
         }
-        if let passage { pass(request, via: interface, by: passage, completion: completion) }
+        if let passage { begin(request, via: interface, by: passage, completion: completion) }
     }
 
-    private func pass(
+    private func begin(
         _ request: Request, via interface: ClientInterface, by passage: WaitingLine.Passage<WaitingLine.Pass>,
         completion: @escaping @Sendable (Response) -> Void
     ) {
@@ -158,7 +161,7 @@ package struct AdmittedRequest: Sendable {
 
     /// Passes the request to the node when it has room. Calls `completion` once, on any thread.
     package func serve(completion: @escaping @Sendable (Response) -> Void) {
-        gate.pass(request, in: context, completion: completion)
+        gate.enqueue(request, in: context, completion: completion)
     }
 }
 

@@ -19,6 +19,9 @@ public struct ChangePlan: Hashable, Sendable, Codable {
     /// The risks that must be accepted by name before the changes are applied. Absent if there are none.
     public var refused: [Risk]?
 
+    /// The same as ``plan``, which has the name of its field in JSON.
+    package var token: String { plan }
+
     /// Partitions that one member has to fetch from another.
     public struct Move: Hashable, Sendable, Codable {
         /// The ID of the sender.

@@ -35,7 +35,7 @@ extension ToystoreClient: KeyValueStore {
     /// Performs an atomic operation. It is sent again only if it was certainly not applied.
     public func perform(_ request: AtomicRequest) async throws(AtomicFailure) -> AtomicResult {
         do throws(ClientFailure) {
-            guard let result = try await perform(request, fallback: .never) else { throw Self.earlierRelease }
+            guard let result = try await perform(request, givesWay: .never) else { throw Self.earlierRelease }
             return result
         } catch {
             throw AtomicFailure(error)
@@ -44,9 +44,9 @@ extension ToystoreClient: KeyValueStore {
 
     /// Performs an atomic operation. Returns `nil` if it has given way to plain writes, without any effect.
     package func perform(
-        _ request: AtomicRequest, fallback: AtomicOperation.Fallback
+        _ request: AtomicRequest, givesWay: AtomicOperation.GivingWay
     ) async throws(ClientFailure) -> AtomicResult? {
-        let write = try request.write(fallback: fallback)
+        let write = try request.write(givesWay: givesWay)
         let answer: Answer
         do {
             answer = try await send(
@@ -54,11 +54,11 @@ extension ToystoreClient: KeyValueStore {
                 by: deadline(after: request.timeout))
         } catch {
             guard error == Self.rejectionByEarlierRelease else { throw error }
-            guard fallback != .never else { throw Self.earlierRelease }
+            guard givesWay != .never else { throw Self.earlierRelease }
             return nil
         }
         switch answer.response {
-        case .found where fallback != .never, .absent where fallback != .never:
+        case .found where givesWay != .never, .absent where givesWay != .never:
             return nil
         case let response:
             guard let result = AtomicResult(response, to: write) else {

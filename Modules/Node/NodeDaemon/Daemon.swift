@@ -28,7 +28,7 @@ public struct Daemon: Sendable {
         self.log = log
     }
 
-    /// Runs until a signal; throws if the node cannot start, or has to stop.
+    /// Runs until a signal, or until `toystore leave` stops it; throws if the node cannot start, or has to stop.
     public func run() async throws {
         // Without this, the process would keep the memory that answers to slow clients took.
         toystore_return_blocks(512 << 10)

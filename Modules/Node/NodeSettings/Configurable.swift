@@ -14,8 +14,8 @@ public protocol Configurable: Sendable {
 extension Configurable {
     /// Loads a configuration. A flag overrides the environment, which overrides the file.
     ///
-    /// Nothing is ignored: unknown names, invalid values and unsupported features are rejected, even if another source
-    /// overrides them. An empty environment variable counts as not set.
+    /// Unknown names, invalid values and unsupported features are rejected, even if another source overrides them. An
+    /// empty environment variable counts as not set.
     ///
     /// - Parameters:
     ///   - arguments: The values of the flags, by the keys of their settings. If a setting is not repeatable, its last

@@ -47,7 +47,7 @@ extension DaemonConfiguration: Configurable {
         package static let title = "Cluster"
         package static let settings: [Setting<DaemonConfiguration>] = [
             Setting(
-                "name", \.server.name, .name(ofByteCount: 1...Member.nameByteLimit), default: "<host>-<port>",
+                "name", \.server.name, .name(ofByteCount: 1...Member.nameByteLimit), default: "<advertise>-<port>",
                 "The node's name, unique in its cluster."),
             Setting(
                 "zone", \.server.zone, .name(ofByteCount: 0...Member.nameByteLimit),

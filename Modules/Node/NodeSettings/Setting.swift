@@ -162,7 +162,7 @@ extension Setting {
         }
     }
 
-    /// Sets the property to the value of the strongest source, if there is one.
+    /// Sets the property to the value of the strongest source, if there is one. The private initializer makes `assign`.
     func apply(_ given: GivenSettings, to configuration: inout Configuration) throws(ConfigurationFailure) {
         try assign(given, &configuration)
     }

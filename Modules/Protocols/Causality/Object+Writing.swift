@@ -66,21 +66,32 @@ extension Object {
         return dot
     }
 
-    /// Returns what this copy has to report to the coordinator of a write without a context, or `nil` if the object of
-    /// that write knows all of it. O(n + m).
+    /// The write that has made this object, if that had no context: it has replaced all other siblings.
+    package var replacingWrite: Sibling? { siblings.last }
+
+    /// Returns this copy as far as the coordinator of a write without a context has to learn of it: its dots, without
+    /// values. Returns `nil` if the object of that write knows all of them. O(n + m).
     ///
-    /// The report includes replaced dots, because a third copy may still have them as siblings. It leaves out the later
-    /// writes of the same coordinator, which have overtaken this one.
-    package func unseen(by write: Object) -> CausalContext? {
-        guard !write.context.descends(from: context), let dot = write.siblings.last?.dot else { return nil }
+    /// The result includes replaced dots, because a third copy may still have them as siblings. It leaves out the later
+    /// writes of the same coordinator, which have overtaken this one. It must never be merged into a copy.
+    package func unseen(by write: Object) -> Object? {
+        guard !write.context.descends(from: context), let dot = write.replacingWrite?.dot else { return nil }
         let earlier = context.ending(with: dot)
-        return write.context.descends(from: earlier) ? nil : earlier
+        return write.context.descends(from: earlier) ? nil : Object(context: earlier, siblings: [])
     }
 
-    /// Creates the object that carries such a report in a message, which has no room for a context. It must never be
-    /// stored.
-    package init(carrying unseen: CausalContext) {
-        self.init(context: unseen, siblings: [])
+    /// Returns the visible copy without the siblings that another one knows, for a quarantine. O(siblings × actors).
+    ///
+    /// The context loses their dots too, so that a merge does not take them for replaced. It cannot have a hole, so it
+    /// also loses the later replaced dots of their actors: a merge may then keep more, but never less.
+    package func withoutSiblings(knownTo other: CausalContext) -> Object {
+        let unknown: [Sibling] = siblings.filter { !other.contains($0.dot) }
+        var remaining: CausalContext = context
+        for sibling in siblings where other.contains(sibling.dot) {
+            remaining = remaining.ending(before: sibling.dot)
+        }
+        for sibling in unknown { remaining.insert(sibling.dot) }
+        return Object(context: remaining, siblings: unknown)
     }
 
     /// Removes the siblings that a node has stamped before `timestamp`, in order to repeat its write of that time.

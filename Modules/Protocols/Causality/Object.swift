@@ -7,8 +7,8 @@ import PlantedBugs
 /// dotted version vector set of Almeida, Baquero, Gonçalves, Preguiça and Fonte ("Scalable and accurate causality
 /// tracking for eventually consistent stores", DAIS 2014).
 ///
-/// Copies are always sent whole. If a sibling were left out, the context would say that it was replaced, and a merge
-/// would remove it from other copies.
+/// Replicas always send whole copies. If a sibling were left out, the context would say that it was replaced, and a
+/// merge would remove it from other copies.
 public struct Object: Sendable {
     @usableFromInline var parts: ObjectParts
 

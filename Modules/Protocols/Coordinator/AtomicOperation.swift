@@ -8,7 +8,7 @@ import StateMachines
 /// | `written` | It has written. The object has what it returns (``Returned``), if anything. |
 /// | `preconditionFailed` | It has written nothing, and was not asked for the old value. |
 /// | `found`, `absent` | It has written nothing. The object has the old value, or is the key's for a read. |
-/// | `found`, `absent`, with a ``Fallback`` | The same, or it has not run, and the object is the key's. |
+/// | `found`, `absent`, if it may give way | The same, or it has not run, and the object is the key's. |
 /// | another failure | It was not applied, or its outcome is unknown. |
 ///
 /// It is a class so that it takes one word in the writes that are not atomic.
@@ -67,7 +67,7 @@ package final class AtomicOperation: Equatable, Sendable {
 
     /// When an operation gives way to a sloppy read of its key, after which its sender may go on with plain writes. It
     /// never does if that read finds a vote.
-    package enum Fallback: UInt8, Sendable {
+    package enum GivingWay: UInt8, Sendable {
         case never
         /// If a member lacks the capability, or if no majority answers within half of the timeout. With a condition,
         /// the response can be `absent` only because too few holders have answered. At a node whose W is above a
@@ -81,20 +81,20 @@ package final class AtomicOperation: Equatable, Sendable {
     package let condition: Condition
     package let siblings: Siblings
     package let returned: Returned
-    package let fallback: Fallback
+    package let givesWay: GivingWay
     /// A time at which a reader has found the value expired, in milliseconds since 1970, or 0. The proposer's clock
     /// may be behind it.
     package let readerTime: UInt64
 
     package init(
         _ change: Change, if condition: Condition = .always, siblings: Siblings = .latest,
-        returning returned: Returned = .result, fallback: Fallback = .never, readerTime: UInt64 = 0
+        returning returned: Returned = .result, givesWay: GivingWay = .never, readerTime: UInt64 = 0
     ) {
         self.change = change
         self.condition = condition
         self.siblings = siblings
         self.returned = returned
-        self.fallback = fallback
+        self.givesWay = givesWay
         self.readerTime = readerTime
     }
 
@@ -103,14 +103,14 @@ package final class AtomicOperation: Equatable, Sendable {
         if case .program = change { true } else { false }
     }
 
-    /// The same operation without its fallback.
+    /// The same operation, which never gives way.
     package var insisting: AtomicOperation {
         AtomicOperation(change, if: condition, siblings: siblings, returning: returned, readerTime: readerTime)
     }
 
     package static func == (left: AtomicOperation, right: AtomicOperation) -> Bool {
         left.change == right.change && left.condition == right.condition && left.siblings == right.siblings
-            && left.returned == right.returned && left.fallback == right.fallback
+            && left.returned == right.returned && left.givesWay == right.givesWay
             && left.readerTime == right.readerTime
     }
 }

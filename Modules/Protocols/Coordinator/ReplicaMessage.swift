@@ -26,8 +26,8 @@ public struct PlacementView: Hashable, Sendable {
     public var epoch: RingEpoch
     /// The fingerprint of the sender's view of this partition.
     public var fingerprint: UInt64
-    /// For ``StorePurpose/write(_:)``, whose cases cannot change: whether the object is that of a write without a
-    /// context, so that the replica is to report what the object lacks.
+    /// In ``StorePurpose/write(_:)``: whether the write has no context, so that the replica is to report the dots that
+    /// the write has not seen.
     package var asksForUnseen = false
 
     /// Creates the view of one partition in one ring.
@@ -49,8 +49,8 @@ public enum StorePurpose: Hashable, Sendable {
 
 /// The reply to a ``ReplicaRequest``.
 public enum ReplicaResponse: Equatable, Sendable {
-    /// The copy, or `nil` if there is none. In reply to a write without a context: the object was stored, and lacked a
-    /// part of this context.
+    /// The copy, or `nil` if there is none. In reply to a write without a context: the object was stored, but the
+    /// write has not seen these dots of the copy, which comes without its values.
     case copy(Object?)
     /// The object was merged and stored, on disk or only in memory.
     case stored(durable: Bool)

@@ -11,7 +11,7 @@ package struct PendingRequests {
         let operation: AnsweredRequest.Operation
         let interface: ClientInterface
         /// That of an atomic operation; `nil` for other requests.
-        var fallback: AtomicOperation.Fallback?
+        var givesWay: AtomicOperation.GivingWay?
         let began: Instant
     }
 
@@ -61,7 +61,7 @@ package struct PendingRequests {
     @usableFromInline
     mutating func markIfAtomic(_ event: ShardEvent) {
         guard case .request(.put(let put), let caller) = event else { return }
-        entries[Key(caller: caller)]?.fallback = put.atomic?.fallback
+        entries[Key(caller: caller)]?.givesWay = put.atomic?.givesWay
     }
 
     @usableFromInline
@@ -78,7 +78,7 @@ package struct PendingRequests {
             var request = AnsweredRequest(
                 operation: entry.operation, interface: entry.interface, outcome: .init(response),
                 nanoseconds: entry.began.nanoseconds(to: now), shard: shard)
-            request.atomicOutcome = entry.fallback.map { AtomicOutcome(response, hasFallback: $0 != .never) }
+            request.atomicOutcome = entry.givesWay.map { AtomicOutcome(response, mayGiveWay: $0 != .never) }
             return request
         }
     }

@@ -85,4 +85,8 @@ public struct RunOutcome: Sendable {
     public let parts: [(source: Omissions.Source, count: Int)]
     /// How often each coverage mark was hit.
     public let marks: Marks
+    /// The drill in which the violation was found, if not in the run itself.
+    var failedDrill: String?
+    /// The faults because of which some rules were not checked.
+    var exceptions: [String] = []
 }

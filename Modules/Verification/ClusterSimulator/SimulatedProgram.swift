@@ -14,7 +14,7 @@ enum SimulatedProgram {
 
     /// Returns a request for a program with the same effect, if there is one.
     static func request(like request: Request) -> Request? {
-        guard case .put(let put) = request, let operation = put.atomic, operation.fallback == .never else { return nil }
+        guard case .put(let put) = request, let operation = put.atomic, operation.givesWay == .never else { return nil }
         let (kind, argument): (Kind, ByteBuffer)
         switch (operation.change, operation.condition, operation.returned) {
         case (.increment(1, .never), .always, .result): (kind, argument) = (.increment, ByteBuffer())

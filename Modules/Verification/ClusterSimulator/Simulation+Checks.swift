@@ -20,19 +20,19 @@ extension Simulation {
         let keyCount = workload.history.keys.count + (atomic?.workload.keys.count ?? 0)
         let checker = ClusterChecker(world: world, keyLimit: keyCount)
         return checker.checkBounds() ?? deaths.check(world)
-            ?? (rules.disksKeepData ? checker.checkIncarnations() : nil)
+            ?? (rules.allCopiesCount ? checker.checkIncarnations() : nil)
             ?? checkAnyCopies() ?? checkHints()
     }
 
     private func checkHints() -> Violation? {
         defer { world.evidence.hintEvents.removeAll(keepingCapacity: true) }
-        return rules.disksKeepData ? hints.check(world, ring: world.mergedRing, keys: workload.history.keys) : nil
+        return rules.allCopiesCount ? hints.check(world, ring: world.mergedRing, keys: workload.history.keys) : nil
     }
 
     /// Checks that the owners have the writes of the partitions that were just relinquished.
     func checkHandovers() -> Violation? {
         defer { world.evidence.handoverEvents.removeAll(keepingCapacity: true) }
-        for event in world.evidence.handoverEvents where rules.disksKeepData {
+        for event in world.evidence.handoverEvents where rules.allCopiesCount {
             if let violation = handovers.check(event, keys: workload.history.keys, in: world) { return violation }
         }
         return nil
@@ -40,7 +40,7 @@ extension Simulation {
 
     /// Checks that every owner has each acknowledged write, before the final reads could repair it.
     func checkDelivery() -> Violation? {
-        guard rules.disksKeepData, let ring = world.mergedRing else { return nil }
+        guard rules.allCopiesCount, let ring = world.mergedRing else { return nil }
         for key in workload.history.keys {
             if let violation = check(key, in: ring) {
                 return violation

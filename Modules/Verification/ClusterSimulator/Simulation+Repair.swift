@@ -63,7 +63,7 @@ extension Simulation {
     /// this needs a run in which they arrive before a comparison looks a second time.
     private func checkGaugeUnderLoad() throws(Violation) {
         guard world.options.repair.settlingTime >= .milliseconds(100), world.options.storeLimits == nil,
-            rules.disksKeepData, workload.slowdown == 1
+            rules.allCopiesCount, workload.slowdown == 1
         else { return }
         let actual = RepairChecker(world: world).status.divergentKeys
         // The clients' last timers must be over before they begin again.

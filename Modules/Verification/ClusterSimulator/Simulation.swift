@@ -15,9 +15,9 @@ import WireFormat
 /// ```
 ///
 /// With anti-entropy, the owners must agree before the keys are read, and again after copies were made to differ.
-/// Last, all tombstones must be reaped. A run that damages a disk is followed by a ``DamageDrill``, which damages
-/// several. One that draws its own faults is followed by a ``SecurityDrill``, one in four by a ``BackupDrill``, and one
-/// in seven by a ``LoadDrill``.
+/// Last, all tombstones must be reaped. A run with `rot` or `unreadable` is followed by a ``DamageDrill``, which
+/// damages several disks. One that draws its own faults is followed by a ``SecurityDrill``, one in four by a
+/// ``BackupDrill``, and one in seven by a ``LoadDrill``.
 ///
 /// A run is deterministic: the same options give the same result and trace hash, in every build and process.
 public final class Simulation {
@@ -109,17 +109,18 @@ public final class Simulation {
             violation = error
             violation?.story = story(of: error)
         }
-        violation = violation ?? runDrills()
+        let drill: (name: String, violation: Violation)? = violation == nil ? runDrills() : nil
         var marks = world.marks
         marks.merge(Marks(workload.counts))
         if let atomic { marks.atomic.count(atomic.workload.keys, judgedUntil: atomic.checker.end) }
         return RunOutcome(
-            options: options, faults: injector.options, violation: violation, seconds: Double(world.now) / 1e9,
+            options: options, faults: injector.options, violation: violation ?? drill?.violation,
+            seconds: Double(world.now) / 1e9,
             events: world.trace.eventCount, traceHash: world.trace.hash.value,
             operations: workload.history.operations.count,
             parts: injector.parts + workload.activeClients.map { (.client($0), workload.turns(of: $0)) }
                 + (atomic?.parts ?? []),
-            marks: marks)
+            marks: marks, failedDrill: drill?.name, exceptions: rules.exceptions)
     }
 
     /// Returns the events that have led to a violation: those of its key, or else the state of the cluster.
@@ -259,21 +260,23 @@ public final class Simulation {
     }
 
     /// Runs the drills that belong to this run, each in clusters of its own. Returns the first violation.
-    private func runDrills() -> Violation? {
+    private func runDrills() -> (name: String, violation: Violation)? {
         guard options.isReaping else { return nil }
-        let damagesDisks = injector.options[.rot] > 0 || injector.options[.unreadable] > 0
-        if damagesDisks, let violation = DamageDrill(seed: options.seed, tracer: options.tracer).run() {
-            return violation
+        let (seed, tracer, isDrawn) = (options.seed, options.tracer, !options.areFaultsFixed)
+        let drills: [(name: String, isDue: Bool, run: () -> Violation?)] = [
+            (
+                "damage", injector.options[.rot] > 0 || injector.options[.unreadable] > 0,
+                { DamageDrill(seed: seed, tracer: tracer).run() }
+            ),
+            ("security", isDrawn, { SecurityDrill(seed: seed, tracer: tracer).run() }),
+            // The seed also chooses the kind of load, so this period has no factor in common with their number.
+            ("load", isDrawn && seed % 7 == 5, { LoadDrill(seed: seed, tracer: tracer).run() }),
+            ("backups", isDrawn && seed % 4 == 3, { BackupDrill(seed: seed, tracer: tracer).run() }),
+        ]
+        for drill in drills where drill.isDue {
+            if let violation = drill.run() { return (drill.name, violation) }
         }
-        let drillsSecurity = !options.areFaultsFixed
-        if drillsSecurity, let violation = SecurityDrill(seed: options.seed, tracer: options.tracer).run() {
-            return violation
-        }
-        // The seed also chooses the kind of load, so this period has no factor in common with their number.
-        let drillsLoad: Bool = !options.areFaultsFixed && options.seed % 7 == 5
-        if drillsLoad, let violation = LoadDrill(seed: options.seed, tracer: options.tracer).run() { return violation }
-        let drillsBackups = !options.areFaultsFixed && options.seed % 4 == 3
-        return drillsBackups ? BackupDrill(seed: options.seed, tracer: options.tracer).run() : nil
+        return nil
     }
 
     /// Ends the run if a checker has found a violation.

@@ -11,7 +11,7 @@ import StateMachines
 /// |---|---|---|
 /// | the beginning | options that an atomic operation meets | the atomic operation |
 /// | | other options | the plain write, or a 400 if the client insists |
-/// | the atomic operation | its fallback | the plain write |
+/// | the atomic operation | it has given way | the plain write |
 /// | | a delete that has written nothing | a strict read, to tell a missing value from a failed condition |
 /// | any request | anything else | the answer |
 struct WriteSteps {
@@ -111,7 +111,7 @@ struct WriteSteps {
             case .unchanged(let context): .unchanged(since: context)
             }
         return AtomicOperation(
-            change, if: condition, siblings: .all, returning: .object, fallback: insists ? .never : .withoutMajority)
+            change, if: condition, siblings: .all, returning: .object, givesWay: insists ? .never : .withoutMajority)
     }
 
     // MARK: - The answer to an atomic operation

@@ -21,6 +21,9 @@ struct RedisLogin {
         caller = visitor?.caller
     }
 
+    /// Whether the node has a secret.
+    var isRequired: Bool { caller != nil }
+
     /// Throws unless the connection has logged in, or may use this command before that.
     mutating func admit(commandNamed name: ByteBuffer) throws(CommandError) {
         guard let visitor, case .stranger = caller?.principal else { return }

@@ -30,7 +30,7 @@ struct Session {
 
     /// Returns what has to be done for a command. The first argument is its name.
     mutating func interpret(_ arguments: [ByteBuffer]) -> Command {
-        guard login.caller != nil else { return command(of: arguments) }
+        guard login.isRequired else { return command(of: arguments) }
         do throws(CommandError) {
             try login.admit(commandNamed: arguments[0])
             let command = command(of: arguments)

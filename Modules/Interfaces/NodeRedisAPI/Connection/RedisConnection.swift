@@ -82,6 +82,9 @@ final class RedisConnection: ChannelDuplexHandler {
     }
 
     /// Does everything that is possible now, except to send short replies.
+    ///
+    /// The loop prefers the later stages of commands, because those free memory. A `SET` passes it three times:
+    /// `acceptCommand` parses it, `begin` sends its request, and in a later call `writeNextReply` encodes its reply.
     func advance() {
         isAdvanceScheduled = false
         guard let context, phase != .closing else { return }

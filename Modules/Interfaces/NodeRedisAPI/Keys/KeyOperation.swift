@@ -5,7 +5,7 @@ import RedisCommands
 
 /// What a command does with one key, as a state machine: a read, a plain write, an update, or a program.
 ///
-/// An update with a fallback may give way to a read. A plain write then takes its place, which has the read's
+/// An update may give way to a read. A plain write then takes its place, which has the read's
 /// context, so it never replaces a value that the read has not seen. That alone would still hide such a value from
 /// Redis clients, which get the last write. So the write also requires that the key is unchanged, and the operation
 /// begins again if it is not.
@@ -107,7 +107,7 @@ struct KeyOperation {
             return Self.result(in: object, for: origin)
         case .write, .gaveWay:
             return .error("ERR the node has answered a write like a read")
-        case .atomic(let update) where update.operation.fallback == .never:
+        case .atomic(let update) where update.operation.givesWay == .never:
             return update.reply(isWritten: false, with: object.latest(at: sent)?.value)
         case .atomic(let update):
             let (write, result) = update.plainWrite(over: object, at: now())

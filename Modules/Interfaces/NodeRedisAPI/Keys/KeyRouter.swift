@@ -31,7 +31,7 @@ struct KeyRouter {
     }
 
     /// What `DEL` does with a key.
-    var deletion: Update { Update(.delete, returning: .integer, fallback: isStrict ? .never : .withoutVote) }
+    var deletion: Update { Update(.delete, returning: .integer, givesWay: isStrict ? .never : .withoutVote) }
 
     /// The maximum size of a program, in bytes. It has room for a value and the one that it is compared with.
     var programByteLimit: Int { 2 * valueByteLimit + 1 << 20 }
@@ -103,7 +103,7 @@ struct KeyRouter {
     private func update(
         _ name: ByteBuffer, _ change: AtomicOperation.Change, returning output: Update.Output
     ) throws(CommandError) -> Command {
-        let update = Update(change, returning: output, fallback: isStrict ? .never : .withoutMajority)
+        let update = Update(change, returning: output, givesWay: isStrict ? .never : .withoutMajority)
         return .keys([KeyOperation(applying: update, to: try database.key(named: name))], .any)
     }
 
@@ -181,7 +181,7 @@ struct KeyRouter {
         let (value, key) = (try value(bytes), try database.key(named: name))
         guard isStrict else { return KeyOperation(writing: value, to: key, expiry: expiry) }
         return KeyOperation(
-            applying: Update(.set(value, contentType: "", expiry), returning: .ok, fallback: .never), to: key)
+            applying: Update(.set(value, contentType: "", expiry), returning: .ok, givesWay: .never), to: key)
     }
 
     private func each(

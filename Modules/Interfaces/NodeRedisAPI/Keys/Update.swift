@@ -18,8 +18,8 @@ struct Update {
     let operation: AtomicOperation
     private let output: Output
 
-    init(_ change: AtomicOperation.Change, returning output: Output, fallback: AtomicOperation.Fallback) {
-        operation = AtomicOperation(change, returning: output == .oldValue ? .oldValue : .result, fallback: fallback)
+    init(_ change: AtomicOperation.Change, returning output: Output, givesWay: AtomicOperation.GivingWay) {
+        operation = AtomicOperation(change, returning: output == .oldValue ? .oldValue : .result, givesWay: givesWay)
         self.output = output
     }
 
@@ -56,7 +56,7 @@ struct Update {
             guard let latest, expiry != .never || latest.expiry != 0 else { break }
             write = expiry != .never && expiry.time(from: now) <= now ? (.tombstone, .never) : (latest.content, expiry)
         case .none, .increment, .append, .program:
-            preconditionFailure("\(operation.change) has a fallback, but no plain write")
+            preconditionFailure("\(operation.change) gives way, but has no plain write")
         }
         return (write, reply(isWritten: write != nil, with: latest?.value))
     }

@@ -26,12 +26,12 @@ public struct AtomicRequest: Sendable {
     }
 
     /// Returns the write that carries the operation to a node. Throws `invalid` if no node would accept it.
-    package func write(fallback: AtomicOperation.Fallback = .never) throws(ClientFailure) -> PutRequest {
+    package func write(givesWay: AtomicOperation.GivingWay = .never) throws(ClientFailure) -> PutRequest {
         try key.checkAsKey()
         if let token = condition.token, token != ContextToken(token.context, key: key) {
             throw .invalid("the context belongs to another key: read this key, and use its context")
         }
-        let operation = AtomicOperation(try checkedChange(), if: condition.test, siblings: .all, fallback: fallback)
+        let operation = AtomicOperation(try checkedChange(), if: condition.test, siblings: .all, givesWay: givesWay)
         return PutRequest(key: key, atomic: operation, timeout: timeout?.nanoseconds)
     }
 

@@ -19,7 +19,7 @@ final class Commits {
     /// Applies the changes of a plan, if it still holds.
     func commit(_ order: PlanCommit, request: UInt64, into effects: inout Effects<ControlEffect>) {
         // Before this node has heard from the others, it may know only older directives, which theirs would override.
-        guard !cluster.startup.isWaiting, unwritten.count < Self.limit else {
+        guard !cluster.startup.awaitsPeers, unwritten.count < Self.limit else {
             effects.emit(.answerCommit(.notReady, request: request))
             return
         }

@@ -32,7 +32,7 @@ extension ControlPlane {
     public var outboundPartitions: PartitionSet { background.machines.outbound.pending }
 
     /// The time until which background work waits, so that requests stay fast; `nil` if it need not.
-    public var pauseEnd: Instant? { pacing.cycle.pauseEnd }
+    public var pauseEnd: Instant? { background.pacing.cycle.pauseEnd }
 
     /// The recipients for which this node has hints.
     public var hintRecipients: [NodeID] { background.machines.hints.pending }
@@ -95,7 +95,8 @@ extension ControlPlane {
     ///
     /// Other nodes may send copies until they know that it has left. Those are handed over too.
     public var hasLeft: Bool {
-        departure.isComplete(for: ownRecord, in: view.ring, hasHandedOver: background.handoff.hasHandedOver)
+        ownRecord?.effectiveState == .left
+            && departure.obstacle(of: ownRecord, in: view.ring, remains: background.remains) == nil
     }
 
     /// What keeps this node from being stopped for good, in a sentence; `nil` if nothing does, because it has left or
@@ -141,15 +142,15 @@ extension ControlPlane {
 
     var condition: NodeCondition {
         NodeCondition(
-            cluster: cluster, handoff: background.handoff, departure: departure, awaitedHolders: notices.awaitedHolders)
+            cluster: cluster, background: background, departure: departure, awaitedHolders: notices.awaitedHolders)
     }
 
     private var nodeProblems: NodeProblems {
-        NodeProblems(condition: condition, isReapingStalled: background.reaping.watch.isStalled)
+        NodeProblems(condition: condition, isReapingStalled: reapingWatch.isStalled)
     }
 
     private var report: ClusterReport {
         ClusterReport(
-            cluster: cluster, evictionObstacle: eviction.obstacle, lateMember: background.reaping.handover.member)
+            cluster: cluster, evictionObstacle: eviction.obstacle, lateMember: reapResponder.handover.member)
     }
 }

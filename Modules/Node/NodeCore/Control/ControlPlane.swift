@@ -18,26 +18,27 @@ import WireFormat
 ///         │
 ///      Liveness      gossip and connections
 ///         │
-///    Publication     views                  HandoffRouter   requests of peers, results, pauses
+///    Publication     views                  PeerResponder, GenerationFollower   what other nodes ask and report
 ///         │                                       │
 ///         ├───────────────────────────────────────┤
 ///         ▼                                       ▼
-///   BackgroundWork ──► ReapResponder ──► ReapingService ──► HandoffService ──► BackgroundPacing       ListingService
+///   BackgroundWork   runs the TransferMachines    ListingService, ReapResponder
 ///
-///   Commits, Eviction, RollbackRecovery, MemberNotices      TransferHost   the state machines of background work
+///   Commits, Eviction, RollbackRecovery, MemberNotices
 /// ```
 /// Use it from one thread at a time.
 public final class ControlPlane: StateMachine {
     let cluster: ClusterState
     let background: BackgroundWork
-    let pacing: BackgroundPacing
+    let reapResponder: ReapResponder
     let eviction: Eviction
     let notices: MemberNotices
     private(set) var departure = Departure()
+    private(set) var reapingWatch: ReapingWatch
     private let sync: MembershipSync
     private let liveness: Liveness
     private let publication: Publication
-    private let router: HandoffRouter
+    private let responder: PeerResponder
     private let listing: ListingService
     private let commits: Commits
     private let rollback: RollbackRecovery
@@ -59,7 +60,7 @@ public final class ControlPlane: StateMachine {
         let gossip = SWIM(
             id: own, address: address, cluster: configuration.clusterTag, restoredIncarnation: restoredIncarnation,
             configuration: configuration.gossip, seed: generator.next())
-        let machines = TransferHost(
+        let machines = TransferMachines(
             partitionCount: configuration.ring.partitions, store: store, configuration: configuration,
             generator: &generator)
         let publisher = ViewPublisher(
@@ -73,19 +74,19 @@ public final class ControlPlane: StateMachine {
         rollback = RollbackRecovery(cluster, machines: machines)
         notices = MemberNotices(cluster)
         listing = ListingService(cluster)
-        pacing = BackgroundPacing(floor: configuration.transferFloor)
-        let handoff = HandoffService(cluster, machines: machines, pacing: pacing)
-        let reaping = ReapingService(cluster, handoff: handoff, rollback: rollback)
-        let responder = ReapResponder(cluster, reaping: reaping, seed: seed &+ 1)
-        background = BackgroundWork(cluster: cluster, handoff: handoff, reaping: reaping, responder: responder)
-        router = HandoffRouter(cluster: cluster, background: background, listing: listing, pacing: pacing)
+        reapingWatch = ReapingWatch(period: configuration.reaping.period)
+        reapResponder = ReapResponder(cluster, seed: seed &+ 1)
+        background = BackgroundWork(cluster, machines: machines, reapResponder: reapResponder, rollback: rollback)
+        responder = PeerResponder(
+            cluster: cluster, background: background, reapResponder: reapResponder, listing: listing)
         publication = Publication(
             cluster: cluster, background: background, listing: listing, eviction: eviction, notices: notices)
         liveness = Liveness(
             cluster, publication: publication, background: background, rollback: rollback, notices: notices)
         sync = MembershipSync(
-            cluster: cluster, liveness: liveness, publication: publication, reaping: reaping, rollback: rollback,
-            commits: commits, notices: notices)
+            cluster: cluster, liveness: liveness, publication: publication,
+            generations: GenerationFollower(cluster, background: background), rollback: rollback, commits: commits,
+            notices: notices)
     }
 
     /// Sets this node's wall clock, in milliseconds since 1970. The driver calls this before each event.
@@ -143,23 +144,35 @@ public final class ControlPlane: StateMachine {
             commits.commit(order, request: request, into: &effects)
         case .repair(let command):
             background.broadcast(command, at: now, into: &effects)
+
         case .list(let request, let number):
             listing.notify(.requested(request, number: number, time: clock.time(at: now)), at: now, into: &effects)
+        case .handoffAnswered(.listing(let requester), let response):
+            listing.pass(KeyScan.reply(in: response), to: requester, at: now, into: &effects)
+        case .handoffFailed(.listing(let requester)):
+            listing.pass(.failed, to: requester, at: now, into: &effects)
+        case .stored(.listing(let requester), let answer):
+            listing.endScan(with: KeyScan.reply(ofStore: answer).answer, for: requester, at: now, into: &effects)
 
         case .transfer(let event):
             background.notify(event, at: now, into: &effects)
+        case .handoffAnswered(.transfer(let kind, let ticket), let response):
+            background.peerAnswered(response, kind, ticket, at: now, into: &effects)
+        case .handoffFailed(.transfer(let kind, let ticket)):
+            background.notify(.failed(ticket), kind, at: now, into: &effects)
+        case .stored(.transfer(let kind, let ticket), let answer):
+            background.storeAnswered(answer, kind, ticket, at: now, into: &effects)
         case .measured:
-            pacing.cycle.noteRequests(at: now)
+            background.pacing.cycle.noteRequests(at: now)
         case .backupRead:
-            router.endStep(at: now, into: &effects)
+            background.endStep(at: now, into: &effects)
+
         case .handoffRequested(let request, let node, let caller):
-            router.serve(request, from: node, caller, at: now, into: &effects)
-        case .handoffAnswered(let ticket, let response):
-            router.peerAnswered(response, for: ticket, at: now, into: &effects)
-        case .handoffFailed(let ticket):
-            router.peerAnswered(nil, for: ticket, at: now, into: &effects)
-        case .stored(let ticket, let answer):
-            router.storeAnswered(answer, for: ticket, at: now, into: &effects)
+            responder.serve(request, from: node, caller, at: now, into: &effects)
+        case .stored(.request(let caller), let answer):
+            responder.storeAnswered(answer, for: caller, at: now, into: &effects)
+        case .handoffAnswered(.request, _), .handoffFailed(.request):
+            break  // Only tasks of the store have such a ticket.
         }
         settle(at: now, into: &effects)
     }
@@ -176,9 +189,11 @@ public final class ControlPlane: StateMachine {
         sync.expire(at: now, into: &effects)
         liveness.expire(at: now, into: &effects)
         eviction.expire(at: now, into: &effects)
-        router.expire(at: now, into: &effects)
+        responder.expire(at: now, into: &effects)
         listing.expire(at: now, into: &effects)
+        reapResponder.handover.expire(at: now)
         background.expire(at: now, into: &effects)
+        reapingWatch.watch(background.machines, in: cluster, at: now)
         liveness.pingRemovedMembers(at: now, into: &effects)
         if departure.needsWitnesses(in: view.ring) { cluster.startExchanges(at: now, into: &effects) }
         if cluster.startup.awaitsRecognition { cluster.startExchanges(at: now, into: &effects) }
@@ -187,7 +202,7 @@ public final class ControlPlane: StateMachine {
 
     /// Ends each event and each timeout: does what follows from the state of several parts, whichever has changed it.
     private func settle(at now: Instant, into effects: inout Effects<ControlEffect>) {
-        if view.generation != background.reaping.generation {
+        if view.generation != background.machines.generations.generation {
             publication.publish(at: now, into: &effects)
         }
         // The view says for which partitions the node is catching up, and a new one can end that for further ones.
@@ -195,11 +210,12 @@ public final class ControlPlane: StateMachine {
             publication.publish(at: now, into: &effects)
         }
         // A write must not overtake what the peers have sent: a membership, or a generation that suspends the store.
-        let isAdopted = cluster.publisher.isAdopted && cluster.durable.isOnDisk && !background.reaping.isSuspensionDue
+        let isAdopted =
+            cluster.publisher.isAdopted && cluster.durable.isOnDisk && !background.machines.generations.isSuspensionDue
         if cluster.startup.finish(isEverythingAdopted: isAdopted) { effects.emit(.acceptWrites) }
         if cluster.startup.hasStarted, let record = cluster.ownRecord {
-            let (isWaiting, handoff) = (cluster.startup.isWaiting, background.handoff)
-            switch departure.advance(record, in: view.ring, hasHandedOver: !isWaiting && handoff.hasHandedOver) {
+            let (awaitsPeers, background): (Bool, BackgroundWork) = (cluster.startup.awaitsPeers, background)
+            switch departure.advance(record, in: view.ring, remains: awaitsPeers ? .copies : background.remains) {
             case .leaveRing: cluster.amendOwnRecord(into: &effects) { $0.state = .left }
             case .report: effects.emit(.observe(.left))
             case nil: break

@@ -2,6 +2,15 @@ import PlantedBugs
 import Ring
 import StateMachines
 
+/// What a node still has for other nodes.
+enum Remains: Equatable {
+    case nothing
+    /// Copies or hints, or it cannot tell yet.
+    case copies
+    /// Another start may find copies that this one could not read.
+    case unreadLog
+}
+
 /// What keeps a node from being stopped for good.
 enum DepartureObstacle: Equatable {
     /// Its departure does not take effect, because too many members would go.
@@ -25,8 +34,9 @@ enum DepartureObstacle: Equatable {
 /// ```
 ///   staying ◄──► handing over ──nothing is left──► announcing ──handed over, and known──► reported
 /// ```
-/// It follows the node's record, so a node that restarts continues where it was. Even after `reported`, its process
-/// has to wait until no ``DepartureObstacle`` is left, and then for the last writes of its shards.
+/// It follows the node's record, so a node that restarts continues where it was. One function, `obstacle`, decides both
+/// when it reports and when it may be stopped. The stop also waits for an empty quarantine, and for the last writes of
+/// the shards.
 struct Departure {
     /// What the node has to do next.
     enum Step: Equatable {
@@ -56,44 +66,36 @@ struct Departure {
         if case .handingOver(let count) = phase { count } else { nil }
     }
 
-    /// Follows this node's record, and returns the step that is due. `hasHandedOver` tells whether no copies and no
-    /// hints are left for other nodes.
-    mutating func advance(_ record: Member, in ring: HashRing, hasHandedOver: @autoclosure () -> Bool) -> Step? {
+    /// Follows this node's record, and returns the step that is due.
+    mutating func advance(_ record: Member, in ring: HashRing, remains: @autoclosure () -> Remains) -> Step? {
         switch record.effectiveState {
         case .waiting, .joining, .up, .removed:
             phase = .staying
             return nil
         case .leaving:
             if partitionCount == nil { phase = .handingOver(partitionCount: record.holdings.count) }
-            if PlantedBug.leavesBeforeHandover.isPlanted, hasHandedOver() { return .leaveRing }
-            return record.holdings.isEmpty && hasHandedOver() ? .leaveRing : nil
+            if PlantedBug.leavesBeforeHandover.isPlanted, remains() == .nothing { return .leaveRing }
+            return record.holdings.isEmpty && remains() == .nothing ? .leaveRing : nil
         case .left:
             guard phase != .reported else { return nil }
-            phase = isComplete(for: record, in: ring, hasHandedOver: hasHandedOver()) ? .reported : .announcing
+            phase = obstacle(of: record, in: ring, remains: remains()) == nil ? .reported : .announcing
             return phase == .reported ? .report : nil
         }
     }
 
-    /// Returns whether the node has left, has handed over, and has its witnesses. Its quarantine does not matter here.
-    func isComplete(for record: Member?, in ring: HashRing, hasHandedOver: Bool) -> Bool {
-        guard let record, record.effectiveState == .left, !record.isHeldBack else { return false }
-        return hasHandedOver && isKnown(in: ring)
-    }
-
     /// Returns what keeps the node with this record from being stopped for good, or `nil` if nothing does.
-    ///
-    /// `awaitsRestart` names the reason why it has not handed over.
     func obstacle(
-        of record: Member?, in ring: HashRing, hasHandedOver: Bool, awaitsRestart: Bool, quarantinedKeys: Int
+        of record: Member?, in ring: HashRing, remains: Remains, quarantinedKeys: Int = 0
     ) -> DepartureObstacle? {
         if record?.isHeldBack == true { return .heldBack }
         return switch record?.effectiveState {
         case .waiting, .joining, .up, nil: .notLeaving
-        case .leaving where awaitsRestart, .left where awaitsRestart: .unreadLog
+        case .leaving where remains == .unreadLog, .left where remains == .unreadLog: .unreadLog
         case .leaving: .handingOver
         case .left where quarantinedKeys > 0, .removed where quarantinedKeys > 0: .quarantine(keyCount: quarantinedKeys)
-        case .left: !hasHandedOver ? .lastCopies : isKnown(in: ring) ? nil : .tooFewWitnesses
-        case .removed: hasHandedOver ? nil : .lastCopies
+        case .left where remains != .nothing, .removed where remains != .nothing: .lastCopies
+        case .left: isKnown(in: ring) ? nil : .tooFewWitnesses
+        case .removed: nil
         }
     }
 

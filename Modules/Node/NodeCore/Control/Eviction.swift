@@ -25,7 +25,7 @@ final class Eviction {
         // The gossip protocol knows whether other members can still reach it.
         let absent = unreachable.filter { [.unreachable, .left, nil].contains(cluster.gossip.status(of: $0)) }
         let overdue = watch.check(absent: absent, in: view, at: now)
-        guard !cluster.startup.isWaiting, cluster.durable.isOnDisk else { return }
+        guard !cluster.startup.awaitsPeers, cluster.durable.isOnDisk else { return }
 
         let reported = obstacle.take()
         guard !overdue.isEmpty else { return }

@@ -13,7 +13,7 @@ struct MembershipSync {
     let cluster: ClusterState
     let liveness: Liveness
     let publication: Publication
-    let reaping: ReapingService
+    let generations: GenerationFollower
     let rollback: RollbackRecovery
     let commits: Commits
     let notices: MemberNotices
@@ -79,7 +79,7 @@ struct MembershipSync {
         let clock = cluster.clocks.clock
         let answer = MembershipExchange(
             configuration: cluster.configuration.ring, clock: clock.ownTime(at: now),
-            commonTime: clock.isCompared ? clock.time(at: now) : 0, generation: reaping.storedGeneration,
+            commonTime: clock.isCompared ? clock.time(at: now) : 0, generation: generations.storedGeneration,
             membership: cluster.membership)
         effects.emit(.answerExchange(answer, caller))
     }
@@ -104,7 +104,7 @@ struct MembershipSync {
         liveness.answered(node, as: theirs[node], at: now, into: &effects)
         guard !theirs.records.isEmpty else { return false }
         merge(theirs, at: now, into: &effects)
-        reaping.noteGeneration(in: exchange, of: node, at: now, into: &effects)
+        generations.noteGeneration(in: exchange, of: node, at: now, into: &effects)
         if cluster.startup.received(from: node, cluster.durable.pending, own: cluster.own) {
             stopWaiting(at: now, into: &effects)
         }
@@ -152,7 +152,7 @@ struct MembershipSync {
             commits.answerWritten(into: &effects)
         }
         cluster.durable.write(into: &effects)
-        reaping.followReportedGeneration(at: now, into: &effects)
+        generations.followReportedGeneration(at: now, into: &effects)
     }
 
     /// Handles that this node's state may have changed from `before`.

@@ -29,7 +29,7 @@ struct Publication {
         }
         let next = ClusterView(
             ring: ring, own: cluster.own, unreachable: unreachable, gossipAddresses: relocatedMembers(in: ring),
-            generation: background.reaping.generation, standing: background.machines.standing)
+            generation: background.machines.generations.generation, standing: background.machines.standing)
         cluster.clocks.clock.expect(others: ring.members.count - (next.ownIndex == nil ? 0 : 1))
         cluster.publisher.publish(next, into: &effects)
         listing.notify(.viewChanged(next), at: now, into: &effects)
@@ -43,7 +43,7 @@ struct Publication {
     ///
     /// Does nothing while the node waits for its peers (``StartupGuard``): it must not change its record then.
     func followView(at now: Instant, into effects: inout Effects<ControlEffect>) {
-        guard !cluster.startup.isWaiting else { return }
+        guard !cluster.startup.awaitsPeers else { return }
         background.notify(.viewChanged(cluster.publisher.latestForTransfers), at: now, into: &effects)
         becomeUpIfComplete(into: &effects)
     }

@@ -5,10 +5,10 @@ import StateMachines
 /// Acts on what the ``RollbackDetector`` finds: corrects this node's record, and distrusts a disk that was rolled back.
 final class RollbackRecovery {
     private let cluster: ClusterState
-    private let machines: TransferHost
+    private let machines: TransferMachines
     private var detector: RollbackDetector
 
-    init(_ cluster: ClusterState, machines: TransferHost) {
+    init(_ cluster: ClusterState, machines: TransferMachines) {
         self.cluster = cluster
         self.machines = machines
         detector = RollbackDetector(correctionInterval: cluster.configuration.correctionInterval)

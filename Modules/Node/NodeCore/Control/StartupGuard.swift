@@ -46,7 +46,7 @@ struct StartupGuard {
     }
 
     /// Whether the node is waiting for its peers.
-    var isWaiting: Bool {
+    var awaitsPeers: Bool {
         if case .waiting = phase { true } else { false }
     }
 
@@ -63,7 +63,7 @@ struct StartupGuard {
     /// Notes that a peer has answered. Returns whether a majority of the peers in `membership` has answered by now.
     /// Those that wait for an operator do not count.
     mutating func received(from node: NodeID, _ membership: Membership, own: NodeID) -> Bool {
-        guard isWaiting else { return false }
+        guard awaitsPeers else { return false }
         answered.insert(node)
         let peers = membership.records.filter {
             $0.id != own && $0.effectiveState.isInRing && $0.effectiveState != .waiting
@@ -78,7 +78,7 @@ struct StartupGuard {
 
     /// Stops waiting. Returns `false` if the node was not waiting.
     mutating func stopWaiting() -> Bool {
-        guard isWaiting else { return false }
+        guard awaitsPeers else { return false }
         phase = .adopting
         answered = []
         return true

@@ -12,11 +12,11 @@ package enum AtomicOutcome: Hashable, Sendable {
     case fallback
 
     /// Creates the outcome of the response to an operation.
-    package init(_ response: Response, hasFallback: Bool) {
+    package init(_ response: Response, mayGiveWay: Bool) {
         self =
             switch response {
             case .written: .done
-            case .found, .absent: hasFallback ? .fallback : .conditionFailed
+            case .found, .absent: mayGiveWay ? .fallback : .conditionFailed
             case .failed(.preconditionFailed): .conditionFailed
             case .failed(let failure): failure.outcome == .unknown ? .unknown : .notApplied
             }

@@ -87,9 +87,10 @@ struct GetWork {
 
     /// Passes a copy to the coordination: through the ``registers`` if the read has them, and otherwise directly.
     mutating func receive(_ copy: Object?, from position: Int, _ origin: CopyOrigin) -> CopyStep {
-        let watched = registers?.receive(
-            copy, from: position, isVouched: origin.isVouched(under: plan), for: &coordination, in: plan.map)
-        return watched ?? CopyStep(step: coordination.receive(copy, from: position))
+        guard registers != nil else { return CopyStep(step: coordination.receive(copy, from: position)) }
+        let isVouched: Bool = origin.isVouched(under: plan)
+        return registers?.receive(copy, from: position, isVouched: isVouched, for: &coordination, in: plan.map)
+            ?? CopyStep()
     }
 
     /// Returns the copies that the ``registers`` have deferred. Each is then to be passed to ``receive(deferred:)``.

@@ -13,8 +13,9 @@ extension RequestShard {
         _ step: GetStep?, of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         guard let step, !step.isEmpty else { return }
-        if isHandedOver(slot, before: step, at: now, into: &effects) { return }
+        if handOverIfAtomic(slot, before: step, at: now, into: &effects) { return }
         if !step.ask.isEmpty { gets.change(slot) { $0.ask(step.ask, as: slot, into: &effects) } }
+        // Usually the second step is the last: it replies, and `takeWork` removes the read from the table.
         guard let work = takeWork(for: step, of: slot) else { return }
         if let result = work.coordination.result, !step.writeBack.isEmpty {
             writeBack(result, to: step.writeBack, of: slot, work, at: now, into: &effects)
@@ -25,6 +26,7 @@ extension RequestShard {
         }
         if !step.repair.isEmpty { repair(step.repair, after: work, into: &effects) }
         if step.isFinished {
+            // Only a write-back has kept it there.
             if !step.writeBack.isEmpty { gets.remove(slot) }
         } else if step.hasReply {
             // Wait for the other replicas, to repair them, but not long. Otherwise a slow replica would fill the table
@@ -34,9 +36,10 @@ extension RequestShard {
         }
     }
 
-    /// Returns whether the key's proposer answers in place of the read, which only a key with a register can need.
+    /// Has the key's proposer answer in place of the read, if the key has a register that calls for it. Returns whether
+    /// it does.
     @inline(__always)
-    private mutating func isHandedOver(
+    private mutating func handOverIfAtomic(
         _ slot: SlotID, before step: GetStep, at now: Instant, into effects: inout Effects<ShardEffect>
     ) -> Bool {
         guard gets.change(slot, { $0.coordination.merged?.hasRegister == true }) == true, let work = gets[slot] else {

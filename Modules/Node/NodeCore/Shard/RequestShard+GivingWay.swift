@@ -4,7 +4,7 @@ import Hashing
 import Ring
 import StateMachines
 
-/// Atomic operations that give way to plain writes (``AtomicOperation/Fallback``).
+/// Atomic operations that give way to plain writes (``AtomicOperation/GivingWay``).
 ///
 /// ```
 ///   withoutMajority ──► attempt ── no majority, and not applied ──► sloppy read ── no vote ──► the read's response
@@ -18,7 +18,7 @@ extension RequestShard {
         // If the node's writes wait for more than a majority, its readers may count on that.
         let owners = view.ring.replicas(of: view.ring.partition(of: view.ring.tokenSpace.token(of: put.key))).ownerCount
         let isEnough = configuration.write.resolved(owners: owners) <= QuorumSize.quorum.resolved(owners: owners)
-        if operation.fallback == .withoutMajority, isEnough {
+        if operation.givesWay == .withoutMajority, isEnough {
             // The other half is for the read, and for the sender's plain write.
             let half = now.advanced(byNanoseconds: now.nanoseconds(to: deadline) / 2)
             beginPut(put, from: caller, began: now, deadline: half, at: now, into: &effects)
@@ -30,7 +30,7 @@ extension RequestShard {
 
     /// Returns whether an attempt with this response is followed by the read.
     func givesWay(_ operation: AtomicOperation, after response: Response) -> Bool {
-        guard operation.fallback == .withoutMajority, case .failed(let failure) = response else { return false }
+        guard operation.givesWay == .withoutMajority, case .failed(let failure) = response else { return false }
         return switch failure {
         case .unavailable(_, _, _, .notApplied), .timeout(_, _, _, .notApplied), .storage(_, .notApplied): true
         default: failure.refusesAtomicOperations
@@ -76,5 +76,5 @@ extension RequestShard {
 extension AtomicOperation {
     /// Whether the operation gives way even if too few holders answer the read. Its sender does not need the value,
     /// because the coordinator of the plain write checks the condition.
-    var givesWayBlindly: Bool { fallback == .withoutMajority && condition != .always }
+    var givesWayBlindly: Bool { givesWay == .withoutMajority && condition != .always }
 }

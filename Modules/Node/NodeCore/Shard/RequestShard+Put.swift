@@ -68,6 +68,7 @@ extension RequestShard {
         }
         let step = puts.change(slot) { $0.coordination.begin() }
         apply(step, of: slot, at: now, into: &effects)
+        // The put has failed at once if too few replicas can be reached.
         guard puts.contains(slot) else { return }
         var write = ClientWrite(
             token: put.token.value, key: request.key, content: request.content, seeing: request.seeing,
@@ -93,8 +94,13 @@ extension RequestShard {
     mutating func putPrepared(
         _ call: CallID, _ operation: PreparedOperation, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        guard puts.change(call.slot, { $0.own }) == call.position else { return }
-        switch StoreAnswerToPut(operation) {
+        guard let (own, hasDot) = puts.change(call.slot, { ($0.own, $0.local.hasDot) }), own == call.position else {
+            return
+        }
+        switch operation {
+        case .written(let unseen, _) where hasDot:
+            // After `restartPut`, the own store reports like that of any other replica.
+            puts.change(call.slot) { $0.reports.note(unseen) }
         case .written(let object, let dot):
             let step = puts.change(call.slot) { work in
                 work.local = .prepared((object, dot))
@@ -108,9 +114,7 @@ extension RequestShard {
             }
         case .refused(let refusal):
             if let work = puts[call.slot] { putRefused(call, work, refusal, at: now, into: &effects) }
-        case .mergedReporting(let unseen):
-            puts.change(call.slot) { $0.reports.note(unseen) }
-        case .merged:
+        case .accepted, .partitionDirtied:
             break
         }
     }

@@ -25,9 +25,16 @@ extension RequestShard {
     mutating func replicaAnsweredPut(
         _ call: CallID, _ response: ReplicaResponse, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        switch AnswerToPut(response) {
+        switch response {
         case .stored(let isDurable):
             let step = puts.change(call.slot) { $0.coordination.acknowledge(call.position, isDurable: isDurable) }
+            apply(step, of: call.slot, at: now, into: &effects)
+        case .copy(let unseen?):
+            // It has stored the object too, and reports what the write has not seen.
+            let step = puts.change(call.slot) { work in
+                work.reports.note(unseen)
+                return work.coordination.acknowledgeBeforeSecondWrite(call.position)
+            }
             apply(step, of: call.slot, at: now, into: &effects)
         case .differentView:
             guard let work = puts[call.slot] else { return }
@@ -35,13 +42,7 @@ extension RequestShard {
             effects.emit(.exchangeNeeded(with: work.plan.node(at: call.position)))
             puts.change(call.slot) { $0.isStale = true }
             puts.setAlarm(retryTime(of: work.put.began, before: work.put.deadline, now: now), of: call.slot)
-        case .storedReporting(let unseen):
-            let step = puts.change(call.slot) { work in
-                work.reports.note(unseen)
-                return work.coordination.acknowledgeBeforeSecondWrite(call.position)
-            }
-            apply(step, of: call.slot, at: now, into: &effects)
-        case .failed:
+        case .copy(nil), .busy, .failed, .damaged, .coordinated, .tooLate, .time:
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         }
     }
@@ -109,10 +110,10 @@ extension RequestShard {
         } else if puts[slot] != nil, let object = work.local.made?.object {
             // The store will report the commit for the old slot, which is ignored. Merging the same object again gives
             // a report for the new one. And if this node has only now become a holder, it may have more than it had.
-            let merge = StoreOperation(
-                merging: object, token: work.put.token.value, key: work.put.request.key, generation: work.generation,
-                reportsUnseen: work.asksForUnseen)
-            effects.emit(.store(CallID(.puts, slot, position: own), merge))
+            let operation: StoreOperation = .storing(
+                object, token: work.put.token, key: work.put.request.key, generation: work.generation,
+                asksForUnseen: work.asksForUnseen)
+            effects.emit(.store(CallID(.puts, slot, position: own), operation))
             reportIfNotOwner(work.put.token, into: &effects)
         }
     }

@@ -10,8 +10,8 @@ import Storage
 /// completed it.
 struct ServedWork {
     let caller: Caller
-    /// What the object of a write without a context has lacked (``UnseenReports``).
-    var unseen: CausalContext?
+    /// The dots of the local copy that a write without a context has not seen (``UnseenReports``).
+    var unseen: Object?
     /// For a read: whether this node is catching up, and whether the reader has its membership, with all boot IDs.
     var isCatchingUp = false
     var hasSameMembership = true
@@ -32,40 +32,9 @@ extension RequestShard {
     ) {
         switch request {
         case .read(let key, let placement, let generation):
-            let token = view.ring.tokenSpace.token(of: key)
-            // If either node has gone back in time, its copy must not be merged with the other's.
-            guard generation.overlaps(view.generation), agrees(placement, about: token) else {
-                effects.emit(.answerPeer(.differentView(view.ring.epoch), to: caller))
-                return
-            }
-            guard let slot = accept(caller, at: now, into: &effects) else { return }
-            let isCatchingUp = view.isCatchingUp(view.ring.partition(of: token))
-            let hasSameMembership = placement.epoch == view.ring.epoch
-            if isCatchingUp || !hasSameMembership {
-                served.change(slot) { ($0.isCatchingUp, $0.hasSameMembership) = (isCatchingUp, hasSameMembership) }
-            }
-            effects.emit(.load(CallID(.served, slot), token: token.value, key: key))
+            serveRead(of: key, under: placement, generation, for: caller, at: now, into: &effects)
         case .store(let key, let object, let purpose, let generation):
-            let token = view.ring.tokenSpace.token(of: key)
-            // A node that has left may be stopped at any time, and takes its copies with it.
-            guard view.ownIndex != nil else {
-                effects.emit(.answerPeer(.differentView(view.ring.epoch), to: caller))
-                return
-            }
-            if case .write(let placement) = purpose, !agrees(placement, about: token) {
-                effects.emit(.answerPeer(.differentView(view.ring.epoch), to: caller))
-                return
-            }
-            guard let slot = accept(caller, at: now, into: &effects) else { return }
-            let asksForUnseen = if case .write(let placement) = purpose { placement.asksForUnseen } else { false }
-            // A merge that has to report is a `write` in the stage `replicated`.
-            let merge = StoreOperation(
-                merging: object, token: token.value, key: key, generation: generation, reportsUnseen: asksForUnseen)
-            effects.emit(.store(CallID(.served, slot), merge))
-            reportIfNotOwner(token, into: &effects)
-            if PlantedBug.replicaAnswersBeforeCommit.isPlanted {
-                committedForPeer(slot, nil, at: now, into: &effects)
-            }
+            serveStore(of: object, key: key, purpose, generation, for: caller, at: now, into: &effects)
         case .coordinate where isStopping && !PlantedBug.stoppingNodeCoordinates.isPlanted:
             effects.emit(.answerPeer(.busy, to: caller))
         case .coordinate(let put, let placement, let lease):
@@ -92,6 +61,48 @@ extension RequestShard {
         }
     }
 
+    /// Has the store read the local copy. ``loadedForPeer(_:_:into:)`` answers.
+    private mutating func serveRead(
+        of key: ByteBuffer, under placement: PlacementView, _ generation: ReapGeneration, for caller: Caller,
+        at now: Instant, into effects: inout Effects<ShardEffect>
+    ) {
+        let token: Token = view.ring.tokenSpace.token(of: key)
+        // If either node has gone back in time, its copy must not be merged with the other's.
+        guard generation.overlaps(view.generation), agrees(placement, about: token) else {
+            return effects.emit(.answerPeer(.differentView(view.ring.epoch), to: caller))
+        }
+        guard let slot = accept(caller, at: now, into: &effects) else { return }
+        noteDoubts(about: token, under: placement, in: slot)
+        effects.emit(.load(CallID(.served, slot), token: token.value, key: key))
+    }
+
+    /// Notes why the copy of a read may not be evidence of a vote. Only atomic operations depend on that.
+    private mutating func noteDoubts(about token: Token, under placement: PlacementView, in slot: SlotID) {
+        let isCatchingUp: Bool = view.isCatchingUp(view.ring.partition(of: token))
+        let hasSameMembership: Bool = placement.epoch == view.ring.epoch
+        guard isCatchingUp || !hasSameMembership else { return }
+        served.change(slot) { ($0.isCatchingUp, $0.hasSameMembership) = (isCatchingUp, hasSameMembership) }
+    }
+
+    /// Passes another node's object to the store. ``committedForPeer(_:_:at:into:)`` answers.
+    private mutating func serveStore(
+        of object: Object, key: ByteBuffer, _ purpose: StorePurpose, _ generation: ReapGeneration, for caller: Caller,
+        at now: Instant, into effects: inout Effects<ShardEffect>
+    ) {
+        let token: Token = view.ring.tokenSpace.token(of: key)
+        let placement: PlacementView? = if case .write(let placement) = purpose { placement } else { nil }
+        // A node that has left may be stopped at any time, and takes its copies with it.
+        guard view.ownIndex != nil, placement.map({ agrees($0, about: token) }) ?? true else {
+            return effects.emit(.answerPeer(.differentView(view.ring.epoch), to: caller))
+        }
+        guard let slot = accept(caller, at: now, into: &effects) else { return }
+        let operation: StoreOperation = .storing(
+            object, token: token, key: key, generation: generation, asksForUnseen: placement?.asksForUnseen ?? false)
+        effects.emit(.store(CallID(.served, slot), operation))
+        reportIfNotOwner(token, into: &effects)
+        if PlantedBug.replicaAnswersBeforeCommit.isPlanted { committedForPeer(slot, nil, at: now, into: &effects) }
+    }
+
     mutating func loadedForPeer(
         _ slot: SlotID, _ result: Result<Object?, StorageFailure>, into effects: inout Effects<ShardEffect>
     ) {
@@ -109,10 +120,10 @@ extension RequestShard {
     mutating func preparedForPeer(
         _ slot: SlotID, _ operation: PreparedOperation, into effects: inout Effects<ShardEffect>
     ) {
-        switch StoreAnswerToPut(operation) {
-        case .merged, .written:
+        switch operation {
+        case .accepted, .partitionDirtied:
             break
-        case .mergedReporting(let unseen):
+        case .written(let unseen, _):
             served.change(slot) { $0.unseen = unseen }
         case .refused(let refusal):
             guard let work = served.remove(slot) else { return }
@@ -132,7 +143,7 @@ extension RequestShard {
         guard let work = served.remove(slot) else { return }
         // A node to which no client is connected must not delay the writes of others either.
         load.countRequest(at: now, into: &effects)
-        let stored = work.unseen.map(ReplicaResponse.storedReporting) ?? .stored(durable: configuration.isDurable)
+        let stored: ReplicaResponse = work.unseen.map { .copy($0) } ?? .stored(durable: configuration.isDurable)
         effects.emit(.answerPeer(failure == nil ? stored : .failed, to: work.caller))
     }
 
@@ -166,5 +177,17 @@ extension RequestShard {
             return nil
         }
         return slot
+    }
+}
+
+extension StoreOperation {
+    /// Returns the operation with which a replica stores another node's object: its stage of a write without a context,
+    /// which reports what that write has not seen, or else a merge.
+    static func storing(
+        _ object: Object, token: Token, key: ByteBuffer, generation: ReapGeneration, asksForUnseen: Bool
+    ) -> StoreOperation {
+        asksForUnseen
+            ? .write(ClientWrite(replicating: object, token: token.value, key: key, generation: generation))
+            : .merge(token: token.value, key: key, object: object, generation: generation)
     }
 }

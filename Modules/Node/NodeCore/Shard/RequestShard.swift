@@ -20,6 +20,9 @@ import Storage
 /// | served | reads and copies of other nodes, for which this node is a replica | once the local store has completed them |
 /// | submitted | atomic operations that this node coordinates | once the proposer of the key has responded |
 ///
+/// A put passes the files `+Put`, then `+Forward` and `+ForwardReplies` if another node coordinates it, and `+PutSteps`
+/// and `+PutReplicas`. A get passes `+Get` and `+GetSteps`. The other replicas of both are in `+Replica`.
+///
 /// If a replica has a different view of the partition (`differentView`), the control plane exchanges memberships with
 /// it. The request restarts when a new view arrives, and keeps its deadline.
 public struct RequestShard: StateMachine {
@@ -141,7 +144,7 @@ public struct RequestShard: StateMachine {
         case .get(let get):
             beginGet(get, for: .caller(caller), began: now, deadline: deadline, at: now, into: &effects)
         case .put(let put):
-            if let operation = put.atomic, operation.fallback != .never {
+            if let operation = put.atomic, operation.givesWay != .never {
                 return begin(put, givingWay: operation, from: caller, deadline: deadline, at: now, into: &effects)
             }
             beginPut(put, from: caller, began: now, deadline: deadline, at: now, into: &effects)

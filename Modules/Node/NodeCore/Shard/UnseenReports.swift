@@ -16,8 +16,8 @@ struct UnseenReports {
     private var unseen = CausalContext()
 
     /// Adds the report of a replica.
-    mutating func note(_ report: CausalContext) {
-        unseen.merge(report)
+    mutating func note(_ report: Object) {
+        unseen.merge(report.context)
     }
 
     /// Returns the write that has to follow the first one, or `nil` if no replica has reported anything.
@@ -25,7 +25,7 @@ struct UnseenReports {
     /// It replaces what the first object knew and what was reported, but no later write that the coordinator has
     /// received since.
     func second(after put: ReceivedPut, made object: Object) -> ReceivedPut? {
-        guard !unseen.isEmpty, let first = object.siblings.last else { return nil }
+        guard !unseen.isEmpty, let first = object.replacingWrite else { return nil }
         var seen = object.context
         seen.merge(unseen)
         var request = put.request

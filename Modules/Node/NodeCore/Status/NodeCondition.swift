@@ -10,12 +10,12 @@ import WireFormat
 /// are documented where ``ControlPlane`` offers them.
 struct NodeCondition {
     let cluster: ClusterState
-    let handoff: HandoffService
+    let background: BackgroundWork
     let departure: Departure
     /// See ``MemberNotices/awaitedHolders``.
     let awaitedHolders: [NodeID]
 
-    private var machines: TransferHost { handoff.machines }
+    private var machines: TransferMachines { background.machines }
 
     func isServing(acceptsWrites: Bool) -> Bool {
         acceptsWrites && cluster.isInRing && !cluster.isNew && !machines.generations.isRevalidating
@@ -52,7 +52,7 @@ struct NodeCondition {
 
     /// What to do with a node that has left or was removed.
     private var afterLeaving: String {
-        guard handoff.hasHandedOver else { return "keep it running until it has handed over its copies" }
+        guard background.remains == .nothing else { return "keep it running until it has handed over its copies" }
         return "its quarantine may have late writes among deleted values, so look at toystore quarantine first; "
             + "then stop it, or let it join again with an empty data directory"
     }
@@ -90,8 +90,7 @@ struct NodeCondition {
     /// Returns the ``DepartureObstacle`` as a sentence, or `nil` if there is none.
     func unfinishedDeparture(damagedRecords: UInt64, quarantinedKeys: Int) -> String? {
         let obstacle = departure.obstacle(
-            of: cluster.ownRecord, in: cluster.view.ring, hasHandedOver: handoff.hasHandedOver,
-            awaitsRestart: handoff.awaitsRestart, quarantinedKeys: quarantinedKeys)
+            of: cluster.ownRecord, in: cluster.view.ring, remains: background.remains, quarantinedKeys: quarantinedKeys)
         return switch obstacle {
         case nil: nil
         case .heldBack: "its departure is held back; toystore status says why"

@@ -11,7 +11,7 @@ struct NodeProblems {
     let isReapingStalled: Bool
 
     private var cluster: ClusterState { condition.cluster }
-    private var machines: TransferHost { condition.handoff.machines }
+    private var machines: TransferMachines { condition.background.machines }
 
     func all(
         of reader: ObjectReader, acceptsWrites: Bool, failure: StorageFailure?, isDiskHanging: Bool

@@ -48,6 +48,26 @@ final class BackgroundPacing {
         return waiting
     }
 
+    /// Returns whether the store has read for work that stops during a pause, so that a step of that work ends. Other
+    /// work would cause one pause after another.
+    ///
+    /// - Parameters:
+    ///   - kind: The machine that has asked, or `nil` for another node.
+    ///   - isPush: Whether the machine sends a whole partition.
+    func isStep(_ answer: StorageAnswer, of kind: TransferKind? = nil, isPush: Bool = false) -> Bool {
+        switch answer {
+        case .pulled, .bulk(.batch), .scrubbed, .inspected(.cells), .inspected(.listed), .inspected(.loaded): true
+        case .scanned: kind == .outbound || kind == .hints
+        case .loaded: isPush
+        default: false
+        }
+    }
+
+    /// Returns whether a response has objects that a repair or a revalidation merges next, which is a step too.
+    func isStep(_ response: HandoffResponse) -> Bool {
+        if case .inspected(.loaded) = response { true } else { false }
+    }
+
     /// Returns a task whose batch is small if there are requests.
     func paced(_ task: StorageTask, at now: Instant) -> StorageTask {
         guard cycle.hasRequests(at: now) else { return task }

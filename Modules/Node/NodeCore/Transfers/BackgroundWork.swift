@@ -1,20 +1,52 @@
+import Causality
+import PlantedBugs
 import Reaping
 import ReplicaHandoff
 import Ring
 import StateMachines
 
-/// Passes events to the machines of the ``TransferHost``, and the effects of each to the service that carries them out.
-struct BackgroundWork {
-    let cluster: ClusterState
-    let handoff: HandoffService
-    let reaping: ReapingService
-    let responder: ReapResponder
+/// Runs this node's ``TransferMachines``: passes events to them, and turns their effects into the control plane's.
+///
+/// ```
+///   a machine ── send, store ──► carryOut ──► the driver ──► a peer's PeerResponder, or the own store
+///   a machine ◄── answered, stored ── peerAnswered, storeAnswered ◄── the driver ◄────────┘
+/// ```
+/// A machine may have decided under an earlier view, so its effects are checked against the latest one.
+final class BackgroundWork {
+    let machines: TransferMachines
+    let pacing: BackgroundPacing
+    private let cluster: ClusterState
+    private let reapResponder: ReapResponder
+    private let rollback: RollbackRecovery
+    /// What the store contained at the start, or `nil` before that is known. It stops to say that records may be
+    /// missing once all partitions were read from other holders.
+    private var inventory: StoreInventory?
 
-    var machines: TransferHost { handoff.machines }
+    init(
+        _ cluster: ClusterState, machines: TransferMachines, reapResponder: ReapResponder, rollback: RollbackRecovery
+    ) {
+        self.cluster = cluster
+        self.machines = machines
+        self.reapResponder = reapResponder
+        self.rollback = rollback
+        pacing = BackgroundPacing(floor: cluster.configuration.transferFloor)
+    }
+
+    /// What this node still has for other nodes.
+    var remains: Remains {
+        if PlantedBug.leavesBeforeHandover.isPlanted { return .nothing }
+        // Only a removal gives up what this start could not read.
+        if inventory?.hasUnreadLog == true, cluster.ownRecord?.effectiveState != .removed { return .unreadLog }
+        // Until then, the machines may not know of everything that is to be handed over.
+        let isSettled: Bool = inventory != nil && cluster.publisher.isAdopted && cluster.durable.isOnDisk
+        return isSettled && machines.outbound.pending.isEmpty && machines.hints.pending.isEmpty ? .nothing : .copies
+    }
+
+    // MARK: - To the machines
 
     /// Passes an event to all machines. Each ignores what does not concern it.
     func notify(_ event: TransferEvent, at now: Instant, into effects: inout Effects<ControlEffect>) {
-        if case .inventory(let inventory) = event { handoff.inventory = inventory }
+        if case .inventory(let inventory) = event { self.inventory = inventory }
         for kind in TransferKind.allCases {
             notify(event, kind, at: now, into: &effects)
         }
@@ -24,19 +56,53 @@ struct BackgroundWork {
     func notify(
         _ event: TransferEvent, _ kind: TransferKind, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
-        dispatch(machines.receive(event, by: kind, at: now), of: kind, at: now, into: &effects)
+        carryOut(machines.receive(event, by: kind, at: now), of: kind, at: now, into: &effects)
+        forgetLossIfRestored(into: &effects)
+    }
+
+    /// Passes a peer's response to the machine that has asked.
+    func peerAnswered(
+        _ response: HandoffResponse, _ kind: TransferKind, _ ticket: TransferTicket, at now: Instant,
+        into effects: inout Effects<ControlEffect>
+    ) {
+        if pacing.isStep(response) { endStep(at: now, into: &effects) }
+        notify(.answered(ticket, response, byteCount: response.transferredByteCount), kind, at: now, into: &effects)
+    }
+
+    /// Passes the store's answer to the machine that has asked.
+    func storeAnswered(
+        _ answer: StorageAnswer, _ kind: TransferKind, _ ticket: TransferTicket, at now: Instant,
+        into effects: inout Effects<ControlEffect>
+    ) {
+        let isPush: Bool = kind == .outbound || kind == .hints && machines.hints.isPushing(ticket)
+        if pacing.isStep(answer, of: kind, isPush: isPush) { endStep(at: now, into: &effects) }
+        if kind == .outbound, let task = cluster.publisher.latestForTransfers.preloadOfStrays(in: answer) {
+            effects.emit(.storage(task, .transfer(.outbound, .ignored)))
+        }
+        notify(.stored(ticket, answer), kind, at: now, into: &effects)
+    }
+
+    /// Passes a generation to the `GenerationKeeper`. If it is the next one, the store enters it before any later task.
+    /// If it is further ahead, a revalidation begins.
+    func advance(to generation: ReapGeneration, at now: Instant, into effects: inout Effects<ControlEffect>) {
+        notify(.generationSeen(generation), .generations, at: now, into: &effects)
     }
 
     func storeHasForgotten(_ count: UInt64, at now: Instant, into effects: inout Effects<ControlEffect>) {
-        dispatch(machines.storeHasForgotten(count, at: now), of: .repair, at: now, into: &effects)
+        carryOut(machines.storeHasForgotten(count, at: now), of: .repair, at: now, into: &effects)
+        forgetLossIfRestored(into: &effects)
     }
 
     func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
-        reaping.handover.expire(at: now)
         for kind in TransferKind.allCases {
-            dispatch(machines.expire(kind, at: now), of: kind, at: now, into: &effects)
+            carryOut(machines.expire(kind, at: now), of: kind, at: now, into: &effects)
+            forgetLossIfRestored(into: &effects)
         }
-        reaping.watchProgress(at: now)
+    }
+
+    /// Begins a pause if a step of background work calls for one.
+    func endStep(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        if pacing.cycle.endStep(at: now) { notify(.paused(true), at: now, into: &effects) }
     }
 
     /// Carries out an operator's command about repair or reaping, and passes it on to the members that can be reached.
@@ -50,26 +116,77 @@ struct BackgroundWork {
         notify(.directed(command), at: now, into: &effects)
     }
 
-    private func dispatch(
+    // MARK: - From the machines
+
+    private func carryOut(
         _ requested: [TransferEffect], of kind: TransferKind, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
         for effect in requested {
-            route(effect, of: kind, at: now, into: &effects)
+            switch effect {
+            case .send(.reap(let request, let epoch), cluster.own, let ticket):
+                serveOwn(request, under: epoch, ticket, at: now, into: &effects)
+            case .send(let request, let node, let ticket):
+                effects.emit(.handoff(completed(request, for: node), to: node, .transfer(kind, ticket)))
+            case .store(let task, let ticket):
+                // The sender paces an inbound transfer.
+                let task: StorageTask = kind == .inbound ? task : pacing.paced(task, at: now)
+                submit(task, .transfer(kind, ticket), at: now, into: &effects)
+            case .claim(let partitions):
+                effects.emit(.observe(.acquired(partitions: partitions.count)))
+                cluster.amendOwnRecord(into: &effects) { $0.holdings.formUnion(partitions) }
+            case .relinquish(let partitions):
+                // A pending change may contradict this. The machine repeats the effect under the next view.
+                guard cluster.durable.isOnDisk else { break }
+                effects.emit(.observe(.relinquished(partitions)))
+                cluster.amendOwnRecord(into: &effects) { $0.holdings.subtract(partitions) }
+            case .restored(let partitions):
+                effects.emit(.observe(.restored(partitions: partitions.count)))
+            case .exchangeNeeded(let node):
+                cluster.exchange(with: node, at: now, into: &effects)
+            case .observe(let observation):
+                let name: String? = observation.peer.flatMap { cluster.membership[$0]?.name }
+                effects.emit(.observe(.repair(observation, name: name)))
+                // If only the store was restored, the node's record does not show that.
+                if observation == .reaping(.revalidating(hasMissedGenerations: true)),
+                    inventory?.mayLackRecords != true, cluster.isInRing
+                {
+                    rollback.recover(at: now, into: &effects)
+                }
+            }
         }
-        forgetLossIfRestored(into: &effects)
     }
 
-    private func route(
-        _ effect: TransferEffect, of kind: TransferKind, at now: Instant, into effects: inout Effects<ControlEffect>
+    /// Gives a pull this node's view of its partitions, or leaves out what the member cannot read.
+    private func completed(_ request: HandoffRequest, for node: NodeID) -> HandoffRequest {
+        guard case .pull(var pull) = request else { return request }
+        if cluster.membership[node]?.supports(.knownEntries) == false {
+            pull.known = KnownEntries()
+        } else {
+            pull.placement = cluster.publisher.latestForTransfers.placement(of: pull.partitions)
+        }
+        return .pull(pull)
+    }
+
+    /// Has the store carry out a task. Entries from another node may belong to a partition that this node no longer
+    /// owns, because they were requested or offered under an earlier view.
+    func submit(
+        _ task: StorageTask, _ ticket: ControlTicket, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
-        switch (kind, effect) {
-        case (.reaper, .send(.reap(let request, let epoch), cluster.own, let ticket)):
-            serveOwn(request, under: epoch, ticket, at: now, into: &effects)
-        case (.generations, _):
-            reaping.carryOut(ofKeeper: effect, at: now, into: &effects)
+        switch task {
+        case .merge(let entries), .reaping(.replace(_, let entries)):
+            effects.emit(.storage(task, ticket))
+            for partition in cluster.publisher.latestForTransfers.unownedPartitions(of: entries) {
+                let requested: [TransferEffect] = machines.receive(
+                    .storedWithoutOwning(partition), by: .outbound, at: now)
+                carryOut(requested, of: .outbound, at: now, into: &effects)
+            }
+        case .mergeBulk(let entries, let partitions):
+            // Partitions that this node no longer owns are left out, so that the batch cannot leave strays.
+            let owned: PartitionSet = partitions.intersection(cluster.publisher.latestForTransfers.owned)
+            effects.emit(.storage(.mergeBulk(entries, of: owned), ticket))
         default:
-            handoff.carryOut(effect, of: kind, at: now, into: &effects)
+            effects.emit(.storage(task, ticket))
         }
     }
 
@@ -78,21 +195,20 @@ struct BackgroundWork {
         _ request: ReapRequest, under epoch: RingEpoch, _ ticket: TransferTicket, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
-        if let task = responder.serve(request, under: epoch, at: now, into: &effects) {
-            return handoff.submit(task, .transfer(.reaper, ticket), at: now, into: &effects)
-        }
-        for effect in machines.receive(.failed(ticket), by: .reaper, at: now) {
-            route(effect, of: .reaper, at: now, into: &effects)
+        if let task = reapResponder.serve(request, under: epoch, advance: { advance(to: $0, at: now, into: &effects) })
+        {
+            submit(task, .transfer(.reaper, ticket), at: now, into: &effects)
+        } else {
+            notify(.failed(ticket), .reaper, at: now, into: &effects)
         }
     }
 
     /// Tells the store when its last damaged partition was restored, or has left this node. A revalidation has to end
     /// first, because the loss is what makes it begin again after a restart.
     private func forgetLossIfRestored(into effects: inout Effects<ControlEffect>) {
-        guard handoff.inventory?.mayLackRecords == true, machines.inbound.damaged.isEmpty,
-            !machines.generations.isRevalidating
+        guard inventory?.mayLackRecords == true, machines.inbound.damaged.isEmpty, !machines.generations.isRevalidating
         else { return }
-        handoff.inventory?.mayLackRecords = false
+        inventory?.mayLackRecords = false
         effects.emit(.forgetLoss)
     }
 }

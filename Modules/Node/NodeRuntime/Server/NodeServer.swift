@@ -178,6 +178,21 @@ public final class NodeServer: Sendable {
             return true
         }
         guard isFirst else { return await whenStopped() }
+        await drainRequests(grace: grace)
+        await partFromPeers(grace: grace)
+        await releaseResources()
+        let waiting = lifecycle.withLock { lifecycle in
+            lifecycle.phase = .stopped
+            defer { lifecycle.waiting = [] }
+            return lifecycle.waiting
+        }
+        for waiter in waiting {
+            waiter.resume()
+        }
+    }
+
+    /// Takes no more connections, waits for the requests in flight, and then refuses further ones.
+    private func drainRequests(grace: Duration) async {
         watches.forEach { $0.cancel() }
         for shard in shards { shard.beginStop() }
         server.endQueries()
@@ -187,7 +202,11 @@ public final class NodeServer: Sendable {
         await waitForRequests(Clock.now().duration(to: deadline))
         // Not earlier: clients pay for a refusal from their retry budget, which would not last for the grace period.
         gate.close()
-        await server.close()
+        await server.keepFinalState()
+    }
+
+    /// Ends gossip and background work, says farewell on each connection, and closes it.
+    private func partFromPeers(grace: Duration) async {
         await security?.stop()
         await datagrams.close()
         await control.stop()
@@ -196,19 +215,15 @@ public final class NodeServer: Sendable {
         for shard in shards {
             try? await shard.stop().get()
         }
+    }
+
+    /// Closes the store, ends the threads, and unlocks the data directory.
+    private func releaseResources() async {
         await storage.close()
         control.metrics.forward(nil)
         for watch in watches { await watch.value }
         try? await group.shutdownGracefully()
         directory.withLock { $0 = nil }
-        let waiting = lifecycle.withLock { lifecycle in
-            lifecycle.phase = .stopped
-            defer { lifecycle.waiting = [] }
-            return lifecycle.waiting
-        }
-        for waiter in waiting {
-            waiter.resume()
-        }
     }
 
     /// Returns when the node has stopped, even if the task is cancelled.

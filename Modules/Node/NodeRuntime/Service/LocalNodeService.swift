@@ -52,7 +52,7 @@ final class LocalNodeService: NodeService {
     }
 
     /// Stores the current state for questions that come after the node has stopped.
-    func close() async {
+    func keepFinalState() async {
         await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
             control.eventLoop.execute {
                 let view = self.control.machine.view

@@ -32,7 +32,7 @@ extension AtomicOperation {
     }
 
     func encode(into writer: inout FieldWriter) {
-        let choices = returned.rawValue << 1 | fallback.rawValue << 3
+        let choices = returned.rawValue << 1 | givesWay.rawValue << 3
         writer.writeByte((siblings == .all ? 1 : 0) | choices | (readerTime == 0 ? 0 : 32))
         if readerTime != 0 { writer.writeInteger(readerTime) }
         switch condition {
@@ -77,13 +77,13 @@ extension AtomicOperation {
     convenience init(decoding reader: inout FieldReader) throws(DecodingFailure) {
         let flags = try reader.decodeInteger(as: UInt8.self, "atomic operation")
         guard flags < 64, let returned = Returned(rawValue: flags >> 1 & 3),
-            let fallback = Fallback(rawValue: flags >> 3 & 3)
+            let givesWay = GivingWay(rawValue: flags >> 3 & 3)
         else { throw .invalid("atomic operation") }
         let readerTime = flags & 32 == 0 ? 0 : try reader.decodeTime("time of the reader")
         let condition = try reader.decodeCondition()
         self.init(
             try reader.decodeChange(), if: condition, siblings: flags & 1 != 0 ? .all : .latest,
-            returning: returned, fallback: fallback, readerTime: readerTime)
+            returning: returned, givesWay: givesWay, readerTime: readerTime)
     }
 }
 

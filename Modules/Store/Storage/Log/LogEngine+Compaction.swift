@@ -148,7 +148,7 @@ extension LogEngine {
             let isShrunken = head.recordByteCount < slot.byteCount
             moved.append((head.space, head, isShrunken ? copy.shrunk(to: head.recordByteCount) : copy))
         }
-        try commit(.sync, &writer)
+        try writeEncodedBatch(.sync, &writer)
         catalog.withLock { catalog in
             catalog.shrunkenValues += shrunken
             for record in moved {

@@ -9,7 +9,7 @@ extension LogEngine {
     public func append(_ batch: WriteBatch, durability: Durability) throws(StorageFailure) -> UInt64 {
         try writer.withLock { (writer: inout sending Writer) throws(StorageFailure) in
             do throws(StorageFailure) {
-                return try append(batch, durability: durability, &writer)
+                return try appendLocked(batch, durability: durability, &writer)
             } catch {
                 writer.hasRefused = true
                 throw error
@@ -39,7 +39,7 @@ extension LogEngine {
         var isSkipped = false
     }
 
-    private func append(
+    private func appendLocked(
         _ batch: WriteBatch, durability: Durability, _ writer: inout Writer
     ) throws(StorageFailure) -> UInt64 {
         try writer.checkWritable()
@@ -75,14 +75,14 @@ extension LogEngine {
             if durability == .sync { try syncActive(&writer) }
             return first
         }
-        try commit(durability, &writer)
+        try writeEncodedBatch(durability, &writer)
         apply(batch, plans: plans, offsets: offsets, first: first, segment: active.number, &writer)
         return first
     }
 
     /// Writes the encoder's batch at the end of the log, and syncs it if `durability` asks for it, or if too much is
     /// buffered.
-    func commit(_ durability: Durability, _ writer: inout Writer) throws(StorageFailure) {
+    func writeEncodedBatch(_ durability: Durability, _ writer: inout Writer) throws(StorageFailure) {
         guard let active = writer.active else { throw .readOnly }
         let byteCount = writer.encoder.byteCount
         do {

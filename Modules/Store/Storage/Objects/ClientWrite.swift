@@ -1,15 +1,14 @@
 public import Causality
 public import StateMachines
 
-/// A client's write, as a node passes it to its store: the coordinator, or a replica that has to report on its merge.
+/// A client's write, as a node passes it to its store.
 public struct ClientWrite: Sendable {
     /// What a store does with a write. Only writes without a context have more than the first stage.
     package enum Stage: Sendable {
         /// The coordinator checks the write, and gives it a dot and a timestamp.
         case first
-        /// A replica merges the coordinator's object. If its copy knew more, the result has that as
-        /// ``PreparedOperation/unseen``.
-        case replicated(Object)
+        /// Another replica stores the object that the coordinator has made, and looks for what that has not seen.
+        case replica(Object)
         /// The coordinator gives the write another dot, to replace what replicas have reported. It keeps its
         /// timestamp, so that it hides no later write.
         case second(HybridTimestamp)
@@ -44,8 +43,6 @@ public struct ClientWrite: Sendable {
         get { box.fields.stage }
         set { ownBox().fields.stage = newValue }
     }
-    /// At another replica than the coordinator, the object to merge.
-    package var replicatedObject: Object? { if case .replicated(let object) = stage { object } else { nil } }
     /// The key's token.
     public var token: UInt64 {
         get { box.fields.token }
@@ -82,7 +79,7 @@ public struct ClientWrite: Sendable {
         get { box.fields.recovered }
         set { ownBox().fields.recovered = newValue }
     }
-    /// The generation under which ``recovered`` was read, or the object that a replica is to merge.
+    /// The generation under which ``recovered`` was read, or the object of the stage `replica`.
     public var generation: ReapGeneration {
         get { box.fields.generation }
         set { ownBox().fields.generation = newValue }
@@ -96,8 +93,8 @@ public struct ClientWrite: Sendable {
 
     /// The size of the key, the value and the context that comes with them in memory, in bytes.
     package var variableByteCount: Int {
-        let known: Int = (replicatedObject ?? recovered)?.context.entryCount ?? 0
-        return key.readableBytes + content.byteCount + known * 32
+        let object: Object? = if case .replica(let object) = stage { object } else { recovered }
+        return key.readableBytes + content.byteCount + (object?.context.entryCount ?? 0) * 32
     }
 
     /// Creates a write from its parts.
@@ -110,6 +107,14 @@ public struct ClientWrite: Sendable {
             Fields(
                 token: token, key: key, content: content, seeing: seeing, precondition: precondition, expiry: expiry,
                 recovered: recovered, generation: generation, latest: latest))
+    }
+
+    /// Creates a write without a context at one of its replicas, from the object that its coordinator has made.
+    package init(replicating object: Object, token: UInt64, key: ByteBuffer, generation: ReapGeneration) {
+        self.init(
+            token: token, key: key, content: object.replacingWrite?.content ?? .tombstone, seeing: .everythingHere,
+            generation: generation)
+        stage = .replica(object)
     }
 
     private mutating func ownBox() -> Box {

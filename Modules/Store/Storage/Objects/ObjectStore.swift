@@ -145,13 +145,10 @@ public final class ObjectStore {
         do throws(StorageFailure) {
             switch consume operation {
             case .write(let write):
-                guard case .replicated(let object) = write.stage else {
-                    return try writer.write(write, wall: wall, through: &gate, into: &batch)
+                switch write.stage {
+                case .first, .second: return try writer.write(write, wall: wall, through: &gate, into: &batch)
+                case .replica(let object): return try writer.replicate(write, as: object, wall: wall, into: &batch)
                 }
-                // This node is a replica of the write, and merges the coordinator's object.
-                if let refusal = reader.refusal(ofCopyFrom: write.generation) { return .refused(refusal) }
-                return try writer.merge(
-                    object, token: write.token, key: write.key, wall: wall, reportsUnseen: true, into: &batch)
             case .merge(let token, let key, let object, let generation):
                 if let refusal = reader.refusal(ofCopyFrom: generation) { return .refused(refusal) }
                 return try writer.merge(object, token: token, key: key, wall: wall, into: &batch)
@@ -241,13 +238,14 @@ public final class ObjectStore {
         // The record is not worth a further attempt at a disk that fails.
         let record: FeedRecord? =
             batch.records.isEmpty && failing != nil ? nil : reader.changes.addRecord(to: &batch, of: reader)
-        if !batch.records.isEmpty || batch.isVote { try append(with: record) }
+        if !batch.records.isEmpty || batch.isVote { try storeBatch(with: record) }
         if let next = batch.generation { generation.publish(next, endingSuspension: batch.endsSuspension) }
         // No operation depends on the result.
         if mustProbe, failing != nil { try? probe() }
     }
 
-    private func append(with record: FeedRecord?) throws(StorageFailure) {
+    /// Has the engine write the batch, and tells the feeds. After a failure, no dot of the batch is issued again.
+    private func storeBatch(with record: FeedRecord?) throws(StorageFailure) {
         // ``prepare(_:wall:)`` has checked the space for each operation's own use.
         batch.records.use = .maintenance
         batch.records.attachValues()

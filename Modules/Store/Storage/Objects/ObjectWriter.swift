@@ -73,25 +73,37 @@ struct ObjectWriter {
         return .written(object: object, dot: dot)
     }
 
+    /// Stores the object that the coordinator has made of a write without a context. If the local copy has dots that
+    /// the write has not seen, the result is `written`, with these.
+    mutating func replicate(
+        _ write: ClientWrite, as incoming: Object, wall: UInt64, into batch: inout Batch
+    ) throws(StorageFailure) -> PreparedOperation {
+        if let refusal = reader.refusal(ofCopyFrom: write.generation) { return .refused(refusal) }
+        let (token, key): (UInt64, ByteBuffer) = (write.token, write.key)
+        if let result = replaceUnread(with: incoming, token: token, key: key, wall: wall, in: &batch) { return result }
+        let copy: Batch.LocalCopy = try batch.localCopy(token: token, key: key)
+        let result: PreparedOperation = merge(incoming, with: copy, token: token, key: key, wall: wall, into: &batch)
+        guard case .accepted = result, let unseen = copy.object?.unseen(by: incoming),
+            let dot = incoming.replacingWrite?.dot
+        else { return result }
+        return .written(object: unseen, dot: dot)
+    }
+
     /// Merges another replica's copy into the local one. Does nothing if that has everything already.
     mutating func merge(
-        _ incoming: Object, token: UInt64, key: ByteBuffer, wall: UInt64, reportsUnseen: Bool = false,
-        into batch: inout Batch
+        _ incoming: Object, token: UInt64, key: ByteBuffer, wall: UInt64, into batch: inout Batch
     ) throws(StorageFailure) -> PreparedOperation {
-        if let sequence = record(replacedBy: incoming, token: token, key: key, in: batch) {
-            if let refusal = admit(incoming, key: key, replacing: Batch.LocalCopy(), wall: wall, in: &batch) {
-                return .refused(refusal)
-            }
-            batch.put(incoming, epoch: 0, token: token, key: key, replacing: sequence)
-            return .accepted
-        }
-        let copy = try batch.localCopy(token: token, key: key)
-        var result = PreparedOperation.accepted
-        if reportsUnseen, let unseen = copy.object?.unseen(by: incoming), let dot = incoming.siblings.last?.dot {
-            result = .merged(dot, lacking: unseen)
-        }
+        if let result = replaceUnread(with: incoming, token: token, key: key, wall: wall, in: &batch) { return result }
+        let copy: Batch.LocalCopy = try batch.localCopy(token: token, key: key)
+        return merge(incoming, with: copy, token: token, key: key, wall: wall, into: &batch)
+    }
+
+    private mutating func merge(
+        _ incoming: Object, with copy: Batch.LocalCopy, token: UInt64, key: ByteBuffer, wall: UInt64,
+        into batch: inout Batch
+    ) -> PreparedOperation {
         if let object = copy.object, object.covers(incoming), !object.lacksBytes(of: incoming, at: wall) {
-            return result
+            return .accepted
         }
         if let refusal = admit(incoming, key: key, replacing: copy, wall: wall, in: &batch) { return .refused(refusal) }
         var object = copy.object ?? Object()
@@ -99,17 +111,23 @@ struct ObjectWriter {
         guard let epoch = epochs.epoch(after: copy, merging: incoming, into: object) else { return .refused(.busy) }
         if !copy.isKnown { countRebuiltCopy() }
         batch.put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence, isNew: copy.isNew)
-        return result
+        return .accepted
     }
 
-    /// Returns the sequence number of the local record if it need not be read: the index shows that it is just the
-    /// state that the incoming write has replaced, so the merge would be the incoming object.
-    private func record(replacedBy incoming: Object, token: UInt64, key: ByteBuffer, in batch: borrowing Batch)
-        -> UInt64?
-    {
+    /// Stores an object without reading the local copy, if the index shows that this is just the state which the
+    /// object's last write has replaced. The merge would be the incoming object then. Otherwise returns `nil`.
+    private mutating func replaceUnread(
+        with incoming: Object, token: UInt64, key: ByteBuffer, wall: UInt64, in batch: inout Batch
+    ) -> PreparedOperation? {
         // The record's epoch ends with it. If this node has dots in the context, its next one would add an actor.
-        guard !incoming.context.vector.entries.contains(where: { $0.actor.node == epochs.actor }) else { return nil }
-        return batch.record(replacedBy: incoming, token: token, key: key)
+        guard !incoming.context.vector.entries.contains(where: { $0.actor.node == epochs.actor }),
+            let sequence = batch.record(replacedBy: incoming, token: token, key: key)
+        else { return nil }
+        if let refusal = admit(incoming, key: key, replacing: Batch.LocalCopy(), wall: wall, in: &batch) {
+            return .refused(refusal)
+        }
+        batch.put(incoming, epoch: 0, token: token, key: key, replacing: sequence)
+        return .accepted
     }
 
     /// Returns why there is no room for another replica's copy. If there is, the clock follows its timestamps.

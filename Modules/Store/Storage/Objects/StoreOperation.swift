@@ -4,9 +4,8 @@ public import StateMachines
 
 /// A write to the object store.
 public enum StoreOperation: Sendable {
-    /// A client's write, at the node that coordinates it. The store adds it to the local copy, with a new dot.
-    ///
-    /// This case also carries a replica's merge of such a write, if that has to report what the coordinator has missed.
+    /// A client's write. Its coordinator's store adds it to the local copy, with a new dot. One without a context also
+    /// goes to the stores of the other replicas, which check what it has missed.
     case write(ClientWrite)
     /// A copy from another replica, to be merged into the local one, and the generation under which it was read.
     case merge(token: UInt64, key: ByteBuffer, object: Object, generation: ReapGeneration = .first)
@@ -21,24 +20,6 @@ public enum StoreOperation: Sendable {
     /// A step of the reaping of tombstones.
     indirect case reaping(ReapingOperation)
 
-    /// Creates the merge of the object of a client's write, which may have to report what the object lacks.
-    ///
-    /// The cases are frozen, so a merge that reports is a ``write(_:)`` in the stage `replicated`. The store's queue
-    /// measures it by `content`, and ``ObjectStore/prepare(_:wall:)`` makes it a merge again.
-    package init(
-        merging object: Object, token: UInt64, key: ByteBuffer, generation: ReapGeneration, reportsUnseen: Bool
-    ) {
-        guard reportsUnseen else {
-            self = .merge(token: token, key: key, object: object, generation: generation)
-            return
-        }
-        var write = ClientWrite(
-            token: token, key: key, content: object.siblings.last?.content ?? .tombstone, seeing: .everythingHere,
-            generation: generation)
-        write.stage = .replicated(object)
-        self = .write(write)
-    }
-
     /// The token of the object that a write, merge or drop looks up, or `nil` for other operations.
     public var objectToken: UInt64? {
         switch self {
@@ -51,9 +32,8 @@ public enum StoreOperation: Sendable {
 
 /// The result of adding an operation to the batch. It is stored when the batch is.
 public enum PreparedOperation: Equatable, Sendable {
-    /// A client's write has this dot, and the whole object is to be sent to the other replicas.
-    ///
-    /// At those replicas, an object without siblings has the dots that the coordinator's object has lacked.
+    /// A client's write has this dot, and the object is to be sent on. The coordinator sends the whole object to the
+    /// other replicas. Such a replica sends back the dots that the write has not seen, if there are any.
     case written(object: Object, dot: Dot)
     /// The operation is in the batch, or nothing has to be stored because the local copy already covers it.
     case accepted
@@ -61,17 +41,6 @@ public enum PreparedOperation: Equatable, Sendable {
     case partitionDirtied(DirtyPartition)
     /// The operation was rejected, and has no effect.
     case refused(StoreRefusal)
-
-    /// Returns the result of a merge that reports: the write with this dot has lacked the dots in `unseen`. It
-    /// borrows a case, because a further one would break the switches of programs.
-    static func merged(_ dot: Dot, lacking unseen: CausalContext) -> Self {
-        .written(object: Object(carrying: unseen), dot: dot)
-    }
-
-    /// What the object of a write has lacked, if this is the result of a merge that reports.
-    package var unseen: CausalContext? {
-        if case .written(let object, _) = self, object.siblings.isEmpty { object.context } else { nil }
-    }
 }
 
 /// The reason why the store rejects an operation. Nothing of it was written.

@@ -6,9 +6,9 @@ struct RulesInForce {
         self.run = run
     }
 
-    /// Whether every disk has kept its durable data. The rules for incarnations, hints, handovers and deliveries need
-    /// that.
-    var disksKeepData: Bool { run.injector.disksLost == 0 }
+    /// Whether no disk has lost durable data, and no member was removed while it was running. The rules for
+    /// incarnations, hints, handovers and deliveries need that.
+    var allCopiesCount: Bool { run.injector.disksLost == 0 }
 
     /// Whether strict reads must know earlier strict writes. That ends at the first loss (``LossTimes``).
     var readsAreRegular: Bool { run.losses.firstLoss == .max }
@@ -17,14 +17,24 @@ struct RulesInForce {
     var sessionsHold: Bool { run.losses.firstLapse == .max }
 
     /// Whether a page must have the keys of all acknowledged writes.
-    var listingsAreComplete: Bool { disksKeepData && readsAreRegular && sessionsHold }
+    var listingsAreComplete: Bool { allCopiesCount && readsAreRegular && sessionsHold }
 
     /// Whether every owner must get each write without read repair. That needs a run in which no partition moves.
-    var ownersAreTold: Bool { disksKeepData && lacks(FaultKind.movingPartitions) }
+    var ownersAreTold: Bool { allCopiesCount && lacks(FaultKind.movingPartitions) }
 
     /// Whether new holders must have the writes that were acknowledged before. This cannot be checked if a member may
     /// lose a partition and regain it, and declare itself a holder in between (see the page of `ReplicaHandoff`).
-    var newHoldersHaveAll: Bool { disksKeepData && lacks(FaultKind.returningPartitions) }
+    var newHoldersHaveAll: Bool { allCopiesCount && lacks(FaultKind.returningPartitions) }
+
+    /// The faults of the run because of which some rules are not checked.
+    var exceptions: [String] {
+        let all: [(name: String, applies: Bool)] = [
+            ("a lost disk", !allCopiesCount), ("copies that were lost unnoticed", !readsAreRegular),
+            ("a node that forgot synced writes", !sessionsHold),
+            ("faults that move partitions", !lacks(FaultKind.movingPartitions)),
+        ]
+        return all.filter(\.applies).map(\.name)
+    }
 
     private func lacks(_ kinds: [FaultKind]) -> Bool {
         kinds.allSatisfy { run.injector.options[$0] == 0 }

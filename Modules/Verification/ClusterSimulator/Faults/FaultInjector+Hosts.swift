@@ -101,7 +101,7 @@ extension FaultInjector {
     }
 
     /// Lets the disk of a host, or of any, fail for a while.
-    mutating func damageDisk(_ kind: FaultKind, of chosen: SimulatedHost? = nil, in world: World) {
+    mutating func disturbDisk(_ kind: FaultKind, of chosen: SimulatedHost? = nil, in world: World) {
         guard let host = chosen ?? randomRunningHost(world) else { return }
         var time = draw(100 * Self.millisecond...10 * Self.second)
         switch kind {

@@ -28,7 +28,7 @@ extension FaultInjector {
             if let replaced { supervise(departureOf: replaced, in: world) }
             // By chance, a disk would hardly ever fail during the short transfer.
             if options[.failedSync] > 0, generator.chance(1, in: 2), let host = world.hosts.last {
-                damageDisk(.failedSync, of: host, in: world)
+                disturbDisk(.failedSync, of: host, in: world)
             }
         } catch {
             // The disk failed before the node had an identity, so later starts will not find one.

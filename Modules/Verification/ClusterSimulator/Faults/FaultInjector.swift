@@ -120,7 +120,7 @@ struct FaultInjector {
         case .pause, .slowness, .clock: disturb(kind, in: world)
         case .move: move(world)
         case .longPause: pauseForLong(world)
-        case .slowDisk, .diskError, .failedSync, .failedRead, .fullDisk: damageDisk(kind, in: world)
+        case .slowDisk, .diskError, .failedSync, .failedRead, .fullDisk: disturbDisk(kind, in: world)
         case .lyingSync, .rot, .lostDisk, .misdirectedWrite, .unreadable: loseData(kind, in: world)
         case .restoredBackup: backUp(world)
         case .clone: clone(world)

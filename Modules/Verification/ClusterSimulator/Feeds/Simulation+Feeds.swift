@@ -26,7 +26,7 @@ extension Simulation {
         case (.resync(let reason), _):
             world.report("a consumer has to list its keys again: \(reason)")
             let pause: Int64 = world.now - before.caughtUp
-            guard rules.disksKeepData, hasFixedOwners, pause < world.options.feeds.history.nanoseconds else {
+            guard rules.allCopiesCount, hasFixedOwners, pause < world.options.feeds.history.nanoseconds else {
                 return nil
             }
             return Violation(

@@ -8,6 +8,9 @@ extension RunOutcome {
         if let violation {
             lines.append("VIOLATION of \(violation.invariant): \(violation.invariant.sentence)")
             lines.append((violation.key.map { "\($0): " } ?? "") + violation.what)
+            if let failedDrill {
+                lines.append("in the drill for \(failedDrill), which follows the run in other clusters:")
+            }
             lines += violation.story.map { "  " + $0 }
             lines.append("replay: \(options.command)")
         } else {
@@ -17,6 +20,9 @@ extension RunOutcome {
             "seed \(options.seed): \(Int(seconds)) simulated seconds, \(events) events, \(operations) requests, trace "
                 + String(traceHash, radix: 16))
         lines.append("faults: \(faults.isEmpty ? "none" : faults)")
+        if !exceptions.isEmpty {
+            lines.append("some rules were not checked, because of \(exceptions.joined(separator: ", "))")
+        }
         return lines.joined(separator: "\n")
     }
 }

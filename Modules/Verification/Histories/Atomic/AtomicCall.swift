@@ -100,9 +100,9 @@ extension AtomicCall: CustomStringConvertible {
     /// A line of a story.
     package var description: String {
         let end = ended == .max ? "never" : "\(Instant(nanoseconds: ended))"
-        let fallback = operation.fallback == .never ? "" : " (gives way \(operation.fallback))"
+        let givesWay = operation.givesWay == .never ? "" : " (gives way \(operation.givesWay))"
         return
-            "\(Instant(nanoseconds: began)) client \(client) at node \(node) \(action)\(fallback) → \(result) at \(end)"
+            "\(Instant(nanoseconds: began)) client \(client) at node \(node) \(action)\(givesWay) → \(result) at \(end)"
     }
 
     private var action: String {

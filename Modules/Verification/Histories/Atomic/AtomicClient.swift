@@ -75,7 +75,7 @@ struct AtomicClient {
             kind = .atomic(
                 AtomicOperation(
                     operation.change, if: operation.condition, returning: operation.returned,
-                    fallback: isDelete ? .withoutVote : .withoutMajority))
+                    givesWay: isDelete ? .withoutVote : .withoutMajority))
         default:
             return call
         }

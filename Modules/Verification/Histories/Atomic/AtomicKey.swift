@@ -46,7 +46,7 @@ package struct AtomicKey: Sendable {
 
     /// Returns the calls, with a sloppy read in place of each that may have been answered by one.
     ///
-    /// That is a read that is strict only for registers, or an operation with a fallback, unless it shows the value of
+    /// That is a read that is strict only for registers, or an operation that gives way, unless it shows the value of
     /// a vote. Without faults, a sloppy read of a majority misses no chosen vote, and no operation lacks a majority.
     func orderedCalls(isHealthy: Bool) -> [AtomicCall] {
         // Only looked up, never iterated.
@@ -56,7 +56,7 @@ package struct AtomicKey: Sendable {
         }
         return calls.map { call in
             let isStrict =
-                switch (call.kind, call.operation.fallback) {
+                switch (call.kind, call.operation.givesWay) {
                 case (.registerRead(.quorum), _), (_, .withoutVote): isHealthy && model != .mixed
                 case (.registerRead, _): false
                 case (_, .withoutMajority): isHealthy

@@ -32,7 +32,7 @@ package struct AtomicWorkload {
     ///
     /// - Parameters:
     ///   - deletesPlainly: Whether mixed keys get plain deletes. Their order needs reaping at the pace of production.
-    ///   - sendsWeakForms: Whether some operations have a fallback, and some reads are strict only for registers. RPC
+    ///   - sendsWeakForms: Whether some operations may give way, and some reads are strict only for registers. RPC
     ///     cannot carry such reads.
     ///   - isOmitted: Which turns of which clients to leave out, to make a failing run smaller.
     package init(

@@ -1,6 +1,5 @@
 import Causality
 import Hashing
-import PlantedBugs
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -28,7 +27,7 @@ extension ReapingTask {
         switch self {
         case .scanTombstones(let partitions, let from, let limit):
             try reader.scanTombstones(partitions, from: from, limit: limit, in: space)
-        case .confirm(let entries): StorageAnswer(carrying: try reader.confirm(entries))
+        case .confirm(let entries): .missing(try reader.missingTombstones(among: entries))
         case .scanDoubtful(let generation, let from, let limit):
             try reader.scanDoubtful(under: generation, from: from, limit: limit, in: space)
         case .loadQuarantined(let tokens, let limit): try reader.loadQuarantined(tokens: tokens, limit: limit)
@@ -38,21 +37,6 @@ extension ReapingTask {
 }
 
 extension ObjectReader {
-    fileprivate func scanTombstones(
-        _ partitions: PartitionSet, from: UInt64, limit: Int, in space: TokenSpace
-    ) throws(StorageFailure) -> StorageAnswer {
-        let summaries = summaries(in: space)
-        let candidates = partitions.filtered { summaries[Int($0.index)].transientRecords > 0 }
-        let (entries, next) = page(of: candidates, from: from, limit: limit, space)
-        let reapable = changes.reapableThrough
-        var found: [OfferRequest.Entry] = []
-        for entry in entries where entry.isDeleted || entry.mayHaveEnded || PlantedBug.unexpiredValueIsReaped.isPlanted
-        {
-            if entry.sequence <= reapable, try hasNoValue(entry) { found.append(OfferRequest.Entry(entry)) }
-        }
-        return .scanned(found, next: next)
-    }
-
     fileprivate func scanDoubtful(
         under current: ReapGeneration, from: UInt64, limit: Int, in space: TokenSpace
     ) throws(StorageFailure) -> StorageAnswer {

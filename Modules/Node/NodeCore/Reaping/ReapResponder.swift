@@ -3,39 +3,35 @@ import PlantedBugs
 import ReplicaHandoff
 import Ring
 import StateMachines
-import Storage
 
 /// A member's side of a round of reaping: it answers the requests of the leader, which may be this node.
 ///
 /// ```
 ///   poll ─────► same membership? ──► advance the generation ──► survey ──► surveyed
-///   confirm ──► compare the tombstones with the store ───────────────────► unconfirmed
+///   confirm ──► compare the tombstones with the store ───────────────────► confirmed
 ///   drop ─────► remove them from the store ──────────────────────────────► dropped
 /// ```
-struct ReapResponder {
+final class ReapResponder {
     private let cluster: ClusterState
-    private let reaping: ReapingService
     /// The random number from which this start counts `StoreSurvey.incidents`. The store counts from 0 at each start,
     /// so without it, a leader would not notice a restart between two surveys.
     private let firstIncident: UInt64
+    var handover: HandoverWatch = HandoverWatch()
 
-    init(_ cluster: ClusterState, reaping: ReapingService, seed: UInt64) {
+    init(_ cluster: ClusterState, seed: UInt64) {
         self.cluster = cluster
-        self.reaping = reaping
         var generator = SeededGenerator(seed: seed)
         firstIncident = generator.next()
     }
 
     /// Serves a request as far as the control plane can. Returns the task with which the store answers it, or `nil` if
-    /// this node refuses.
-    func serve(
-        _ request: ReapRequest, under epoch: RingEpoch, at now: Instant, into effects: inout Effects<ControlEffect>
-    ) -> StorageTask? {
+    /// this node refuses. `advance` has the store enter a generation, if that is the next one.
+    func serve(_ request: ReapRequest, under epoch: RingEpoch, advance: (ReapGeneration) -> Void) -> StorageTask? {
         switch request {
         case .poll(let generation, let sequence):
             guard mayAnswerPoll(under: epoch) else { return nil }
             // The store works in order, so the survey already shows the new generation.
-            reaping.advance(to: generation, at: now, into: &effects)
+            advance(generation)
             return .inspect(.survey(since: sequence))
         case .confirm(let entries):
             return .reaping(.confirm(entries))
@@ -49,15 +45,22 @@ struct ReapResponder {
     /// The start of a node changes its record, so only one of several nodes with copies of a disk can take part.
     private func mayAnswerPoll(under epoch: RingEpoch) -> Bool {
         let agrees = cluster.membership.epoch == epoch && cluster.durable.pending.epoch == epoch
-        return (agrees || PlantedBug.roundIgnoresMembership.isPlanted) && reaping.handover.member == nil
+        return (agrees || PlantedBug.roundIgnoresMembership.isPlanted) && handover.member == nil
     }
 
     /// Adds to a survey for another node what the store does not know: which start this is, and the epoch that all
-    /// shards use. Any other result stays as it is.
-    func completingSurvey(in result: StorageAnswer) -> StorageAnswer {
-        guard case .surveyed(var survey)? = ReapRequest.answer(in: result) else { return result }
+    /// shards use.
+    func completed(_ survey: StoreSurvey) -> StoreSurvey {
+        var survey: StoreSurvey = survey
         survey.incidents &+= firstIncident
         if cluster.view.hasAtomicOperations { survey.adoptedEpoch = cluster.publisher.adopted.epoch }
-        return StorageAnswer(carrying: .surveyed(survey))
+        return survey
+    }
+
+    /// Delays reaping if the node that offers or delivers copies has left or was removed.
+    func noteHandover(by node: NodeID, at now: Instant) {
+        let membership = cluster.membership
+        guard membership[node]?.effectiveState.isInRing == false else { return }
+        handover.heard(node, at: now) { membership[$0] != nil }
     }
 }

@@ -1,4 +1,7 @@
+import Reaping
+import Ring
 import StateMachines
+import Storage
 
 /// Decides whether this node's reaping has stalled, whatever the cause: its rounds keep leaving tombstones, and remove
 /// none. A single such round is normal, because a key may be written meanwhile.
@@ -11,6 +14,17 @@ struct ReapingWatch {
     /// Creates the watch of a node that waits for `period` between its rounds.
     init(period: Duration?) {
         limit = period.map { max($0 * 4, .seconds(60)) }
+    }
+
+    /// Notes whether the rounds make progress. Only this node's problems depend on that.
+    mutating func watch(_ machines: TransferMachines, in cluster: ClusterState, at now: Instant) {
+        // A pause and a member that is down are problems of their own, and the next round after them starts afresh.
+        // While feeds are read, each owner keeps tombstones for a slightly different time.
+        let isBlocked: Bool =
+            !machines.reaper.blockers.isEmpty && !machines.reaper.isPaused
+            && machines.store?.changes.reapableThrough ?? .max == .max
+            && !cluster.reachability.unreachable.contains { cluster.view.ring.index(of: $0) != nil }
+        note(isBlocked: isBlocked, reapedCount: machines.reaper.reapedCount, at: now)
     }
 
     /// Notes whether the last round has left tombstones, and how many keys all rounds have removed.

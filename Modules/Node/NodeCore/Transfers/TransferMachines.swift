@@ -24,14 +24,14 @@ public enum TransferKind: Hashable, Sendable, CaseIterable {
     case generations
 }
 
-/// Runs the transfer machines of a node, and routes events to them.
+/// The state machines of all background work of a node. ``BackgroundWork`` runs them.
 ///
 /// ```
 ///   views, returned members, strays, damage ──► all machines
 ///   results of requests and storage tasks ────► the machine whose ticket they carry (``ControlTicket``)
 /// ```
 /// The machines do not know each other. Each ignores the events that do not concern it.
-final class TransferHost {
+final class TransferMachines {
     private(set) var inbound: InboundTransfer
     private(set) var hints: HintDelivery
     private(set) var outbound: OutboundTransfer

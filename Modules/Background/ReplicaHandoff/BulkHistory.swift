@@ -1,7 +1,7 @@
 import Ring
 
 /// What an ``InboundTransfer`` remembers of its bulk copies. No claim depends on it.
-struct BulkPlan: Sendable {
+struct BulkHistory: Sendable {
     /// The share of its bytes from which a copy counts as progress. It may have ended early, or left out large records,
     /// and the sizes are only estimates.
     private static let leastFractionToCount = 0.75

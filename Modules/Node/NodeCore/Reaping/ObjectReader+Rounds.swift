@@ -1,4 +1,5 @@
 import Causality
+import PlantedBugs
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -6,6 +7,22 @@ import Storage
 
 /// What the store reads for the rounds of reaping.
 extension ObjectReader {
+    /// Lists the keys without a value, among about `limit` keys. The index has a flag for them, so few are read.
+    func scanTombstones(
+        _ partitions: PartitionSet, from: UInt64, limit: Int, in space: TokenSpace
+    ) throws(StorageFailure) -> StorageAnswer {
+        let summaries = summaries(in: space)
+        let candidates = partitions.filtered { summaries[Int($0.index)].transientRecords > 0 }
+        let (entries, next) = page(of: candidates, from: from, limit: limit, space)
+        let reapable = changes.reapableThrough
+        var found: [OfferRequest.Entry] = []
+        for entry in entries where entry.isDeleted || entry.mayHaveEnded || PlantedBug.unexpiredValueIsReaped.isPlanted
+        {
+            if entry.sequence <= reapable, try hasNoValue(entry) { found.append(OfferRequest.Entry(entry)) }
+        }
+        return .scanned(found, next: next)
+    }
+
     /// Returns the state of the store, for a poll, a revalidation or a node that catches up. O(partitions).
     func survey(since sequence: UInt64, in space: TokenSpace) -> StoreSurvey {
         // In this order: the rest must include everything that was accepted under earlier generations.
@@ -21,8 +38,9 @@ extension ObjectReader {
         return survey
     }
 
-    /// Answers which of these entries are not stored in exactly that state, still have a value, or are kept for feeds.
-    func confirm(_ wanted: [OfferRequest.Entry]) throws(StorageFailure) -> ReapAnswer {
+    /// Returns the indices of the entries that are not stored in exactly that state, still have a value, or are kept
+    /// for feeds.
+    func missingTombstones(among wanted: [OfferRequest.Entry]) throws(StorageFailure) -> [Int] {
         let reapable = changes.reapableThrough
         var indices: [Int] = []
         for (index, entry) in wanted.enumerated() {
@@ -32,6 +50,6 @@ extension ObjectReader {
             for record in stored where isConfirmed { isConfirmed = try hasNoValue(record) }
             if !isConfirmed { indices.append(index) }
         }
-        return .unconfirmed(indices)
+        return indices
     }
 }

@@ -1,0 +1,119 @@
+import Causality
+import PlantedBugs
+import ReplicaHandoff
+import Ring
+import StateMachines
+import Storage
+
+/// Serves the requests of other nodes' background work: checks each against the view, has the store carry it out, and
+/// sends the store's answer back.
+///
+/// Transfers, repair, reaping, listings and operators' commands all arrive as a `HandoffRequest`.
+struct PeerResponder {
+    let cluster: ClusterState
+    let background: BackgroundWork
+    let reapResponder: ReapResponder
+    let listing: ListingService
+
+    private var pacing: BackgroundPacing { background.pacing }
+
+    /// Serves a request, now or at the end of a pause.
+    func serve(
+        _ request: HandoffRequest, from node: NodeID, _ caller: ControlCaller, at now: Instant,
+        into effects: inout Effects<ControlEffect>
+    ) {
+        if !pacing.delays(request) {
+            serveNow(request, from: node, caller, at: now, into: &effects)
+        } else if !pacing.postpone(WaitingRequest(request: request, node: node, caller: caller)) {
+            effects.emit(.answerHandoff(.busy, caller))
+        }
+    }
+
+    /// Checks a request against the view that all shards use, and starts its task in the same step. Under the latest
+    /// view, a shard could still acknowledge writes without a new owner after that owner has read this node's copy. The
+    /// store carries out tasks in order, after all earlier operations.
+    private func serveNow(
+        _ request: HandoffRequest, from node: NodeID, _ caller: ControlCaller, at now: Instant,
+        into effects: inout Effects<ControlEffect>
+    ) {
+        let view: TransferView = cluster.publisher.adopted
+        var task: StorageTask?
+        switch request {
+        case .pull(let pull):
+            guard pull.partitions.capacity == view.partitionCount, view.agrees(with: pull) else { break }
+            var refused = view.refusals(of: pull, by: node)
+            // A new holder must not take a copy that may lack votes for one of those that it needs.
+            refused.formUnion(pull.partitions.filtered { cluster.view.isCatchingUp($0) })
+            task = .pull(pull, refused: refused, heldCount: view.held.count)
+        case .bulk(let bulk):
+            if view.canAnswer(bulk, of: node) { task = .bulk(bulk) }
+        case .offer(let offer):
+            reapResponder.noteHandover(by: node, at: now)
+            if view.canConfirm(offer.partition, at: offer.epoch) { task = .compare(offer) }
+        case .offerDigest(let offer):
+            reapResponder.noteHandover(by: node, at: now)
+            if view.canConfirm(offer.partition, at: offer.epoch) { task = .compareDigest(offer) }
+        case .deliver(let entries, let epoch):
+            reapResponder.noteHandover(by: node, at: now)
+            if !isInStep(entries) {
+                cluster.exchange(with: node, at: now, into: &effects)
+            } else if entries.allSatisfy({ view.canConfirm($0.partition(in: view), at: epoch) }) {
+                task = .merge(entries)
+            }
+        case .inspect(let query, let epoch):
+            if case .keys(let scan) = query {
+                return listing.beginScan(scan, under: epoch, for: .peer(caller), at: now, into: &effects)
+            }
+            if view.canAnswer(query) || view.canAnswer(query, asHolderUnder: epoch) { task = query.task }
+        case .reap(let request, let epoch):
+            task = reapResponder.serve(request, under: epoch) { background.advance(to: $0, at: now, into: &effects) }
+        case .direct(let command, _):
+            background.notify(.directed(command), at: now, into: &effects)
+            return effects.emit(.answerHandoff(.delivered, caller))
+        }
+        guard let task else { return effects.emit(.answerHandoff(.differentView(view.epoch), caller)) }
+        background.submit(pacing.paced(task, at: now), .request(caller), at: now, into: &effects)
+    }
+
+    /// Sends the store's answer to the node that has asked.
+    func storeAnswered(
+        _ answer: StorageAnswer, for caller: ControlCaller, at now: Instant, into effects: inout Effects<ControlEffect>
+    ) {
+        if pacing.isStep(answer) { background.endStep(at: now, into: &effects) }
+        var answer: StorageAnswer = answer
+        switch answer {
+        case .pulled(let batch) where isInDoubt(batch, at: now, into: &effects):
+            return effects.emit(.answerHandoff(.busy, caller))
+        case .inspected(.surveyed(let survey)):
+            answer = .inspected(.surveyed(reapResponder.completed(survey)))
+        default:
+            break
+        }
+        effects.emit(.answerHandoff(HandoffResponse(answer), caller))
+    }
+
+    /// Ends the pause if it is time, and serves the requests that have waited.
+    func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        guard pacing.cycle.endPause(at: now) else { return }
+        background.notify(.paused(false), at: now, into: &effects)
+        // All of them are served, so that none starves.
+        for waiting in pacing.takeWaiting() {
+            serveNow(waiting.request, from: waiting.node, waiting.caller, at: now, into: &effects)
+        }
+    }
+
+    /// Returns whether the store can merge entries from another node. If not, one of the two may have gone back in
+    /// time, which an exchange shows.
+    private func isInStep(_ entries: [TransferEntry]) -> Bool {
+        entries.allSatisfy { $0.generation.overlaps(cluster.view.generation) } || PlantedBug.oldCopyIsMerged.isPlanted
+    }
+
+    /// Returns whether the store may have forgotten a vote before it read a batch, and has the node catch up if so.
+    private func isInDoubt(_ batch: PulledBatch, at now: Instant, into effects: inout Effects<ControlEffect>) -> Bool {
+        let (view, forgettings) = (cluster.view, background.machines.store?.forgettings ?? 0)
+        guard forgettings > 0 else { return false }
+        background.storeHasForgotten(forgettings, at: now, into: &effects)
+        let partitions = cluster.publisher.adopted
+        return batch.entries.contains { view.isCatchingUp($0.partition(in: partitions), forgettings: forgettings) }
+    }
+}
