@@ -187,6 +187,27 @@ import VirtualDisk
         #expect(member.store.reader.admit(entries, readUnder: .first, at: member.id, in: ring) == .merge(entries))
     }
 
+    @Test func `a value that the cluster has replaced is not quarantined with its unknown sibling`() throws {
+        var object = try cluster.members[0].write("kept", "replaced")
+        object.merge(try TestCluster(1, id: 2).members[0].write("kept", "unknown"))
+        try cluster.write("kept", "new")
+        let entries = [TransferEntry(key: ByteBuffer(string: "kept"), object: object)]
+        #expect(object.siblings.count == 2)
+        #expect(numbers(try cluster.restore(entries, .quarantine)) == [0, 0, 1])
+        #expect(try cluster.members[0].quarantinedValues() == ["unknown"])
+    }
+
+    @Test func `a revalidation quarantines only the siblings that its witnesses do not know`() throws {
+        let (member, key) = (cluster.members[0], ByteBuffer(string: "kept"))
+        let (token, witness) = (member.token(key), try cluster.members[1].write("kept", "new"))
+        let unknown = try TestCluster(1, id: 2).members[0].write("kept", "unknown")
+        try member.apply([.merge(token: token, key: key, object: unknown)])
+        #expect(try member.values(of: "kept") == ["old", "unknown"])
+        let hash = try #require(member.store.reader.entries(of: token).first).hash
+        try member.apply([.reaping(.replace(token: token, hash: hash, by: [(key, witness)]))])
+        #expect(try member.values(of: "kept") == ["new"] && member.quarantinedValues() == ["unknown"])
+    }
+
     @Test func `a tombstone that the cluster does not know is not quarantined`() throws {
         let other = try TestCluster(1, id: 2).members[0]
         let entries = [TransferEntry(key: ByteBuffer(string: "key"), object: try other.write("key", nil))]

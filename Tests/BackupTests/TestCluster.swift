@@ -56,6 +56,11 @@ struct TestMember {
         return try store.reader.read(token: token(key), key: key)?.texts ?? []
     }
 
+    func quarantinedValues() throws -> [String] {
+        let entries = store.reader.page(of: .quarantine, tokens: 0...UInt64.max, limit: 10).entries
+        return try store.reader.objects(of: entries, in: .quarantine).flatMap { $0?.object.texts ?? [] }
+    }
+
     func snapshot(_ id: UInt64 = 1) throws -> StoreSnapshot {
         let response = keeper.perform(.take, on: id, at: .zero)
         let snapshot: StoreSnapshot? = if case .snapshot(let snapshot) = response { snapshot } else { nil }

@@ -59,7 +59,8 @@ public struct RestoreBatch: Sendable {
         case tooOld
     }
 
-    private let keeper: NodeID
+    /// The member whose quarantine is used.
+    private let quarantineMember: NodeID
     private let time: UInt64
     /// The entries that the next step is about.
     private var entries: [TransferEntry]
@@ -72,7 +73,7 @@ public struct RestoreBatch: Sendable {
     public init(_ entries: [TransferEntry], mode: RestoreMode, keeper: NodeID, time: UInt64) {
         self.entries = []
         phase = if case .merge(let generation) = mode { .merging(readUnder: generation) } else { .askingHolders }
-        self.keeper = keeper
+        quarantineMember = keeper
         self.time = time
         for entry in entries {
             // An object that several coordinators have added to can be larger than any that a client writes.
@@ -139,18 +140,20 @@ public struct RestoreBatch: Sendable {
     }
 
     private mutating func keepUnknown(to contexts: [CausalContext]) {
-        let unknown = zip(entries, contexts).filter { entry, context in
-            entry.object.liveSiblings(at: time).contains { !context.contains($0.dot) }
+        var unknown: [TransferEntry] = []
+        for (var entry, context) in zip(entries, contexts) {
+            entry.object = entry.object.withoutSiblings(knownTo: context)
+            if !entry.object.liveSiblings(at: time).isEmpty { unknown.append(entry) }
         }
         tally.known += entries.count - unknown.count
-        (entries, phase) = (unknown.map(\.0), .quarantining)
+        (entries, phase) = (unknown, .quarantining)
     }
 
     private func recipients(in ring: HashRing) -> RestoreRecipients {
         switch phase {
         case .merging: RestoreRecipients(merging: entries, in: ring)
         case .askingHolders: RestoreRecipients(askingHoldersOf: entries, in: ring)
-        case .quarantining: RestoreRecipients(storing: entries, at: keeper)
+        case .quarantining: RestoreRecipients(storing: entries, at: quarantineMember)
         }
     }
 }

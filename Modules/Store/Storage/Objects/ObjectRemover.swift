@@ -85,7 +85,8 @@ struct ObjectRemover {
                 return .refused(.busy)
             }
             if isUnknown, !PlantedBug.quarantineIsSkipped.isPlanted {
-                try Quarantine(reader: reader).merge(own.visible, token: token, key: record.key, into: &batch)
+                let unknown: Object = own.withoutSiblings(knownTo: other.context)
+                try Quarantine(reader: reader).merge(unknown, token: token, key: record.key, into: &batch)
             }
             if !other.covers(own) { willRemove?(record.key, own, .replaced) }
             if other.isEmpty {

@@ -9,8 +9,8 @@ public enum ReapingOperation: Sendable {
     case suspend
     /// Removes a tombstone if it still has this hash.
     case reap(token: UInt64, hash: UInt64)
-    /// Replaces the copy with this hash by what other nodes have under its token, which may be nothing. If it has a
-    /// value that they do not know of, it goes to the quarantine.
+    /// Replaces the copy with this hash by what other nodes have under its token, which may be nothing. Its values
+    /// that they do not know of go to the quarantine.
     case replace(token: UInt64, hash: UInt64, by: [(key: ByteBuffer, object: Object)])
     /// Adds an object from a backup to the quarantine.
     case quarantine(token: UInt64, key: ByteBuffer, object: Object)
