@@ -29,6 +29,8 @@ cmp -s "$old/toystore-node" "$new/toystore-node" && fail "$old has the programs 
 # Tombstones are reaped and copies are compared while the releases are mixed.
 export TOYSTORE_REAP_EVERY=2s TOYSTORE_COMPARE_EVERY=10s
 node_program=$old/toystore-node
+# The release has no --event-loops.
+cluster_options=()
 start_cluster 3 0
 : >"$folder/load.log"
 python3 "$root/Tests/BlackBox/rolling-upgrade/load.py" "${ports[@]}" >>"$folder/load.log" 2>&1 &

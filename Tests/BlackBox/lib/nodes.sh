@@ -51,9 +51,11 @@ start() {
     started+=("$pid")
 }
 
+# The options of start_cluster. Each node has two shards, also on a small machine.
+cluster_options=(--event-loops 2)
+
 # start_cluster COUNT KEYS: starts the nodes n1, n2, … of one cluster, waits until the data has settled, and writes the
 # keys 0, 1, …. The ports are in `ports` and the pids in `pids`, both from index 1 on; `$toystore` is the command line.
-# Each node has two shards, also on a small machine.
 start_cluster() {
     local index key seed=()
     command -v curl >/dev/null || fail "curl is missing: install it"
@@ -62,7 +64,7 @@ start_cluster() {
     for ((index = 1; index <= $1; index++)); do
         new_port
         ports[index]=$port
-        start "n$index" --port "$port" --data-dir "$folder/n$index" --partitions 64 --event-loops 2 ${seed[@]+"${seed[@]}"}
+        start "n$index" --port "$port" --data-dir "$folder/n$index" --partitions 64 "${cluster_options[@]}" ${seed[@]+"${seed[@]}"}
         says "n$index" '^ready ' 60
         pids[index]=$pid
         seed=(--seed "127.0.0.1:${ports[1]}")
