@@ -50,12 +50,14 @@ import Testing
             #expect(outcome.marks[mark] == 0, "\(mark)")
         }
         #expect(!outcome.report.contains("not checked"))
+        #expect(outcome.furtherChecks.suffix(2) == ["reaping", "the drill for security"])
     }
 
     @Test func `a report says why some rules were not checked`() {
         var options = RunOptions(seed: 1)
         (options.seconds, options.faults, options.areFaultsFixed) = (2, [.join], true)
         let report = Simulation(options).run().report
+        #expect(report.contains("\nfurther checks: ") && !report.contains("drill"))
         #expect(
             report.hasPrefix("pass")
                 && report.hasSuffix("some rules were not checked, because of faults that move partitions"))

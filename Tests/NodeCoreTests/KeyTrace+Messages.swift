@@ -34,15 +34,19 @@ extension KeyTrace {
             let call = Call(frame, from: index, to: other)
             calls[call, default: 0] += 1
             var payload = frame.payload
-            if frame.kind == .handoff, case .reap? = try? HandoffRequest(decoding: &payload) { reapCalls.insert(call) }
-            add("\(name) → \(self.name(of: node))", text)
+            guard frame.kind == .handoff, case .reap? = try? HandoffRequest(decoding: &payload) else {
+                return add("\(name) → \(self.name(of: node))", text)
+            }
+            reapCalls.insert(call)
+            add(ofRound: text, from: name, to: self.name(of: node))
         case .answer(let frame, let connection):
             let other = cluster.world.connections.requester(over: Int(connection))
             let call = Call(frame, from: other, to: index)
             guard let count = calls[call] else { return }
             calls[call] = count > 1 ? count - 1 : nil
-            let answer = reapCalls.contains(call) ? text(ofReapAnswer: frame) : nil
-            add("\(name) → \(self.name(of: cluster.hosts[other].id))", answer ?? text(ofResponse: frame))
+            let receiver = self.name(of: cluster.hosts[other].id)
+            guard reapCalls.contains(call) else { return add("\(name) → \(receiver)", text(ofResponse: frame)) }
+            add(ofRound: text(ofReapAnswer: frame) ?? text(ofResponse: frame), from: name, to: receiver)
         case .reply(let response, _):
             add("\(name) → client", text(of: response))
         default:
@@ -126,7 +130,13 @@ extension KeyTrace {
     private func text(of request: HandoffRequest) -> String? {
         switch request {
         case .pull(let pull): pull.partitions.contains(partition) ? "pull the partition of \(Self.key)" : nil
-        case .bulk(let bulk): bulk.partitions.contains(partition) ? "copy the partition of \(Self.key) in bulk" : nil
+        case .bulk(let bulk) where !bulk.partitions.contains(partition): nil
+        case .bulk(let bulk):
+            if case .begin = bulk.step {
+                "begin a bulk copy of the partition of \(Self.key)"
+            } else {
+                "read on in that range"
+            }
         case .offer(let offer):
             offer.partition == partition ? "compare our copies of \(Self.key)" : nil
         case .offerDigest(let offer):
@@ -135,8 +145,8 @@ extension KeyTrace {
             "digests of \(partitions.count) partitions, in groups of \(size)?"
         case .inspect(.cells(_, let range, _), _): "cells \(range)?"
         case .inspect(.load, _): "send me your copy of \(Self.key)"
-        case .reap(.poll(let generation, _), _): "be in generation \(generation.number); what have you stored?"
-        case .reap(.confirm, _): "do you have this tombstone of \(Self.key)?"
+        case .reap(.poll(let generation, _), _): "poll: enter generation \(generation.number), and survey your store"
+        case .reap(.confirm, _): "confirm the tombstone of \(Self.key)"
         case .reap(.drop, _): "drop the tombstone of \(Self.key)"
         case .inspect, .direct: nil
         case .deliver(let entries, _):
@@ -193,7 +203,7 @@ extension KeyTrace {
         case .inspected(.loaded(let entries, _)): entries.map { text(of: $0.object) }.joined(separator: ", ")
         case .inspected(.cells): "my cells"
         case .inspected(.surveyed(let survey)):
-            "generation \(survey.generation.number); \(survey.used.contains(partition) ? "something" : "nothing") of that partition"
+            "survey: generation \(survey.generation.number), \(survey.used.contains(partition) ? "objects" : "nothing") in that partition"
         case .inspected: "my digests"
         case .delivered: "stored on disk"
         case .differentView: "rejected: my ring differs"

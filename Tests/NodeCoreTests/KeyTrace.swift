@@ -3,6 +3,7 @@ import Coordinator
 import Foundation
 import Hashing
 import NodeCore
+import ReplicaHandoff
 import Ring
 import StateMachines
 import Storage
@@ -39,8 +40,8 @@ final class KeyTrace {
     private var names: [NodeID: String] = [:]
     private var epochs: [NodeID: [UInt64]] = [:]
     private var states: [Int: State] = [:]
-    /// Whether a client waits for a response. Only then does the trace show how much time passes.
-    private var isClientWaiting = false
+    /// Whether a client waits for a response, or a round runs. Only then does the trace show how much time passes.
+    private var showsTime = false
     private var lastTime = Instant.zero
 
     /// Creates a cluster, and begins the trace once it is idle.
@@ -111,7 +112,7 @@ final class KeyTrace {
     func add(_ who: String, _ what: String, isShared: Bool = false) {
         let elapsed = lastTime.nanoseconds(to: cluster.now) / 10_000_000 * 10
         lastTime = cluster.now
-        if isClientWaiting, elapsed >= 50 {
+        if showsTime, elapsed >= 50 {
             lines.append(("", "… \(elapsed) ms pass"))
         }
         if isShared, let last = lines.last, last.what == what, !last.who.contains("→") {
@@ -120,6 +121,16 @@ final class KeyTrace {
         } else {
             lines.append((who, what))
         }
+    }
+
+    /// Adds a message of a round. It shares the last line if that has the same text, and the same sender or receiver.
+    func add(ofRound text: String, from sender: String, to receiver: String) {
+        guard let last = lines.last, last.what == text, case let ends = last.who.components(separatedBy: " → "),
+            ends.first == sender || ends.last == receiver
+        else { return add("\(sender) → \(receiver)", text) }
+        lines[lines.count - 1].who = zip(ends, [sender, receiver]).map { names, name in
+            Set(names.components(separatedBy: ", ") + [name]).sorted().joined(separator: ", ")
+        }.joined(separator: " → ")
     }
 
     /// Leaves out what has happened so far.
@@ -178,6 +189,20 @@ final class KeyTrace {
         send(VirtualCluster.write(Self.key, value, options), to: name)
     }
 
+    /// Deletes the key through a node, and waits for the response.
+    func delete(at name: String) {
+        send(.put(PutRequest(key: ByteBuffer(string: Self.key), content: .tombstone)), to: name)
+    }
+
+    /// Has a node lead a round of reaping, and waits for its end.
+    func reap(at name: String) {
+        add(name, "lists its tombstones, and begins a round")
+        showsTime = true
+        cluster.deliver(.repair(.reap), to: host(name))
+        run(.seconds(15))
+        showsTime = false
+    }
+
     /// Reads the key through a node, and waits for the response.
     func get(from name: String, _ options: RequestOptions = RequestOptions()) {
         send(.get(GetRequest(key: ByteBuffer(string: Self.key), options: options)), to: name)
@@ -186,10 +211,10 @@ final class KeyTrace {
     private func send(_ request: Request, to name: String) {
         add("client → \(name)", text(of: request))
         lastTime = cluster.now
-        isClientWaiting = true
+        showsTime = true
         let client = cluster.submit(request, to: host(name))
         _ = cluster.run(within: .seconds(10)) { cluster.answer(to: client) != nil }
-        isClientWaiting = false
+        showsTime = false
     }
 
     /// Removes a member by a directive to another one.

@@ -180,18 +180,20 @@ import VirtualDisk
     }
 
     @Test func `the reaping of a tombstone`() throws {
-        let trace = try KeyTrace(nodes: 2)
-        _ = try trace.cluster.ask(.put(PutRequest(key: ByteBuffer(string: KeyTrace.key), content: .tombstone)), of: 0)
-        trace.run(.seconds(5))
+        let trace = try KeyTrace(nodes: 4)
+        trace.put("apples", to: "a")
+        trace.run(.seconds(1))
         trace.skip()
-        trace.cluster.deliver(.repair(.reap), to: 0)
-        trace.run(.seconds(15))
+        trace.delete(at: "a")
+        trace.run(.seconds(5))
+        trace.reap(at: "a")
         try trace.expect(
             matches: "reaping",
             """
-            The key was deleted. Its first owner makes sure that all owners have the tombstone. Then all members advance by
-            four generations, so that they reject any older copy that is still under way. Only then is it dropped.
-            The questions are the phases: baseline, confirm, measure, advance (four times), confirm again, and drop.
+            A client deletes the key. Its first owner a makes sure that the other owners b and c have the tombstone, and that
+            the fourth member d has no copy. Then all members advance by four generations, so that they reject any older
+            copy that is still under way. Only then is the tombstone dropped. The phases are: baseline, confirm, measure,
+            advance (four times), confirm again, and drop. The requests of a to itself need no message, and are left out.
             """)
     }
 
@@ -205,9 +207,10 @@ import VirtualDisk
         try trace.expect(
             matches: "join",
             """
-            The new node d becomes an owner of the key in place of c. It pulls the partition from the holders, and only
-            then becomes a holder itself. After that, c gives up the partition. It deletes its copy once all owners have
-            the same. Its second comparison overtakes its record, and is repeated.
+            The new node d becomes an owner of the key in place of c. It copies the partition in bulk from one holder, pulls
+            what it lacks from all three, and only then becomes a holder itself. After that, c gives up the partition. It
+            deletes its copy once all owners have the same. Its second comparison reaches the owners before its new record,
+            so they reject it once. The exchanges of memberships are left out: a line "ring" shows their result.
             """)
     }
 

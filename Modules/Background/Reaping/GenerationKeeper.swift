@@ -113,6 +113,7 @@ public struct GenerationKeeper: TransferMachine, Sendable {
             inquiry.record(result)
             activity = .asking(inquiry)
         case (.entering(let next, let expected), .stored(let ticket, let answer)) where ticket == expected:
+            // The control plane then publishes it to the shards.
             if answer == .done { stored = next }
             endStep(hasSucceeded: answer == .done, at: now)
         case (.storing(let expected), .stored(let ticket, let answer)) where ticket == expected:

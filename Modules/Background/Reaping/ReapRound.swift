@@ -45,14 +45,17 @@ struct ReapRound: Sendable {
     /// The first survey of each member. Only looked up, never iterated.
     private var baselines: [NodeID: StoreSurvey] = [:]
     /// The highest generation that a member has reported.
-    private(set) var highest: ReapGeneration
+    private(set) var highestGeneration: ReapGeneration
     /// The members because of which some tombstones stay.
     private(set) var blockers: Set<NodeID> = []
     private(set) var reapedCount = 0
 
-    init(_ entries: [Entry], view: TransferView, highest: ReapGeneration, configuration: ReapConfiguration) {
+    init(
+        _ entries: [Entry], view: TransferView, highest highestGeneration: ReapGeneration,
+        configuration: ReapConfiguration
+    ) {
         self.view = view
-        self.highest = highest
+        self.highestGeneration = highestGeneration
         self.configuration = configuration
         pending = entries[...]
         partitions = .none(of: view.partitionCount)
@@ -76,9 +79,9 @@ struct ReapRound: Sendable {
     /// The requests of the next step.
     var requests: [(NodeID, ReapRequest)] {
         switch phase {
-        case .baseline: polls(highest)
+        case .baseline: polls(highestGeneration)
         case .confirm: confirmations
-        case .measure: polls(highest)
+        case .measure: polls(highestGeneration)
         case .advance(let next, _): polls(next)
         case .confirmAgain: confirmations
         case .drop: shares.map { ($0.owner, .drop($0.entries)) }
@@ -90,26 +93,27 @@ struct ReapRound: Sendable {
     mutating func handle(_ replies: [Reply]) {
         switch phase {
         case .baseline:
-            guard review(replies) != nil else { return }
+            for case (let node, .surveyed(let survey)?) in replies { baselines[node] = survey }
+            guard checkSurveys(replies) != nil else { return }
             pending = ArraySlice(pending.filter(isInRound))
             phase = .confirm
         case .confirm:
-            guard confirm(replies), pending.isEmpty else { return }
+            guard noteConfirmations(replies), pending.isEmpty else { return }
             phase = confirmed.isEmpty ? .over : .measure
         case .measure:
-            guard let lowest = review(replies) else { return }
-            phase = .advance(next: lowest.advanced(by: 1), goal: highest.advanced(by: Self.distance))
+            guard let lowest = checkSurveys(replies) else { return }
+            phase = .advance(next: lowest.advanced(by: 1), goal: highestGeneration.advanced(by: Self.distance))
         case .advance(let next, let goal):
-            guard let lowest = review(replies, atLeast: next) else { return }
+            guard let lowest = checkSurveys(replies, atLeast: next) else { return }
             phase = .advance(next: lowest.advanced(by: 1), goal: goal)
             if PlantedBug.reapingConfirmsOnce.isPlanted, lowest >= goal { return proceedWithConfirmed(to: .drop) }
             if lowest >= goal { proceedWithConfirmed(to: .confirmAgain(isFirstBatch: true)) }
         case .confirmAgain:
-            guard confirm(replies) else { return }
+            guard noteConfirmations(replies) else { return }
             phase = .confirmAgain(isFirstBatch: false)
             if pending.isEmpty { proceedWithConfirmed(to: .drop) }
         case .drop:
-            guard require(replies, { $0.answer == .dropped }) else { return }
+            guard endUnlessAll(replies, { $0.answer == .dropped }) else { return }
             reapedCount += batch.count
             pending = pending.dropFirst(batch.count)
             if pending.isEmpty { phase = .over }
@@ -154,7 +158,7 @@ struct ReapRound: Sendable {
     }
 
     /// Handles the confirmations of a batch. Returns `false` if the round is over.
-    private mutating func confirm(_ replies: [Reply]) -> Bool {
+    private mutating func noteConfirmations(_ replies: [Reply]) -> Bool {
         var rejected: Set<Entry> = []
         for (share, reply) in zip(shares, replies) {
             guard case .confirmed(except: let indices) = reply.answer,
@@ -174,26 +178,26 @@ struct ReapRound: Sendable {
     }
 
     /// Handles the answers to a poll. Returns the lowest generation, or `nil` if the round is over.
-    private mutating func review(_ replies: [Reply], atLeast least: ReapGeneration = .first) -> ReapGeneration? {
+    private mutating func checkSurveys(_ replies: [Reply], atLeast least: ReapGeneration = .first) -> ReapGeneration? {
         var generations: [NodeID: ReapGeneration] = [:]
         for case (let node, .surveyed(let survey)?) in replies {
-            highest = max(highest, survey.generation)
+            highestGeneration = max(highestGeneration, survey.generation)
             guard hasForgottenNothing(node, by: survey) else { continue }
             generations[node] = survey.generation
             leaveOutPartitions(usedBy: node, in: survey)
         }
         // A member that is further behind must not catch up in single steps, without a revalidation.
-        let isInStep = { [highest] (generation: ReapGeneration) in generation >= least && generation.overlaps(highest) }
+        let isInStep = { [highestGeneration] (generation: ReapGeneration) in
+            generation >= least && generation.overlaps(highestGeneration)
+        }
         if partitions.isEmpty { phase = .over }
-        guard require(replies, { generations[$0.node].map(isInStep) ?? false }), !isOver else { return nil }
+        guard endUnlessAll(replies, { generations[$0.node].map(isInStep) ?? false }), !isOver else { return nil }
         return generations.values.min()
     }
 
     /// Returns whether a member's store is sound, and has had no restart or other incident since its first survey.
-    private mutating func hasForgottenNothing(_ node: NodeID, by survey: StoreSurvey) -> Bool {
-        let baseline = baselines[node] ?? survey
-        baselines[node] = baseline
-        return survey.condition == .sound && survey.incidents == baseline.incidents
+    private func hasForgottenNothing(_ node: NodeID, by survey: StoreSurvey) -> Bool {
+        survey.condition == .sound && survey.incidents == baselines[node]?.incidents
             && survey.used.capacity == view.partitionCount
     }
 
@@ -207,7 +211,7 @@ struct ReapRound: Sendable {
     }
 
     /// Ends the round unless all answers meet a condition, and returns whether they do.
-    private mutating func require(_ replies: [Reply], _ condition: (Reply) -> Bool) -> Bool {
+    private mutating func endUnlessAll(_ replies: [Reply], _ condition: (Reply) -> Bool) -> Bool {
         let failed = replies.filter { !condition($0) }.map(\.node)
         blockers.formUnion(failed)
         if !failed.isEmpty { phase = .over }

@@ -12,7 +12,7 @@ public import StateMachines
 /// A node sends nothing unless it has tombstones and can reach all members. Any number of rounds can run in a cluster
 /// at once, and they advance the generation for each other.
 public struct Reaper: TransferMachine, Sendable {
-    private enum Phase {
+    private enum Activity {
         case idle(until: Instant?)
         case listing(PartitionSet, TransferTicket)
         case waiting(until: Instant)
@@ -25,14 +25,14 @@ public struct Reaper: TransferMachine, Sendable {
 
     private let configuration: ReapConfiguration
     private var view: TransferView?
-    private var phase = Phase.idle(until: nil)
+    private var activity = Activity.idle(until: nil)
     private var tickets = TicketSource()
     private var listed: [Entry] = []
     /// The token at which the next listing continues, so that keys that must stay cannot fill every round.
     private var cursor: UInt64 = 0
     private var round: ReapRound?
     private var roundCount = 0
-    private var highest = ReapGeneration.first
+    private var highestGeneration = ReapGeneration.first
     private var isRequested = false
     private var isServingRequest = false
     /// Whether an operator has paused reaping.
@@ -51,12 +51,12 @@ public struct Reaper: TransferMachine, Sendable {
 
     /// Whether a round is yet to end that an operator waits for: one that was asked for, or the last before a pause.
     public var isPending: Bool {
-        if case .idle = phase { isRequested } else { isRequested || isServingRequest || isPaused }
+        if case .idle = activity { isRequested } else { isRequested || isServingRequest || isPaused }
     }
 
     /// The time of the next round or step, or of a timeout.
     public var nextDeadline: Instant? {
-        switch phase {
+        switch activity {
         case .idle(let due): isPaused ? nil : due
         case .listing: nil
         case .waiting(let end): end
@@ -71,7 +71,7 @@ public struct Reaper: TransferMachine, Sendable {
     ) {
         switch event {
         case .viewChanged(let next):
-            if view == nil { phase = .idle(until: configuration.period.map(now.advanced(by:))) }
+            if view == nil { activity = .idle(until: configuration.period.map(now.advanced(by:))) }
             view = next
         case .directed(.reap): isRequested = true
         case .directed(.pauseReaping): isPaused = true
@@ -89,20 +89,20 @@ public struct Reaper: TransferMachine, Sendable {
 
     /// Ends each event and each timeout.
     private mutating func proceed(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        finishStepIfOver(at: now, into: &effects)
+        passAnswersToRound(at: now, into: &effects)
         beginListingIfDue(at: now, into: &effects)
-        askIfDue(at: now, into: &effects)
+        sendRequestsIfDue(at: now, into: &effects)
     }
 
-    private mutating func finishStepIfOver(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        guard case .asking(let inquiry) = phase, inquiry.isOver(at: now) else { return }
+    private mutating func passAnswersToRound(at now: Instant, into effects: inout Effects<TransferEffect>) {
+        guard case .asking(let inquiry) = activity, inquiry.isOver(at: now) else { return }
         round?.handle(inquiry.replies)
-        phase = .waiting(until: now.advanced(by: round?.delay ?? .zero))
+        activity = .waiting(until: now.advanced(by: round?.delay ?? .zero))
         if round?.isOver == true { finish(blockedBy: round?.blockers.sorted() ?? [], at: now, into: &effects) }
     }
 
     private mutating func beginListingIfDue(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        guard case .idle = phase, isRequested || nextDeadline.map({ $0 <= now }) == true, let view else { return }
+        guard case .idle = activity, isRequested || nextDeadline.map({ $0 <= now }) == true, let view else { return }
         (isServingRequest, isRequested) = (isRequested, false)
         roundCount += 1
         let isFull = roundCount.isMultiple(of: Self.fullRoundRarity) && !isServingRequest
@@ -110,19 +110,19 @@ public struct Reaper: TransferMachine, Sendable {
         list(isFull ? view.owned : ownedFirst, into: &effects)
     }
 
-    private mutating func askIfDue(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        guard case .waiting(let end) = phase, end <= now, let round else { return }
+    private mutating func sendRequestsIfDue(at now: Instant, into effects: inout Effects<TransferEffect>) {
+        guard case .waiting(let end) = activity, end <= now, let round else { return }
         let deadline = now.advanced(by: configuration.requestTimeout)
-        phase = .asking(Inquiry(round.requests, under: round.view.epoch, until: deadline, &tickets, into: &effects))
+        activity = .asking(Inquiry(round.requests, under: round.view.epoch, until: deadline, &tickets, into: &effects))
     }
 
     private mutating func handleResult(
         _ result: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {
-        switch (phase, result) {
+        switch (activity, result) {
         case (.asking(var inquiry), _):
             inquiry.record(result)
-            phase = .asking(inquiry)
+            activity = .asking(inquiry)
         case (.listing(let partitions, let expected), .stored(let ticket, let answer)) where ticket == expected:
             handleListing(answer, of: partitions, at: now, into: &effects)
         default:
@@ -150,14 +150,14 @@ public struct Reaper: TransferMachine, Sendable {
         } else if listed.isEmpty {
             finish(blockedBy: [], at: now, into: &effects)
         } else {
-            round = ReapRound(listed, view: view, highest: highest, configuration: configuration)
-            (listed, phase) = ([], .waiting(until: now))
+            round = ReapRound(listed, view: view, highest: highestGeneration, configuration: configuration)
+            (listed, activity) = ([], .waiting(until: now))
         }
     }
 
     private mutating func list(_ partitions: PartitionSet, into effects: inout Effects<TransferEffect>) {
         let ticket = tickets.next()
-        phase = .listing(partitions, ticket)
+        activity = .listing(partitions, ticket)
         effects.emit(
             .store(.reaping(.scanTombstones(partitions, from: cursor, limit: configuration.scanLimit)), ticket))
     }
@@ -167,14 +167,14 @@ public struct Reaper: TransferMachine, Sendable {
     ) {
         var hasMore = false
         if let round = round.take() {
-            highest = round.highest
+            highestGeneration = round.highestGeneration
             reapedBefore += round.reapedCount
             hasMore = cursor != 0 && round.reapedCount > 0
             if round.reapedCount > 0 { effects.emit(.observe(.reaping(.reaped(keys: round.reapedCount)))) }
         }
         (listed, blockers) = ([], nodes)
         isRequested = isRequested || isServingRequest && hasMore
-        phase = .idle(until: configuration.period.map { hasMore ? now : now.advanced(by: $0) })
-        if PlantedBug.blockedRoundIsTheLast.isPlanted, !nodes.isEmpty { phase = .idle(until: nil) }
+        activity = .idle(until: configuration.period.map { hasMore ? now : now.advanced(by: $0) })
+        if PlantedBug.blockedRoundIsTheLast.isPlanted, !nodes.isEmpty { activity = .idle(until: nil) }
     }
 }

@@ -7,9 +7,10 @@ import StateMachines
 /// known. So a bulk copy may leave out entries, and is given up whenever it does not go well.
 ///
 /// ```
-///   counting ──► beginning ── ranges ──► reading, each range on its own ── all have ended ──► draining
-///      │             └─────── no ranges: the holder declines ────────────────────────────────────▲
-///      └───────────────────── this node has more than `storedLimit` entries already ─────────────┘
+///   countingOwnEntries ──► askingForRanges ──► reading, each range on its own ──► awaitingMerges
+///
+///   Any phase goes to the last one if the copy is given up: this node has too many entries already, the holder
+///   declines, a response does not fit its request, or there are too many failures.
 /// ```
 struct BulkCopy: Sendable {
     /// A request that is under way.
@@ -23,17 +24,17 @@ struct BulkCopy: Sendable {
 
     enum Phase: Sendable {
         /// The store scans a page of the entries that this node has already.
-        case counting(TransferTicket)
+        case countingOwnEntries(TransferTicket)
         /// The holder is asked for the ranges of its log.
-        case beginning(storedCount: Int, Request?)
+        case askingForRanges(storedCount: Int, Request?)
         /// The ranges are read, and each batch is merged. There is at least one range.
         case reading([LogRange])
         /// Nothing more is requested: all is read, or the copy was given up. It is over once its ``merges`` are.
-        case draining
+        case awaitingMerges
     }
 
     /// What the transfer has to do after a result.
-    enum Step {
+    enum Action {
         /// Store a batch.
         case merge(EncodedEntries, byteCount: Int, TransferTicket)
         /// Count a batch that is on disk.
@@ -59,19 +60,19 @@ struct BulkCopy: Sendable {
     /// Creates a copy that waits for the scan with this ticket.
     init(of partitions: PartitionSet, counting ticket: TransferTicket) {
         self.partitions = partitions
-        phase = .counting(ticket)
+        phase = .countingOwnEntries(ticket)
     }
 
     /// Whether nothing is left to do or to wait for.
     var isOver: Bool {
-        if case .draining = phase { merges.isEmpty } else { false }
+        if case .awaitingMerges = phase { merges.isEmpty } else { false }
     }
 
     /// The requests that are under way.
     var requests: [Request] {
         switch phase {
-        case .counting, .draining: []
-        case .beginning(_, let request): request.map { [$0] } ?? []
+        case .countingOwnEntries, .awaitingMerges: []
+        case .askingForRanges(_, let request): request.map { [$0] } ?? []
         case .reading(let ranges): ranges.compactMap(\.request)
         }
     }
@@ -79,8 +80,8 @@ struct BulkCopy: Sendable {
     /// Whether a request has yet to be sent.
     var hasUnsentRequest: Bool {
         switch phase {
-        case .counting, .draining: false
-        case .beginning(_, let request): request == nil
+        case .countingOwnEntries, .awaitingMerges: false
+        case .askingForRanges(_, let request): request == nil
         case .reading(let ranges): ranges.contains { $0.request == nil }
         }
     }
@@ -96,23 +97,23 @@ struct BulkCopy: Sendable {
 
     /// Returns which result has this ticket, or `nil` if the copy does not wait for it.
     func awaited(_ ticket: TransferTicket) -> AwaitedResult? {
-        if case .counting(ticket) = phase { return .scan }
+        if case .countingOwnEntries(ticket) = phase { return .scan }
         if requests.contains(where: { $0.ticket == ticket }) { return .response }
         return merges.contains(where: { $0.ticket == ticket }) ? .merge : nil
     }
 
     /// Notes that the next request is under way, and returns what it asks for; `nil` if all are under way.
-    mutating func send(_ request: Request, byteLimit: Int) -> BulkRequest.Step? {
+    mutating func beginNextRequest(_ request: Request, byteLimit: Int) -> BulkRequest.Step? {
         switch phase {
-        case .beginning(let storedCount, nil):
-            phase = .beginning(storedCount: storedCount, request)
+        case .askingForRanges(let storedCount, nil):
+            phase = .askingForRanges(storedCount: storedCount, request)
             return .begin(storedCount: storedCount)
         case .reading(var ranges):
             guard let index = ranges.firstIndex(where: { $0.request == nil }) else { return nil }
             ranges[index].request = request
             phase = .reading(ranges)
             return .read(ranges[index].positions, byteLimit: byteLimit)
-        case .counting, .beginning, .draining:
+        case .countingOwnEntries, .askingForRanges, .awaitingMerges:
             return nil
         }
     }
@@ -121,14 +122,14 @@ struct BulkCopy: Sendable {
     mutating func receive(
         _ result: BulkResult, for ticket: TransferTicket, at now: Instant, _ configuration: BackoffConfiguration,
         _ tickets: inout TicketSource, using generator: inout SeededGenerator
-    ) -> Step? {
+    ) -> Action? {
         switch (result, phase) {
         case (.counted(let count), _):
-            phase = .beginning(storedCount: count, nil)
-        case (.tooMany, _):
-            phase = .draining
-        case (.ranges(let ranges, let byteCount), .beginning):
-            read(ranges.prefix(BulkRequest.rangeLimit).map { LogRange(positions: $0) })
+            phase = .askingForRanges(storedCount: count, nil)
+        case (.tooMany, _), (.countFailed, _):
+            giveUp()
+        case (.ranges(let ranges, let byteCount), .askingForRanges):
+            setRanges(ranges.prefix(BulkRequest.rangeLimit).map { LogRange(positions: $0) })
             self.byteCount = byteCount
         case (.batch(let entries, let next, let byteCount), .reading(let ranges)):
             guard advance(ranges, of: ticket, to: next), entries.count > 0 else { break }
@@ -137,7 +138,7 @@ struct BulkCopy: Sendable {
             return .merge(entries, byteCount: byteCount, mergeTicket)
         case (.ranges, _), (.batch, _):
             // The response does not fit its request.
-            phase = .draining
+            giveUp()
         case (.merged, _):
             guard let index = merges.firstIndex(where: { $0.ticket == ticket }) else { break }
             let byteCount = merges.remove(at: index).byteCount
@@ -159,8 +160,12 @@ struct BulkCopy: Sendable {
         return nil
     }
 
-    private mutating func read(_ ranges: [LogRange]) {
-        phase = ranges.isEmpty ? .draining : .reading(ranges)
+    private mutating func giveUp() {
+        phase = .awaitingMerges
+    }
+
+    private mutating func setRanges(_ ranges: [LogRange]) {
+        phase = ranges.isEmpty ? .awaitingMerges : .reading(ranges)
     }
 
     /// Moves the range of a request on. If that makes no progress, gives up and returns `false`.
@@ -168,20 +173,20 @@ struct BulkCopy: Sendable {
         guard let range = ranges.first(where: { $0.request?.ticket == ticket })?.positions,
             next >= range.upperBound || next > range.lowerBound
         else {
-            phase = .draining
+            giveUp()
             return false
         }
         // The rest goes to the end, so that the ranges take turns while few requests are allowed.
         let rest = next < range.upperBound ? [LogRange(positions: next..<range.upperBound)] : []
-        read(ranges.filter { $0.request?.ticket != ticket } + rest)
+        setRanges(ranges.filter { $0.request?.ticket != ticket } + rest)
         return true
     }
 
     /// Forgets a request that has failed, so that it is sent again.
     private mutating func forgetRequest(_ ticket: TransferTicket) {
         switch phase {
-        case .counting, .draining: break
-        case .beginning(let storedCount, _): phase = .beginning(storedCount: storedCount, nil)
+        case .countingOwnEntries, .awaitingMerges: break
+        case .askingForRanges(let storedCount, _): phase = .askingForRanges(storedCount: storedCount, nil)
         case .reading(let ranges):
             phase = .reading(ranges.map { $0.request?.ticket == ticket ? LogRange(positions: $0.positions) : $0 })
         }
@@ -194,6 +199,6 @@ struct BulkCopy: Sendable {
         // One lost connection fails all ranges, and counts once.
         guard readyAt <= now else { return }
         readyAt = backoff.fail(at: now, configuration, using: &generator)
-        if backoff.failures >= Self.failureLimit { phase = .draining }
+        if backoff.failures >= Self.failureLimit { giveUp() }
     }
 }

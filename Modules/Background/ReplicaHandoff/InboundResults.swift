@@ -16,8 +16,9 @@ enum AwaitedResult {
 enum BulkResult {
     /// This node has this number of entries of the partitions.
     case counted(Int)
-    /// It has more than a page of them, or the store has failed to count.
+    /// It has more than a page of them.
     case tooMany
+    case countFailed
     /// The holder has divided its log. Without ranges, it declines.
     case ranges([Range<UInt64>], byteCount: UInt64)
     /// The holder has read the start of a range, whose rest begins at `next`.
@@ -34,7 +35,8 @@ enum BulkResult {
         self =
             switch (awaited, event) {
             case (.scan, .stored(_, .scanned(let entries, next: nil))): .counted(entries.count)
-            case (.scan, _): .tooMany
+            case (.scan, .stored(_, .scanned)): .tooMany
+            case (.scan, _): .countFailed
             case (.response, .answered(_, .bulk(.ranges(let ranges, let byteCount)), _)):
                 .ranges(ranges, byteCount: byteCount)
             case (.response, .answered(_, .bulk(.batch(let entries, let next)), let byteCount)):

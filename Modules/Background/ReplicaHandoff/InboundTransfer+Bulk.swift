@@ -49,15 +49,15 @@ extension InboundTransfer {
         }
     }
 
-    /// Passes a result to the bulk copy that waits for it, and carries out its step.
+    /// Passes a result to the bulk copy that waits for it, and carries out its action.
     mutating func continueBulkCopy(
         from index: Int, with result: BulkResult, for ticket: TransferTicket, at now: Instant,
         into effects: inout Effects<TransferEffect>
     ) {
         guard let partitions = sources[index].bulk?.partitions else { return }
-        let step = sources[index].bulk?.receive(
+        let action = sources[index].bulk?.receive(
             result, for: ticket, at: now, configuration.backoff, &tickets, using: &generator)
-        switch step {
+        switch action {
         case .merge(let entries, let byteCount, let mergeTicket):
             throttle.charge(byteCount, at: now)
             effects.emit(.store(.mergeBulk(entries, of: partitions), mergeTicket))
@@ -75,8 +75,7 @@ extension InboundTransfer {
     }
 
     /// Sends the requests of bulk copies that are due, as far as the memory for batches allows.
-    mutating func requestBulkBatches(_ view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>)
-    {
+    mutating func sendBulkRequests(_ view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>) {
         while throttle.readyAt <= now, hasRoomForBulkBatch {
             let ready = sources.indices.compactMap { index -> (index: Int, bulk: BulkCopy)? in
                 guard let bulk = sources[index].bulk, bulk.readyAt <= now, bulk.hasUnsentRequest else { return nil }
@@ -85,7 +84,9 @@ extension InboundTransfer {
             guard let (index, bulk) = ready.min(by: { $0.bulk.batchCount < $1.bulk.batchCount }) else { return }
             let (ticket, deadline) = (tickets.next(), now.advanced(by: configuration.requestTimeout))
             let byteLimit = configuration.batchBytes
-            guard let step = sources[index].bulk?.send((ticket, deadline), byteLimit: byteLimit) else { return }
+            guard let step = sources[index].bulk?.beginNextRequest((ticket, deadline), byteLimit: byteLimit) else {
+                return
+            }
             let request = BulkRequest(partitions: bulk.partitions, step: step, epoch: view.epoch)
             effects.emit(.send(.bulk(request), to: sources[index].node, ticket))
         }

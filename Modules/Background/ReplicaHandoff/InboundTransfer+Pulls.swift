@@ -52,7 +52,8 @@ extension InboundTransfer {
         effects.emit(.store(.scan(partitions, from: sources[index].position, limit: Self.scanLimit), ticket))
     }
 
-    /// Requests the next entries that this node lacks. They return to `continuePass` as `batch`.
+    /// Requests the next entries that this node lacks. They return to `continuePass` as `batch`. The control plane adds
+    /// the request's `placement`, which the holder compares with its own.
     private mutating func pull(
         from index: Int, besides known: KnownEntries, _ view: TransferView, at now: Instant,
         into effects: inout Effects<TransferEffect>

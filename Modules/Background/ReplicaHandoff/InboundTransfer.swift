@@ -174,7 +174,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
             claim(complete.subtracting(view.held), at: now, into: &effects)
             reportRestored(complete, view, at: now, into: &effects)
         }
-        requestBulkBatches(view, at: now, into: &effects)
+        sendBulkRequests(view, at: now, into: &effects)
         startPulls(view, at: now, into: &effects)
     }
 

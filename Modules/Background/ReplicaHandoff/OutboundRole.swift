@@ -1,4 +1,5 @@
-/// What an ``OutboundTransfer`` has to do with its entries of a partition. It follows from the view.
+/// What an ``OutboundTransfer`` has to do with its entries of a partition. That follows from the view, and from the
+/// pushes that have succeeded.
 ///
 /// A former owner passes through four of the roles, and pushes the partition twice:
 ///

@@ -164,7 +164,7 @@ extension OutboundTransfer {
         guard !pushes.isEmpty || queue.nextDeadline != nil, let view else { return }
         var index = 0
         while index < pushes.count {
-            advance(index, view, at: now, into: &effects)
+            dropConfirmedAndContinue(index, view, at: now, into: &effects)
             if pushes[index].push.phase == .ended {
                 let active = pushes.remove(at: index)
                 finish(active, view, at: now)
@@ -192,21 +192,20 @@ extension OutboundTransfer {
             return
         }
         let reachable = owners.filter { view.isReachable($0) }
+        guard !reachable.isEmpty else { return queue.park(partition) }
         // A shard with an earlier view could still acknowledge writes as a holder, without the owners in this view.
-        guard !reachable.isEmpty, !view.releasable.contains(partition) || adopted == view.epoch else {
-            queue.park(partition)
-            return
-        }
+        // `resumeHandovers` schedules the push again.
+        if view.releasable.contains(partition), adopted != view.epoch { return queue.park(partition) }
         let first = view.tokenSpace.tokens(of: partition).lowerBound
         pushes.append(
             ActivePush(
                 push: PartitionPush(partition: partition, targets: reachable, from: first), owners: owners,
                 drops: mayDrop(partition, view)))
-        advance(pushes.count - 1, view, at: now, into: &effects)
+        dropConfirmedAndContinue(pushes.count - 1, view, at: now, into: &effects)
     }
 
     /// Drops what a push has confirmed in its last batch, and lets it read on when it may.
-    private mutating func advance(
+    private mutating func dropConfirmedAndContinue(
         _ index: Int, _ view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>
     ) {
         if pushes[index].push.phase == .batchDone, pushes[index].dropTicket == nil {
@@ -237,7 +236,7 @@ extension OutboundTransfer {
         case (.confirmed, .sharingFormerStrays):
             forget(partition)
         case (.confirmed, .stray) where !active.hasNewEntries && !push.hasDamagedEntries:
-            // `advance` has dropped all of them.
+            // `dropConfirmedAndContinue` has dropped all of them.
             forget(partition)
         default:
             // Entries are left. Damaged ones stay damaged for some time, so only then the delay increases.

@@ -18,7 +18,7 @@ package enum ReapAnswer: Equatable, Sendable {
     case surveyed(StoreSurvey)
     /// It has exactly these tombstones, except those at the indices.
     case confirmed(except: [Int])
-    /// It has removed the tombstones.
+    /// Its store has committed the drop. That has kept any key that has changed, or that it could not read.
     case dropped
 }
 

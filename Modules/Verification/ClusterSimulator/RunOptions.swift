@@ -87,6 +87,8 @@ public struct RunOutcome: Sendable {
     public let marks: Marks
     /// The drill in which the violation was found, if not in the run itself.
     var failedDrill: String?
+    /// The checks and drills that not every run has, as far as this one has begun them.
+    var furtherChecks: [String] = []
     /// The faults because of which some rules were not checked.
     var exceptions: [String] = []
 }

@@ -83,6 +83,7 @@ extension Simulation {
             host.node.map { host.isEarlierRelease || !$0.reader.isComplete || $0.reader.damagedRecords > 0 } ?? false
         }
         if options.isReaping, !isBlocked {
+            furtherChecks.append("reaping")
             tellAll(.resumeReaping)
             // If the common time has followed a clock that was behind, its return counts only after an hour. Until
             // then, the node does not agree that values have expired.

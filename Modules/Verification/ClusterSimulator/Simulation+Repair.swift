@@ -42,6 +42,7 @@ extension Simulation {
     /// Faults leave only a few keys different, because hints and reads repair most of them.
     func divergeAndRepair() throws(Violation) {
         guard isRepairing, let ring = world.mergedRing else { return }
+        furtherChecks.append("anti-entropy")
         try direct(.pause)
         let merged = diverge(ring)
         try run(for: Self.restLimit) { $0.world.hosts.allSatisfy { $0.node?.hasUncommitted != true } }

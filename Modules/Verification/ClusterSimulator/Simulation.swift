@@ -46,6 +46,8 @@ public final class Simulation {
     /// The results of the final reads, by key.
     var audited: [Object?] = []
     var auditedKeys: [Bool] = []
+    /// See ``RunOutcome/furtherChecks``.
+    var furtherChecks: [String] = []
 
     /// The maximum time for the start of the cluster, and for coming to rest, in nanoseconds.
     private static let startLimit: Int64 = 300 * FaultInjector.second
@@ -120,7 +122,7 @@ public final class Simulation {
             operations: workload.history.operations.count,
             parts: injector.parts + workload.activeClients.map { (.client($0), workload.turns(of: $0)) }
                 + (atomic?.parts ?? []),
-            marks: marks, failedDrill: drill?.name, exceptions: rules.exceptions)
+            marks: marks, failedDrill: drill?.name, furtherChecks: furtherChecks, exceptions: rules.exceptions)
     }
 
     /// Returns the events that have led to a violation: those of its key, or else the state of the cluster.
@@ -155,6 +157,10 @@ public final class Simulation {
     }
 
     private func runLoadWithFaults() throws(Violation) {
+        let clients: [(name: String, areOn: Bool)] = [
+            ("atomic operations", options.isAtomic), ("listings", options.isListing), ("feeds", options.hasFeeds),
+        ]
+        furtherChecks = clients.filter(\.areOn).map(\.name)
         workload.start(in: world)
         if let atomic { atomic.workload.start(in: atomic) }
         world.after(FaultInjector.second, .check)
@@ -274,6 +280,7 @@ public final class Simulation {
             ("backups", isDrawn && seed % 4 == 3, { BackupDrill(seed: seed, tracer: tracer).run() }),
         ]
         for drill in drills where drill.isDue {
+            furtherChecks.append("the drill for \(drill.name)")
             if let violation = drill.run() { return (drill.name, violation) }
         }
         return nil

@@ -49,6 +49,7 @@ package struct RestorePlan: Sendable {
         isSameCluster = backup.isOf(cluster)
         self.contents = contents
         self.revives = revives
+        // The operator has chosen a merge (`true`), a quarantine (`false`), or neither.
         switch (isSameCluster, revives) {
         case (_, false?): course = .quarantine
         case (true, true?): throw .sameCluster

@@ -73,7 +73,8 @@ extension ControlPlane {
         try cluster.plan(changes, for: membership)
     }
 
-    /// Whether this node serves requests: the store accepts writes, and the node holds all partitions that it owns.
+    /// Whether this node serves requests: it has finished joining and has not left, and its store accepts writes and is
+    /// not being revalidated.
     ///
     /// - Parameter acceptsWrites: Whether this node has asked the others for its record since it started, so that the
     ///   store accepts writes.

@@ -10,8 +10,8 @@ import WireFormat
 
 /// The part of a node that knows the members, finds out which of them can be reached, and moves partitions.
 ///
-/// This type only passes each event to the part whose job it is. A part calls only parts below it, and all of them
-/// share the `ClusterState`:
+/// This type passes each event to the part whose job it is, and then does what follows from several of them (`settle`).
+/// A part calls only parts below it, and all of them share the `ClusterState`:
 ///
 /// ```
 ///   MembershipSync   start, exchanges, the membership file      Departure   when this node has left
@@ -170,7 +170,7 @@ public final class ControlPlane: StateMachine {
         case .handoffRequested(let request, let node, let caller):
             responder.serve(request, from: node, caller, at: now, into: &effects)
         case .stored(.request(let caller), let answer):
-            responder.storeAnswered(answer, for: caller, at: now, into: &effects)
+            responder.respond(with: answer, to: caller, at: now, into: &effects)
         case .handoffAnswered(.request, _), .handoffFailed(.request):
             break  // Only tasks of the store have such a ticket.
         }
@@ -209,19 +209,27 @@ public final class ControlPlane: StateMachine {
         while cluster.startup.hasStarted, view.standing != background.machines.standing {
             publication.publish(at: now, into: &effects)
         }
-        // A write must not overtake what the peers have sent: a membership, or a generation that suspends the store.
-        let isAdopted =
-            cluster.publisher.isAdopted && cluster.durable.isOnDisk && !background.machines.generations.isSuspensionDue
-        if cluster.startup.finish(isEverythingAdopted: isAdopted) { effects.emit(.acceptWrites) }
-        if cluster.startup.hasStarted, let record = cluster.ownRecord {
-            let (awaitsPeers, background): (Bool, BackgroundWork) = (cluster.startup.awaitsPeers, background)
-            switch departure.advance(record, in: view.ring, remains: awaitsPeers ? .copies : background.remains) {
-            case .leaveRing: cluster.amendOwnRecord(into: &effects) { $0.state = .left }
-            case .report: effects.emit(.observe(.left))
-            case nil: break
-            }
-        }
+        acceptWritesIfSafe(into: &effects)
+        advanceDeparture(into: &effects)
         nextDeadline = cluster.nextDeadline.orEarlier(background.machines.nextDeadline).orEarlier(rollback.nextDeadline)
             .orEarlier(eviction.watch.nextDeadline).orEarlier(pauseEnd).orEarlier(listing.nextDeadline)
+    }
+
+    /// Ends the start. A write must not overtake what the peers have sent: a membership, or a generation that suspends
+    /// the store.
+    private func acceptWritesIfSafe(into effects: inout Effects<ControlEffect>) {
+        let isAdopted: Bool =
+            cluster.publisher.isAdopted && cluster.durable.isOnDisk && !background.machines.generations.isSuspensionDue
+        if cluster.startup.finish(isEverythingAdopted: isAdopted) { effects.emit(.acceptWrites) }
+    }
+
+    private func advanceDeparture(into effects: inout Effects<ControlEffect>) {
+        guard cluster.startup.hasStarted, let record = cluster.ownRecord else { return }
+        let (awaitsPeers, background): (Bool, BackgroundWork) = (cluster.startup.awaitsPeers, background)
+        switch departure.advance(record, in: view.ring, remains: awaitsPeers ? .copies : background.remains) {
+        case .leaveRing: cluster.amendOwnRecord(into: &effects) { $0.state = .left }
+        case .report: effects.emit(.observe(.left))
+        case nil: break
+        }
     }
 }

@@ -36,7 +36,7 @@ final class GenerationFollower {
     /// Under an earlier one, a revalidation would not know whom to ask.
     func followReportedGeneration(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard cluster.durable.isOnDisk, reportedGeneration > storedGeneration else { return }
-        background.advance(to: reportedGeneration, at: now, into: &effects)
+        background.noteGeneration(reportedGeneration, at: now, into: &effects)
     }
 
     /// Returns whether rounds under a membership poll this node. If that has another record of it, they may poll a

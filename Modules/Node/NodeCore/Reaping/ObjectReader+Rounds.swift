@@ -40,7 +40,7 @@ extension ObjectReader {
 
     /// Returns the indices of the entries that are not stored in exactly that state, still have a value, or are kept
     /// for feeds.
-    func missingTombstones(among wanted: [OfferRequest.Entry]) throws(StorageFailure) -> [Int] {
+    func unconfirmedIndices(among wanted: [OfferRequest.Entry]) throws(StorageFailure) -> [Int] {
         let reapable = changes.reapableThrough
         var indices: [Int] = []
         for (index, entry) in wanted.enumerated() {

@@ -7,7 +7,7 @@ import StateMachines
 /// A member's side of a round of reaping: it answers the requests of the leader, which may be this node.
 ///
 /// ```
-///   poll ─────► same membership? ──► advance the generation ──► survey ──► surveyed
+///   poll ─────► same membership? ──► enter the generation ────► survey ──► surveyed
 ///   confirm ──► compare the tombstones with the store ───────────────────► confirmed
 ///   drop ─────► remove them from the store ──────────────────────────────► dropped
 /// ```
@@ -25,13 +25,15 @@ final class ReapResponder {
     }
 
     /// Serves a request as far as the control plane can. Returns the task with which the store answers it, or `nil` if
-    /// this node refuses. `advance` has the store enter a generation, if that is the next one.
-    func serve(_ request: ReapRequest, under epoch: RingEpoch, advance: (ReapGeneration) -> Void) -> StorageTask? {
+    /// this node refuses. `noteGeneration` has the store enter a generation, if that is its next one.
+    func serve(
+        _ request: ReapRequest, under epoch: RingEpoch, noteGeneration: (ReapGeneration) -> Void
+    ) -> StorageTask? {
         switch request {
         case .poll(let generation, let sequence):
             guard mayAnswerPoll(under: epoch) else { return nil }
             // The store works in order, so the survey already shows the new generation.
-            advance(generation)
+            noteGeneration(generation)
             return .inspect(.survey(since: sequence))
         case .confirm(let entries):
             return .reaping(.confirm(entries))
@@ -50,7 +52,7 @@ final class ReapResponder {
 
     /// Adds to a survey for another node what the store does not know: which start this is, and the epoch that all
     /// shards use.
-    func completed(_ survey: StoreSurvey) -> StoreSurvey {
+    func addingNodeState(to survey: StoreSurvey) -> StoreSurvey {
         var survey: StoreSurvey = survey
         survey.incidents &+= firstIncident
         if cluster.view.hasAtomicOperations { survey.adoptedEpoch = cluster.publisher.adopted.epoch }

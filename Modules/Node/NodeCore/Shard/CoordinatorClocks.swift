@@ -3,7 +3,7 @@ import StateMachines
 
 /// What a shard knows of the clocks of the nodes that coordinate writes for it, and which of them do not reply.
 ///
-/// Each response to a forwarded write has the coordinator's time. Shortly after one, the next write is sent at once.
+/// The outcome of a forwarded write has the coordinator's time. Shortly after one, the next write is sent at once.
 /// Otherwise the coordinator is asked for its time first, which costs a round trip, but nothing is lost if there is no
 /// reply: the write was not sent, so another node can coordinate it.
 struct CoordinatorClocks {

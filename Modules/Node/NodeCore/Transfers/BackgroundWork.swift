@@ -8,8 +8,8 @@ import StateMachines
 /// Runs this node's ``TransferMachines``: passes events to them, and turns their effects into the control plane's.
 ///
 /// ```
-///   a machine ── send, store ──► carryOut ──► the driver ──► a peer's PeerResponder, or the own store
-///   a machine ◄── answered, stored ── peerAnswered, storeAnswered ◄── the driver ◄────────┘
+///   a machine ── send, store ──► translate ── handoff, storage ──► the driver ──► a peer, or the own store
+///   a machine ◄── answered, stored ── peerAnswered, storeAnswered ◄── the driver ◄──────┘
 /// ```
 /// A machine may have decided under an earlier view, so its effects are checked against the latest one.
 final class BackgroundWork {
@@ -56,7 +56,7 @@ final class BackgroundWork {
     func notify(
         _ event: TransferEvent, _ kind: TransferKind, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
-        carryOut(machines.receive(event, by: kind, at: now), of: kind, at: now, into: &effects)
+        translate(machines.receive(event, by: kind, at: now), of: kind, at: now, into: &effects)
         forgetLossIfRestored(into: &effects)
     }
 
@@ -84,18 +84,18 @@ final class BackgroundWork {
 
     /// Passes a generation to the `GenerationKeeper`. If it is the next one, the store enters it before any later task.
     /// If it is further ahead, a revalidation begins.
-    func advance(to generation: ReapGeneration, at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func noteGeneration(_ generation: ReapGeneration, at now: Instant, into effects: inout Effects<ControlEffect>) {
         notify(.generationSeen(generation), .generations, at: now, into: &effects)
     }
 
     func storeHasForgotten(_ count: UInt64, at now: Instant, into effects: inout Effects<ControlEffect>) {
-        carryOut(machines.storeHasForgotten(count, at: now), of: .repair, at: now, into: &effects)
+        translate(machines.storeHasForgotten(count, at: now), of: .repair, at: now, into: &effects)
         forgetLossIfRestored(into: &effects)
     }
 
     func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
         for kind in TransferKind.allCases {
-            carryOut(machines.expire(kind, at: now), of: kind, at: now, into: &effects)
+            translate(machines.expire(kind, at: now), of: kind, at: now, into: &effects)
             forgetLossIfRestored(into: &effects)
         }
     }
@@ -118,7 +118,8 @@ final class BackgroundWork {
 
     // MARK: - From the machines
 
-    private func carryOut(
+    /// Turns the effects of a machine into those of the control plane.
+    private func translate(
         _ requested: [TransferEffect], of kind: TransferKind, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
@@ -127,11 +128,11 @@ final class BackgroundWork {
             case .send(.reap(let request, let epoch), cluster.own, let ticket):
                 serveOwn(request, under: epoch, ticket, at: now, into: &effects)
             case .send(let request, let node, let ticket):
-                effects.emit(.handoff(completed(request, for: node), to: node, .transfer(kind, ticket)))
+                effects.emit(.handoff(addingPlacement(to: request, for: node), to: node, .transfer(kind, ticket)))
             case .store(let task, let ticket):
                 // The sender paces an inbound transfer.
                 let task: StorageTask = kind == .inbound ? task : pacing.paced(task, at: now)
-                submit(task, .transfer(kind, ticket), at: now, into: &effects)
+                emitTask(task, .transfer(kind, ticket), at: now, into: &effects)
             case .claim(let partitions):
                 effects.emit(.observe(.acquired(partitions: partitions.count)))
                 cluster.amendOwnRecord(into: &effects) { $0.holdings.formUnion(partitions) }
@@ -158,7 +159,7 @@ final class BackgroundWork {
     }
 
     /// Gives a pull this node's view of its partitions, or leaves out what the member cannot read.
-    private func completed(_ request: HandoffRequest, for node: NodeID) -> HandoffRequest {
+    private func addingPlacement(to request: HandoffRequest, for node: NodeID) -> HandoffRequest {
         guard case .pull(var pull) = request else { return request }
         if cluster.membership[node]?.supports(.knownEntries) == false {
             pull.known = KnownEntries()
@@ -170,7 +171,7 @@ final class BackgroundWork {
 
     /// Has the store carry out a task. Entries from another node may belong to a partition that this node no longer
     /// owns, because they were requested or offered under an earlier view.
-    func submit(
+    func emitTask(
         _ task: StorageTask, _ ticket: ControlTicket, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         switch task {
@@ -179,7 +180,7 @@ final class BackgroundWork {
             for partition in cluster.publisher.latestForTransfers.unownedPartitions(of: entries) {
                 let requested: [TransferEffect] = machines.receive(
                     .storedWithoutOwning(partition), by: .outbound, at: now)
-                carryOut(requested, of: .outbound, at: now, into: &effects)
+                translate(requested, of: .outbound, at: now, into: &effects)
             }
         case .mergeBulk(let entries, let partitions):
             // Partitions that this node no longer owns are left out, so that the batch cannot leave strays.
@@ -195,9 +196,10 @@ final class BackgroundWork {
         _ request: ReapRequest, under epoch: RingEpoch, _ ticket: TransferTicket, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
-        if let task = reapResponder.serve(request, under: epoch, advance: { advance(to: $0, at: now, into: &effects) })
+        if let task = reapResponder.serve(
+            request, under: epoch, noteGeneration: { noteGeneration($0, at: now, into: &effects) })
         {
-            submit(task, .transfer(.reaper, ticket), at: now, into: &effects)
+            emitTask(task, .transfer(.reaper, ticket), at: now, into: &effects)
         } else {
             notify(.failed(ticket), .reaper, at: now, into: &effects)
         }

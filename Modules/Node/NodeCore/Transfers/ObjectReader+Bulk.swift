@@ -16,7 +16,7 @@ extension ObjectReader {
     /// The requesting node may already have one in this number of entries.
     private static let entriesPerStoredEntry = 32
 
-    func answer(_ request: BulkRequest, in space: TokenSpace) throws(StorageFailure) -> BulkResponse {
+    func bulkResponse(to request: BulkRequest, in space: TokenSpace) throws(StorageFailure) -> BulkResponse {
         switch request.step {
         case .begin(let storedCount):
             let wanted = summaries(in: space).enumerated().lazy

@@ -37,6 +37,7 @@ struct PeerResponder {
         into effects: inout Effects<ControlEffect>
     ) {
         let view: TransferView = cluster.publisher.adopted
+        // If a check fails, there is no task, and the answer is `differentView`.
         var task: StorageTask?
         switch request {
         case .pull(let pull):
@@ -66,18 +67,19 @@ struct PeerResponder {
             }
             if view.canAnswer(query) || view.canAnswer(query, asHolderUnder: epoch) { task = query.task }
         case .reap(let request, let epoch):
-            task = reapResponder.serve(request, under: epoch) { background.advance(to: $0, at: now, into: &effects) }
+            task = reapResponder.serve(request, under: epoch) { background.noteGeneration($0, at: now, into: &effects) }
         case .direct(let command, _):
             background.notify(.directed(command), at: now, into: &effects)
             return effects.emit(.answerHandoff(.delivered, caller))
         }
         guard let task else { return effects.emit(.answerHandoff(.differentView(view.epoch), caller)) }
-        background.submit(pacing.paced(task, at: now), .request(caller), at: now, into: &effects)
+        background.emitTask(pacing.paced(task, at: now), .request(caller), at: now, into: &effects)
     }
 
     /// Sends the store's answer to the node that has asked.
-    func storeAnswered(
-        _ answer: StorageAnswer, for caller: ControlCaller, at now: Instant, into effects: inout Effects<ControlEffect>
+    func respond(
+        with answer: StorageAnswer, to caller: ControlCaller, at now: Instant,
+        into effects: inout Effects<ControlEffect>
     ) {
         if pacing.isStep(answer) { background.endStep(at: now, into: &effects) }
         var answer: StorageAnswer = answer
@@ -85,7 +87,7 @@ struct PeerResponder {
         case .pulled(let batch) where isInDoubt(batch, at: now, into: &effects):
             return effects.emit(.answerHandoff(.busy, caller))
         case .inspected(.surveyed(let survey)):
-            answer = .inspected(.surveyed(reapResponder.completed(survey)))
+            answer = .inspected(.surveyed(reapResponder.addingNodeState(to: survey)))
         default:
             break
         }

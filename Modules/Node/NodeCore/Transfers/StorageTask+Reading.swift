@@ -15,7 +15,7 @@ extension StorageTask {
             case .pull(let request, let refused, let heldCount):
                 return .pulled(try reader.batch(of: request, refused: refused, heldCount: heldCount, configuration))
             case .bulk(let request):
-                return .bulk(try reader.answer(request, in: configuration.tokenSpace))
+                return .bulk(try reader.bulkResponse(to: request, in: configuration.tokenSpace))
             case .compare(let offer):
                 return .missing(reader.missing(of: offer.entries, mustBeIntact: true))
             case .compareDigest(let offer):

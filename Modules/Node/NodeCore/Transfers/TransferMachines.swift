@@ -12,7 +12,7 @@ public enum TransferKind: Hashable, Sendable, CaseIterable {
     case inbound
     /// Delivers hints (`HintDelivery`).
     case hints
-    /// Sends strays to their owners (`OutboundTransfer`).
+    /// Hands over the partitions that this node no longer owns, and sends strays to their owners (`OutboundTransfer`).
     case outbound
     /// Compares this node's copies with those of the other owners (`ReplicaRepair`).
     case repair

@@ -79,7 +79,7 @@ extension ControlRunner {
         case .answerListing(let response, let request):
             listings.removeValue(forKey: request)?(response)
         case .publish(let view):
-            publish(view)
+            giveToShards(view)
         case .handoff(let request, let node, let ticket):
             ask(.handoff(request), of: node, for: .handoff(ticket))
         case .answerHandoff(let response, let caller):
@@ -91,7 +91,7 @@ extension ControlRunner {
         }
     }
 
-    private func publish(_ view: ClusterView) {
+    private func giveToShards(_ view: ClusterView) {
         publishedView.withLock { $0 = view }
         peerEndpoints.update(from: view, on: peers)
         queries.handle(.viewChanged(view, machine.membership))

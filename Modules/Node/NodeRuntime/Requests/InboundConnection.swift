@@ -224,6 +224,7 @@ final class InboundConnection: RPCConnectionDelegate {
             guard isPeer || admit(ClientOperation(.status), of: frame) else { return }
             control.handle(question: frame, of: node, over: id)
         case .status:
+            // Any request about the cluster, including those that change it.
             let request = try ClusterRequest(decoding: &payload)
             do {
                 try service.answer(request, ofPeer: isPeer, in: client) { json in

@@ -23,6 +23,8 @@ extension ObjectReader {
     public var isSuspended: Bool { shared.isSuspended.load(ordering: .acquiring) }
 
     /// Returns why a copy that was read under a generation must not be stored, or `nil` if it may be.
+    ///
+    /// Reaping rests on this check, which every copy from another node passes.
     func refusal(ofCopyFrom other: ReapGeneration) -> StoreRefusal? {
         if isSuspended { return .suspended }
         return generation.overlaps(other) || PlantedBug.oldCopyIsMerged.isPlanted ? nil : .otherGeneration

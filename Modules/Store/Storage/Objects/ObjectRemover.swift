@@ -15,15 +15,15 @@ struct ObjectRemover {
         }
     }
 
-    /// Drops a confirmed tombstone in the same way, at a time in milliseconds since 1970. One that has to wait for the
-    /// next round is replaced instead (`forNextRound`).
+    /// Drops a confirmed tombstone in the same way, at a time in milliseconds since 1970. One that has to wait for a
+    /// later round is replaced instead (`replacementOfTombstone`).
     func reap(token: UInt64, hash: UInt64, check: ReapCheck, wall: UInt64, in batch: inout Batch) throws(StorageFailure)
     {
         try forEachUnchanged(token: token, hash: hash, isReaping: true, in: &batch) { record, batch in
             check.countIfUnproven(record, at: reader)
             var value = record.value
             if let stored = try? ObjectRecord(decoding: &value) {
-                if let object = stored.object.forNextRound(at: wall, hash: hash) {
+                if let object = stored.object.replacementOfTombstone(at: wall, hash: hash) {
                     batch.put(object, epoch: stored.epoch, token: token, key: record.key, replacing: record.sequence)
                     return
                 }
@@ -100,8 +100,8 @@ struct ObjectRemover {
 }
 
 extension Object {
-    /// Returns what has to take the place of a confirmed tombstone until the next round, or `nil` if it can be dropped.
-    fileprivate func forNextRound(at wall: UInt64, hash: UInt64) -> Object? {
+    /// Returns what has to take the place of a confirmed tombstone until a later round, or `nil` if it can be dropped.
+    fileprivate func replacementOfTombstone(at wall: UInt64, hash: UInt64) -> Object? {
         if PlantedBug.hidingVoteIsReaped.isPlanted, hidesValue { return nil }
         guard hidesValue else { return restamped(at: wall, hash: hash) }
         // A later vote would uncover the value at an owner that has missed the drop.

@@ -20,6 +20,7 @@ extension RunOutcome {
             "seed \(options.seed): \(Int(seconds)) simulated seconds, \(events) events, \(operations) requests, trace "
                 + String(traceHash, radix: 16))
         lines.append("faults: \(faults.isEmpty ? "none" : faults)")
+        lines.append("further checks: \(furtherChecks.isEmpty ? "none" : furtherChecks.joined(separator: ", "))")
         if !exceptions.isEmpty {
             lines.append("some rules were not checked, because of \(exceptions.joined(separator: ", "))")
         }
