@@ -52,12 +52,10 @@ struct Leave: Verb {
         }
     }
 
-    /// Returns those of the named members that have left, unless a present one has the same name.
+    /// Returns those of the named members that have left, unless the same text names a present one.
     private func alreadyLeft(among members: [MemberStatus]) -> [MemberStatus] {
-        members.filter { candidate in
-            candidate.hasLeft && member.contains { $0 == candidate.name || $0 == candidate.id }
-                && !members.contains { $0.isPresent && $0.name == candidate.name }
-        }
+        let texts: [String] = member.filter { text in !members.contains { $0.isPresent && $0.isNamed(text) } }
+        return members.filter { $0.hasLeft && texts.contains(where: $0.isNamed) }
     }
 
     func run(on console: Console) async throws(CommandFailure) {
@@ -77,7 +75,7 @@ struct Leave: Verb {
     private func commitDepartures(
         except departed: [MemberStatus], on console: Console
     ) async throws(CommandFailure) -> [MemberStatus] {
-        let names = member.filter { text in !departed.contains { text == $0.name || text == $0.id } }
+        let names = member.filter { text in !departed.contains { $0.isNamed(text) } }
         guard !names.isEmpty else { return [] }
         let (changes, members) = try await changing.run(
             names.map { cancel ? .stay($0) : .leave($0) }, commits: true, on: console)
@@ -114,8 +112,7 @@ struct Leave: Verb {
         _ member: MemberStatus, through cluster: ConnectionOptions, on console: Console
     ) async throws(CommandFailure) {
         var display = ProgressDisplay(on: console)
-        // Another node than the one that has applied the change may not know of it yet.
-        var wasLeaving = false
+        var watch: CancellationWatch = CancellationWatch(of: member.id)
         while true {
             let json = try await cluster.withClient(on: console, to: "stop \(member.name)") {
                 (client) async throws(ClientFailure) in
@@ -131,13 +128,11 @@ struct Leave: Verb {
             }
             // Not from the node that has applied the change, which this command may have stopped.
             let status = try await cluster.status(on: console)
-            let current = status.members.first { $0.id == member.id }
-            if let current, current.isLeaving || current.hasLeft {
-                wasLeaving = true
-            } else if wasLeaving {
+            if watch.isCancelled(by: status) {
                 throw CommandFailure(
                     .no, "\(member.name) does not leave any more: its departure was cancelled, or is held back")
             }
+            let current: MemberStatus? = status.members.first { $0.id == member.id }
             let progress = current.flatMap { status.progress(of: $0) }.map { " (\($0.text))" } ?? ""
             let text = "\(member.name): \(answer.detail)\(progress)"
             display.show(text, line: text, at: .now)

@@ -48,6 +48,11 @@ extension MemberStatus {
     var isLeaving: Bool { state == "leaving" }
     var hasLeft: Bool { state == "left" }
 
+    /// Returns whether an operator's text is the member's name, its ID, or at least four first digits of that.
+    func isNamed(_ text: String) -> Bool {
+        text == name || text == id || text.utf8.count >= 4 && id.hasPrefix(text.lowercased())
+    }
+
     /// The number of missing partitions whose data has not arrived. It is not 0 before the member has them all.
     var toReceive: Int { max(missing - Self.clamped(partitionsCopied ?? 0), min(missing, 1)) }
 

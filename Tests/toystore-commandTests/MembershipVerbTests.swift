@@ -19,9 +19,9 @@ import WireFormat
         #"{"outcome":"\#(outcome)","detail":"the reason"\#(plan.map { #","plan":\#($0)"# } ?? "")}"#
     }
 
-    private static func status(held: Int = 4, state: String = "up", address: String? = nil, down: [String] = [])
-        -> String
-    {
+    private static func status(
+        held: Int = 4, state: String = "up", address: String? = nil, down: [String] = [], id: String = "c"
+    ) -> String {
         func member(_ id: String, _ name: String, held: Int = 4, state: String = "up") -> MemberStatus {
             MemberStatus(
                 id: id, name: name, address: address ?? "\(name):7400", http: "", zone: "", weight: 100, state: state,
@@ -31,7 +31,7 @@ import WireFormat
         }
         return ClusterStatus(
             cluster: "toys", epoch: 9, partitions: 4, replicas: 2, self: "a",
-            members: [member("a", "ann"), member("b", "bo"), member("c", "cleo", held: held, state: state)],
+            members: [member("a", "ann"), member("b", "bo"), member(id, "cleo", held: held, state: state)],
             transfers: []
         ).json
     }
@@ -227,6 +227,33 @@ import WireFormat
                 #expect(
                     shown.status == .no && shown.complaint.hasSuffix("its departure was cancelled, or is held back\n"))
             }
+        }
+    }
+
+    @Test(arguments: [("up", [], true), ("up", ["bo"], false), ("removed", [], false)] as [(String, [String], Bool)])
+    func `a departure that was never seen counts as cancelled, once the member must have heard of it`(
+        state: String, down: [String], isCancelled: Bool
+    ) throws {
+        let status = try JSONDecoder().decode(
+            ClusterStatus.self, from: Data(Self.status(state: state, down: down).utf8))
+        var watch = CancellationWatch(of: "c")
+        let verdicts = (0...CancellationWatch.patience).map { _ in watch.isCancelled(by: status) }
+        #expect(verdicts == Array(repeating: false, count: CancellationWatch.patience) + [isCancelled])
+    }
+
+    @Test func `a member that has left can be stopped by the first digits of its ID`() async throws {
+        let address = Mutex("")
+        try await StoringNode.run(answering: { request in
+            switch request {
+            case .stop: #"{"outcome":"applied","detail":"it stops"}"#
+            case .plan: Self.answer("invalid")
+            default: Self.status(state: "left", address: address.withLock { $0 }, id: "c0ffee42")
+            }
+        }) { node in
+            address.withLock { $0 = node.address }
+            let shown = await node.toystore("leave", "--stop", "C0FF")
+            #expect(shown.status == .success && shown.complaint == "cleo has left, and stops\n")
+            #expect(await node.toystore("leave", "--stop", "c0f").status == .usage)
         }
     }
 
