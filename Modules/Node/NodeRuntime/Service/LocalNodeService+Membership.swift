@@ -37,19 +37,16 @@ extension LocalNodeService {
     /// Stops the process if the node was removed, or has left and the others have all of its data.
     func stopFormerMember(completion: @escaping @Sendable (MembershipAnswer) -> Void) {
         onControlLoop {
-            let unfinished = self.control.machine.unfinishedDeparture(
-                damagedRecords: self.control.ownStatistics().damagedRecords,
-                quarantinedKeys: self.control.storage.reader.quarantinedCount)
-            if let unfinished {
-                completion(MembershipAnswer(.notReady, unfinished))
-                return
-            }
-            // A write that began before the node left may still leave a copy or a hint here.
+            // A write that began before the node left may still leave a copy or a hint here. So the writes are counted
+            // first: the control plane has then heard of all that the finished ones have left.
             EventLoopFuture.reduce(0, self.shards.map { $0.writeCount() }, on: self.control.eventLoop, +)
                 .whenComplete { result in
-                    guard case .success(0) = result else {
-                        completion(MembershipAnswer(.notReady, "the last writes have not finished yet"))
-                        return
+                    guard case .success(let writeCount) = result else { return completion(.stopped) }
+                    let unfinished: String? = self.control.machine.unfinishedDeparture(
+                        damagedRecords: self.control.ownStatistics().damagedRecords,
+                        quarantinedKeys: self.control.storage.reader.quarantinedCount)
+                    if let reason = unfinished ?? (writeCount > 0 ? "the last writes have not finished yet" : nil) {
+                        return completion(MembershipAnswer(.notReady, reason))
                     }
                     guard let stop = self.stopAction.withLock({ $0 }) else {
                         completion(
