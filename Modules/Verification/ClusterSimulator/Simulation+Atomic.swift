@@ -38,7 +38,6 @@ final class AtomicClients: ClusterUnderTest {
         let omissions = options.omissions
         workload = AtomicWorkload(
             clients: 3 + Int(generator.below(6)), models: models,
-            deletesPlainly: !options.isReaping || world.options.hasLongGenerations,
             sendsWeakForms: true, seed: generator.next()
         ) { client, turn in omissions.contains(turn, of: .client(AtomicClients.firstClient + client)) }
     }

@@ -141,7 +141,7 @@ extension WorldOptions {
         feeds.checkLimit = 1 + Int(limits.below(3))
     }
 
-    /// Whether generations last as long as in production. The order of plain deletes and atomic writes needs that.
+    /// Whether generations last as long as in production.
     var hasLongGenerations: Bool { reaping.generationTime >= .seconds(3) }
 
     /// Lets replicas wait for all holders and tombstones reach their age, and gives half of the runs long generations.

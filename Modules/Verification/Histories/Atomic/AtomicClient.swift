@@ -20,7 +20,7 @@ struct AtomicClient {
     ///
     /// - Parameter token: A value that no other call writes.
     mutating func draw(
-        for key: Int, _ model: AtomicKey.Model, token: ByteBuffer, deletesPlainly: Bool, at now: Int64
+        for key: Int, _ model: AtomicKey.Model, token: ByteBuffer, at now: Int64
     ) -> AtomicCall {
         func call(
             _ change: AtomicOperation.Change, if condition: AtomicOperation.Condition = .always, old: Bool = false
@@ -39,8 +39,8 @@ struct AtomicClient {
 
         case (.counter, 6), (.log, 6..<9), (.mixed, 6..<8): return call(.delete, old: true)
         case (.counter, _): return call(.increment(1))
-        case (.mixed, 8) where deletesPlainly: return AtomicCall(kind: .plainWrite(nil), began: now)
-        case (.mixed, 8..<12): return AtomicCall(kind: .plainWrite(token), began: now)
+        case (.mixed, 8): return AtomicCall(kind: .plainWrite(nil), began: now)
+        case (.mixed, 9..<12): return AtomicCall(kind: .plainWrite(token), began: now)
         case (.log, _), (.mixed, _): return call(.append(token))
 
         case (.lock, 6..<10):

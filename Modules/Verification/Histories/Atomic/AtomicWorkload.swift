@@ -23,7 +23,6 @@ package struct AtomicWorkload {
     /// Where the call of each request is.
     private var requests: [(key: Int, call: Int)] = []
     private var waiting = 0
-    private let deletesPlainly: Bool
     private let sendsWeakForms: Bool
     private let isOmitted: @Sendable (_ client: Int, _ turn: Int) -> Bool
     private let seed: UInt64
@@ -31,17 +30,15 @@ package struct AtomicWorkload {
     /// Creates clients that have not begun, and a key for each of the `models`.
     ///
     /// - Parameters:
-    ///   - deletesPlainly: Whether mixed keys get plain deletes. Their order needs reaping at the pace of production.
     ///   - sendsWeakForms: Whether some operations may give way, and some reads are strict only for registers. RPC
     ///     cannot carry such reads.
     ///   - isOmitted: Which turns of which clients to leave out, to make a failing run smaller.
     package init(
-        clients: Int, models: [AtomicKey.Model], deletesPlainly: Bool = true, sendsWeakForms: Bool = false,
-        seed: UInt64,
+        clients: Int, models: [AtomicKey.Model], sendsWeakForms: Bool = false, seed: UInt64,
         isOmitted: @escaping @Sendable (_ client: Int, _ turn: Int) -> Bool = { _, _ in false }
     ) {
         self.clients = (0..<clients).map { AtomicClient(seed: seed ^ UInt64($0) << 32) }
-        (self.deletesPlainly, self.isOmitted, self.seed) = (deletesPlainly, isOmitted, seed)
+        (self.isOmitted, self.seed) = (isOmitted, seed)
         self.sendsWeakForms = sendsWeakForms
         keys = models.enumerated().map { AtomicKey($1, number: $0) }
         current = Array(keys.indices)
@@ -116,8 +113,7 @@ package struct AtomicWorkload {
         let node = running[Int(generator.below(UInt64(running.count)))]
         // Tokens of one length make the calls with unknown outcomes alike, which shortens the search for an order.
         let token = ByteBuffer(string: "#" + String(36 * 36 * 36 + keys[key].calls.count, radix: 36))
-        let call = clients[client].draw(
-            for: key, keys[key].model, token: token, deletesPlainly: deletesPlainly, at: cluster.now)
+        let call = clients[client].draw(for: key, keys[key].model, token: token, at: cluster.now)
         let sent = sendsWeakForms ? clients[client].weaken(call) : call
         send(sent, of: client, for: key, to: node, in: cluster)
     }
