@@ -26,7 +26,7 @@ struct WorldArguments: ParsableArguments {
     @Option(help: "Faults and client turns to leave out, by number: kill:3,partition:0-7,client2:5-.")
     var omit: String?
 
-    @Option(help: "Whether nodes reap tombstones: true or false.")
+    @Option(help: "Whether nodes reap tombstones, and drills follow the run: true or false.")
     var reaping = true
 
     @Option(help: "Whether a further client lists keys: true or false.")

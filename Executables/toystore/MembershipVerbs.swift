@@ -81,8 +81,9 @@ struct Replace: Verb {
     static let configuration = CommandConfiguration(
         abstract: "Let a new member take the place of another.", usage: "toystore replace [<options>] <member> <new>",
         discussion: """
-            Start the new node with --join manual first. It gets exactly the partitions of the old member, so no others \
-            move. The old member leaves if it can be reached, and is removed otherwise.
+            Start the new node with --join manual first. With the weight and the zone of the old member, it gets \
+            exactly its partitions, so no others move. The old member leaves if it can be reached, and is removed \
+            otherwise.
             """)
 
     @Argument(help: "The member that goes.") var member: String

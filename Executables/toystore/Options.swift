@@ -14,7 +14,9 @@ struct ConnectionOptions: ParsableArguments {
     var node: [String] = []
 
     @Option(
-        help: ArgumentHelp("How long to wait for each answer: 500ms, 1m. (default: 5s)", valueName: "duration"),
+        help: ArgumentHelp(
+            "How long to wait for each answer: 500ms, 1m. (default: 5s; 30s for a backup or a restore)",
+            valueName: "duration"),
         transform: Parse.timeout)
     var timeout: Duration?
 

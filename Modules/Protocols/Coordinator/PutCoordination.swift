@@ -51,12 +51,12 @@ public enum PutOutcome: Hashable, Sendable {
 ///    └─ too few reachable: unavailable        └── too few left or deadline: outcome unknown ────────┘
 /// ```
 /// Rules:
-/// - An owner that cannot be reached, rejects the write, or does not answer within the fallback delay is
-///   replaced by the next fallback (unless the put is strict). The fallback's acknowledgement counts in its
-///   place, but not towards PW.
-/// - When the put finishes, this node stores a durable hint for every owner or holder that has not acknowledged, even
-///   if it was considered reachable. The exception is a replica with a fallback, because a fallback sends its copies to
-///   all owners itself.
+/// - An owner that cannot be reached is replaced by the next fallback, unless the put is strict. While the client
+///   waits, so is one that rejects the write, or does not answer within the fallback delay. The fallback's
+///   acknowledgement counts in its place, but not towards PW.
+/// - When the put finishes, a coordinator that is an owner stores a durable hint for every owner or holder that has not
+///   acknowledged, even if it was considered reachable. The exception is a replica with a fallback, because a fallback
+///   sends its copies to all owners itself.
 /// - Acknowledgements are counted among holders and among owners (see ``QuorumRequirement``). While a partition moves,
 ///   that can take more than W nodes. If no further node can answer, any W are enough for a sloppy put without PW.
 public struct PutCoordination: Sendable {

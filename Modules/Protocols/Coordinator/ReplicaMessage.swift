@@ -43,7 +43,7 @@ public enum StorePurpose: Hashable, Sendable {
     case write(PlacementView)
     /// A client's write for an owner that cannot be reached. The fallback keeps it until the owners have it.
     case fallback
-    /// Read repair, hints or strays. Accepted under any view of the partition.
+    /// Read repair. Accepted under any view of the partition.
     case repair
 }
 
@@ -54,7 +54,8 @@ public enum ReplicaResponse: Equatable, Sendable {
     case copy(Object?)
     /// The object was merged and stored, on disk or only in memory.
     case stored(durable: Bool)
-    /// The response to a coordinated write, and the coordinator's time; `nil` from an earlier release.
+    /// The response to a coordinated write, and the coordinator's time; `nil` from an earlier release. In reply to a
+    /// read: a copy that may lack a vote of an atomic operation.
     case coordinated(Response, at: NodeTime?)
     /// The forwarded write arrived after the end of its lease; nothing was done. With the coordinator's time.
     case tooLate(NodeTime)

@@ -17,7 +17,7 @@ import WireFormat
 /// With anti-entropy, the owners must agree before the keys are read, and again after copies were made to differ.
 /// Last, all tombstones must be reaped. A run with `rot` or `unreadable` is followed by a ``DamageDrill``, which
 /// damages several disks. One that draws its own faults is followed by a ``SecurityDrill``, one in four by a
-/// ``BackupDrill``, and one in seven by a ``LoadDrill``.
+/// ``BackupDrill``, and one in seven by a ``LoadDrill``. A run without reaping has no drills.
 ///
 /// A run is deterministic: the same options give the same result and trace hash, in every build and process.
 public final class Simulation {

@@ -32,7 +32,8 @@ final class ReapResponder {
         switch request {
         case .poll(let generation, let sequence):
             guard mayAnswerPoll(under: epoch) else { return nil }
-            // The store works in order, so the survey already shows the new generation.
+            // The `GenerationKeeper` gives the store its task first. The store works in order, so the survey, which is
+            // `ObjectReader.survey`, already shows the new generation.
             noteGeneration(generation)
             return .inspect(.survey(since: sequence))
         case .confirm(let entries):

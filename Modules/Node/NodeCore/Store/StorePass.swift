@@ -166,6 +166,7 @@ public struct StorePass {
                 prepared.reserveCapacity(operations.count)
                 prepared.append((call, result))
             }
+            // The commit is reported for a refused operation too, where it only means that the batch has ended.
             calls.append(call)
             count += 1
             admitted.operations += 1

@@ -16,8 +16,8 @@ import Synchronization
 ///
 /// `StoreQueue` and `StorePass` in `NodeCore` decide what happens to them; this type has the threads. Operations and
 /// reads that wait are limited by `StoreAdmission` and ``readLimit``, even if the disk hangs. Tasks are limited by the
-/// state machines that start them. For each submission, a shard is notified at most twice, however many operations it
-/// has: when they have been prepared, and after the sync.
+/// state machines that start them. For each submission and commit, a shard is notified at most twice, however many
+/// operations it has: when they have been prepared, and after the sync.
 final class StorageRunner: Sendable {
     /// The maximum number of reads that wait for the disk. Further ones fail with ``StorageFailure/busy``.
     static let readLimit = 4096

@@ -110,6 +110,7 @@ public struct ClientWrite: Sendable {
     }
 
     /// Creates a write without a context at one of its replicas, from the object that its coordinator has made.
+    /// The store uses only that object. The content gives the write its size in the store's queue.
     package init(replicating object: Object, token: UInt64, key: ByteBuffer, generation: ReapGeneration) {
         self.init(
             token: token, key: key, content: object.replacingWrite?.content ?? .tombstone, seeing: .everythingHere,
