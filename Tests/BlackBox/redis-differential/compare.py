@@ -87,7 +87,11 @@ DIFFERENCES = {
     "PEXPIRETIME": about_then(1000, exact_from=YEAR_2100),
     # What a server says about itself.
     "SETRANGE": lambda *replies: all(reply.head.startswith(b"-ERR string exceeds maximum") for reply in replies),
-    **dict.fromkeys(["TIME", "INFO", "HELLO", "COMMAND", "MEMORY"], same_shape),
+    **dict.fromkeys(["TIME", "INFO", "HELLO", "COMMAND"], same_shape),
+    # Redis still has a size for a key that has expired, until it gets around to removing it.
+    "MEMORY": lambda ours, theirs: (
+        same_shape(ours, theirs) or (ours.head in (b"_\r\n", b"$-1\r\n") and theirs.head.startswith(b":"))
+    ),
 }
 #: What a single Redis 7.0 does not have, or what would end the connection. redis.sh checks these.
 NOT_COMPARED = {"DELIFEQ", "TOY.SIBLINGS", "CLUSTER", "READONLY", "READWRITE", "QUIT"}
