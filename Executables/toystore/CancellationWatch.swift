@@ -7,9 +7,14 @@ struct CancellationWatch {
     /// How many statuses in a row the member may stay, although it reaches all members. Gossip would have told it.
     static let patience: Int = 20
 
+    private enum Phase {
+        /// The member has stayed in this number of statuses in a row in which it reached all members.
+        case notSeenLeaving(count: Int)
+        case seenLeaving
+    }
+
     private let id: String
-    private var wasLeaving: Bool = false
-    private var stayingCount: Int = 0
+    private var phase: Phase = .notSeenLeaving(count: 0)
 
     init(of id: String) {
         self.id = id
@@ -17,12 +22,13 @@ struct CancellationWatch {
 
     /// Notes the member's next status, and returns whether its departure was cancelled, or is held back.
     mutating func isCancelled(by status: ClusterStatus) -> Bool {
-        guard let member = status.members.first(where: { $0.id == id }) else { return wasLeaving }
-        guard member.isPresent, !member.isLeaving else {
-            wasLeaving = true
+        if status.members.contains(where: { $0.id == id && ($0.isLeaving || !$0.isPresent) }) {
+            phase = .seenLeaving
             return false
         }
-        stayingCount = status.members.allSatisfy { $0.reachable || !$0.isPresent } ? stayingCount + 1 : 0
-        return wasLeaving || stayingCount > Self.patience
+        guard case .notSeenLeaving(let earlier) = phase else { return true }
+        let count: Int = status.members.allSatisfy { $0.reachable || !$0.isPresent } ? earlier + 1 : 0
+        phase = .notSeenLeaving(count: count)
+        return count > Self.patience
     }
 }

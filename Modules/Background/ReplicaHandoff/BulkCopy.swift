@@ -126,7 +126,7 @@ struct BulkCopy: Sendable {
         switch (result, phase) {
         case (.counted(let count), _):
             phase = .askingForRanges(storedCount: count, nil)
-        case (.tooMany, _), (.countFailed, _):
+        case (.tooMany, _):
             giveUp()
         case (.ranges(let ranges, let byteCount), .askingForRanges):
             setRanges(ranges.prefix(BulkRequest.rangeLimit).map { LogRange(positions: $0) })

@@ -16,9 +16,8 @@ enum AwaitedResult {
 enum BulkResult {
     /// This node has this number of entries of the partitions.
     case counted(Int)
-    /// It has more than a page of them.
+    /// It has more than a page of them, or the store has failed to count.
     case tooMany
-    case countFailed
     /// The holder has divided its log. Without ranges, it declines.
     case ranges([Range<UInt64>], byteCount: UInt64)
     /// The holder has read the start of a range, whose rest begins at `next`.
@@ -35,8 +34,7 @@ enum BulkResult {
         self =
             switch (awaited, event) {
             case (.scan, .stored(_, .scanned(let entries, next: nil))): .counted(entries.count)
-            case (.scan, .stored(_, .scanned)): .tooMany
-            case (.scan, _): .countFailed
+            case (.scan, _): .tooMany
             case (.response, .answered(_, .bulk(.ranges(let ranges, let byteCount)), _)):
                 .ranges(ranges, byteCount: byteCount)
             case (.response, .answered(_, .bulk(.batch(let entries, let next)), let byteCount)):

@@ -14,7 +14,8 @@ extension OutboundTransfer {
             let partition = PartitionID(index: index)
             switch role(for: partition, in: view) {
             case .handingOver where !pending.contains(partition):
-                scheduleFirstPush(of: partition, at: now)
+                // The first push, after which the node stops being a holder.
+                queue.schedule(partition, at: now)
             case .sharingFormerStrays, .handingOver:
                 reconsider(partition, view, before: before, at: now)
             case .handedOver, .keeping:
@@ -27,11 +28,6 @@ extension OutboundTransfer {
         }
         handedOver.schedule(expectingMore: isHandingOver(in: view), at: now)
         handedOver.emitIfDue(timeout: configuration.requestTimeout, at: now, into: &effects)
-    }
-
-    /// Schedules the push after which the node stops being a holder.
-    private mutating func scheduleFirstPush(of partition: PartitionID, at now: Instant) {
-        queue.schedule(partition, at: now)
     }
 
     /// Schedules the push that drops the entries. One that began while this node owned or held the partition does not,

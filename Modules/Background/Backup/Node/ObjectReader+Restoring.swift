@@ -28,9 +28,8 @@ extension ObjectReader {
         let own = self.generation
         var stamp = generation ?? own
         if PlantedBug.oldBackupIsMerged.isPlanted { stamp = own }
-        let (isTooOld, isStoreBehind): (Bool, Bool) = stamp.overlaps(own) ? (false, false) : (stamp < own, stamp > own)
-        if isTooOld { return .reject(.tooOld) }
-        if isStoreBehind || isSuspended { return .reject(Self.outOfService) }
+        guard stamp.overlaps(own) else { return .reject(stamp < own ? .tooOld : Self.outOfService) }
+        guard !isSuspended else { return .reject(Self.outOfService) }
         guard let index = ring.index(of: member),
             entries.allSatisfy({ entry in
                 let replicas = ring.replicas(of: ring.partition(of: ring.tokenSpace.token(of: entry.key)))
