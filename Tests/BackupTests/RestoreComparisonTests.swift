@@ -55,18 +55,18 @@ import Testing
     @Test func `a merge into another cluster in use is comparisoned, and refused unless the operator has chosen it`()
         throws
     {
-        func plan(_ contents: RestorePlan.Contents, revives: Bool? = nil) throws -> RestorePlan {
-            try RestorePlan(for: manifest, into: other.description, with: contents, revives: revives)
+        func plan(_ contents: RestorePlan.Contents, choice: RestorePlan.Choice = .open) throws -> RestorePlan {
+            try RestorePlan(for: manifest, into: other.description, with: contents, choice: choice)
         }
         let plans = try [
-            plan(.nothing), plan(.perhapsTombstones), plan(.keys, revives: true), plan(.keys, revives: false),
+            plan(.nothing), plan(.perhapsTombstones), plan(.keys, choice: .revive), plan(.keys, choice: .quarantine),
         ]
         #expect(plans.map(\.needsComparison) == [false, true, true, false])
-        #expect(try !RestorePlan(for: manifest, into: manifest.cluster, with: .keys, revives: nil).needsComparison)
+        #expect(try !RestorePlan(for: manifest, into: manifest.cluster, with: .keys, choice: .open).needsComparison)
 
         try plan(.perhapsTombstones).check(comparison())
         #expect(throws: RestorePlan.MixedHistories(conflictCount: 0)) { try plan(.keys).check(comparison()) }
-        try plan(.keys, revives: true).check(comparison())
+        try plan(.keys, choice: .revive).check(comparison())
     }
 
     @Test func `a cluster is empty only if every member reports that`() {

@@ -2,10 +2,13 @@ import Causality
 import ClusterClient
 import Coordinator
 import FoundationEssentials
+import PosixDisk
+import RPC
 import ReplicaHandoff
 import Ring
 import StateMachines
 import Storage
+import Synchronization
 import Testing
 
 @testable import Backup
@@ -23,6 +26,9 @@ import Testing
                 name: "toys", configuration: RingConfiguration(partitions: 4) ?? .standard,
                 membership: Membership([member]), reporter: member.id, generation: .first, time: 1))
     }
+
+    private static let emptySnapshot = BackupResponse.snapshot(
+        StoreSnapshot(generation: .first, isSound: true, segments: []))
 
     /// The key `cart` with the siblings `a`, `b` and `c`.
     private static var cart: TransferEntry {
@@ -66,6 +72,77 @@ import Testing
             #expect(output.complaint.contains("n1: it has handed over partitions") == (after < before))
             let releases = node.backupOperations.count { if case .snapshot(_, .release) = $0 { true } else { false } }
             #expect(releases == 1)
+        }
+    }
+
+    @Test func `tokens stay in a directory only if a manifest says whose they are`() async throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "toystore-test-\(UUID().uuidString)")
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: false)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        try await StoringNode.run { node in
+            node.answerBackups { $0.last == .describe ? Self.cluster() : Self.emptySnapshot }
+            for hasManifest in [false, true] {
+                try Data("tokens".utf8).write(to: folder.appending(path: "access"))
+                #expect(await node.toystore("backup", folder.path(), "--member", "n1").status == .success)
+                #expect(FileManager.default.fileExists(atPath: folder.path() + "/access") == hasManifest)
+            }
+        }
+    }
+
+    @Test func `a snapshot is renewed while another member still takes its own`() async throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "toystore-test-\(UUID().uuidString)")
+        defer { try? FileManager.default.removeItem(at: folder) }
+        @Sendable func isRenewal(_ operation: BackupRequest.Operation) -> Bool {
+            if case .snapshot(_, .renew) = operation { true } else { false }
+        }
+        try await StoringNode.run { slow in
+            try await withClient { fast, client in
+                let port = try #require(slow.listener.withLock { $0?.endpoint.port })
+                let members = [1, 2].map { number in
+                    Member(
+                        id: NodeID(high: 7, low: number), name: "n\(number)", host: "127.0.0.1", port: UInt16(port),
+                        state: .up, holdings: .all(of: 4))
+                }
+                @Sendable func cluster(at index: Int) -> BackupResponse {
+                    .cluster(
+                        ClusterDescription(
+                            name: "toys", configuration: RingConfiguration(partitions: 4) ?? .standard,
+                            membership: Membership(members), reporter: members[index].id, generation: .first, time: 1))
+                }
+                fast.answerBackups { $0.last == .describe ? cluster(at: 0) : Self.emptySnapshot }
+                slow.answerBackups { asked in
+                    guard fast.backupOperations.contains(where: isRenewal) else { return .busy }
+                    return asked.last == .describe ? cluster(at: 1) : Self.emptySnapshot
+                }
+                let links = try await MemberLinks(through: client, timeout: .seconds(30))
+                var run = BackupRun(
+                    links: links,
+                    directory: try BackupDirectory(at: folder.path(), on: PosixFileSystem(), creating: true),
+                    scope: nil, isPartial: true, rate: nil)
+                run.renewalInterval = .milliseconds(10)
+                let console = Console(
+                    environment: [:], isTerminal: false, readAll: { _, _ in ByteBuffer() }, writeBytes: { _ in nil },
+                    complain: { _ in }, errorWidth: { nil })
+                let report = try await run.run(on: console)
+                await links.close()
+                #expect(report.members.map(\.included) == [true, true])
+            }
+        }
+    }
+
+    @Test func `only a member itself confirms its holdings`() async throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "toystore-test-\(UUID().uuidString)")
+        defer { try? FileManager.default.removeItem(at: folder) }
+        try await StoringNode.run { node in
+            node.answerBackups { asked in
+                guard asked.last == .describe, case .cluster(var cluster) = Self.cluster() else {
+                    return Self.emptySnapshot
+                }
+                if asked.count > 1 { cluster.reporter = NodeID(high: 8, low: 8) }
+                return .cluster(cluster)
+            }
+            let output = await node.toystore("backup", folder.path(), "--member", "n1")
+            #expect(output.status == .cannotServe && output.complaint.contains("n1: another node answers"))
         }
     }
 
@@ -116,7 +193,7 @@ import Testing
                 origin.configuration = try #require(RingConfiguration(partitions: 4, clusterID: clusterID))
             }
             let manifest = BackupManifest(cluster: origin, scope: nil, members: [])
-            let plan = try RestorePlan(for: manifest, into: links.cluster, with: .keys, revives: nil)
+            let plan = try RestorePlan(for: manifest, into: links.cluster, with: .keys, choice: .open)
             var run = RestoreRun(plan, links: links)
             var refusal: RestoreMode.Refusal?
             do {

@@ -31,6 +31,11 @@ struct BackedUpTokens {
         try file.replace(with: StoredAccess(ledger.merging((try? read()) ?? AccessLedger())))
     }
 
+    /// Removes what an unfinished first backup has left. Without a manifest, nothing says which cluster that is from.
+    func discard() throws(StorageFailure) {
+        try file.remove()
+    }
+
     /// Brings the tokens and revocations of a backup into a cluster, and says so.
     static func restore(_ ledger: AccessLedger, through links: MemberLinks, on console: Console) async throws {
         guard ledger != AccessLedger() else { return }

@@ -38,8 +38,13 @@ struct Backup: Verb {
         let report = try await cluster.withMembers(on: console, to: "back up into \(directory)") { links in
             let scope = try member.map { try Self.find($0, in: links.cluster) }
             let opened = try BackupDirectory(at: directory, on: PosixFileSystem(), creating: true)
-            try opened.manifest()?.checkReplacement(by: links.cluster, scope: scope)
-            try await BackedUpTokens(in: directory, isReadOnly: false).save(from: links)
+            let tokens: BackedUpTokens = BackedUpTokens(in: directory, isReadOnly: false)
+            if let earlier = try opened.manifest() {
+                try earlier.checkReplacement(by: links.cluster, scope: scope)
+            } else {
+                try tokens.discard()
+            }
+            try await tokens.save(from: links)
             let run = BackupRun(links: links, directory: opened, scope: scope, isPartial: partial, rate: rate)
             console.ifInterrupted(say: "Run the backup again: it keeps the files that it has copied.")
             return try await console.interruption.delaying {

@@ -3,7 +3,7 @@ import StateMachines
 
 /// Carries out the steps of a ``BackupSession``, and keeps its snapshots meanwhile.
 struct BackupRun: Sendable {
-    /// The time limit for releasing the snapshot of a member that has failed, and may not answer.
+    /// The time limit for renewals and releases at members that may not answer.
     private static let shortTimeout = Duration.seconds(2)
 
     private let links: MemberLinks
@@ -11,6 +11,7 @@ struct BackupRun: Sendable {
     private let scope: NodeID?
     private let rate: ByteRate?
     private var session: BackupSession
+    var renewalInterval: Duration = SnapshotRenewals.standardInterval
 
     /// Creates the backup of one member, or of all if `scope` is `nil`. If it `isPartial`, it needs no read quorum.
     init(links: MemberLinks, directory: BackupDirectory, scope: NodeID?, isPartial: Bool, rate: ByteRate?) {
@@ -42,15 +43,19 @@ struct BackupRun: Sendable {
         let began = ContinuousClock.now
         var snapshotTime = Duration.zero
         var copiedBytes: [NodeID: Int] = [:]
+        let renewals: SnapshotRenewals = SnapshotRenewals()
+        let renewing: Task<Void, Never> = Task { [links, renewalInterval] in
+            await renewals.run(over: links, every: renewalInterval, timeout: Self.shortTimeout)
+        }
+        defer { renewing.cancel() }
         var step = BackupSession.Step.ask(session.requests)
         while true {
             switch step {
             case .ask(let requests):
-                step = session.handle(await links.ask(all: requests, in: links.cluster))
+                step = session.handle(await links.ask(all: requests, in: links.cluster) { renewals.note($1, to: $0) })
+                renewals.keepOnly(thoseOf: session)
                 snapshotTime = ContinuousClock.now - began
             case .copy(let begun):
-                let renewals = keepSnapshots()
-                defer { renewals.cancel() }
                 let copies = try await copy(try await checkFiles(of: begun, on: console), on: console)
                 step = session.handle(copies)
                 for copy in copies where session.problems[copy.member] == nil {
@@ -65,16 +70,6 @@ struct BackupRun: Sendable {
                 return report
             case .fail(let shortfall):
                 throw failure(shortfall)
-            }
-        }
-    }
-
-    private func keepSnapshots() -> Task<Void, any Error> {
-        Task { [links, renewals = session.renewals] in
-            while true {
-                // A member removes an idle snapshot after the timeout. At this interval, a lost renewal does no harm.
-                try await Task.sleep(for: SnapshotKeeper.timeout / 4)
-                _ = await links.ask(all: renewals, in: links.cluster)
             }
         }
     }

@@ -47,16 +47,20 @@ final class MemberLinks: Sendable {
         }
     }
 
-    /// Sends requests at the same time, and returns the responses in their order.
+    /// Sends requests at the same time, and returns the responses in their order. `observe` gets each as it arrives.
     func ask(
-        all requests: [BackupRequest], in cluster: ClusterDescription, within limit: Duration? = nil
+        all requests: [BackupRequest], in cluster: ClusterDescription, within limit: Duration? = nil,
+        observe: (BackupRequest, BackupResponse) -> Void = { _, _ in }
     ) async -> [BackupResponse] {
         await withTaskGroup(of: (Int, BackupResponse).self) { group in
             for (index, request) in requests.enumerated() {
                 group.addTask { (index, await self.ask(request, in: cluster, within: limit)) }
             }
             var responses = [BackupResponse](repeating: .busy, count: requests.count)
-            for await (index, response) in group { responses[index] = response }
+            for await (index, response) in group {
+                observe(requests[index], response)
+                responses[index] = response
+            }
             return responses
         }
     }

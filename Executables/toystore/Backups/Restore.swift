@@ -105,7 +105,8 @@ struct Restore: Verb {
         let members = try await links.contact.status().members.filter(\.isPresent)
         let contents = RestorePlan.Contents(of: members.map { ($0.keys, $0.tombstones) })
         let plan = try RestorePlan(
-            for: backup.manifest, damaged: backup.damagedMembers, into: links.cluster, with: contents, revives: revive)
+            for: backup.manifest, damaged: backup.damagedMembers, into: links.cluster, with: contents,
+            choice: RestorePlan.Choice(revives: revive))
         var run = RestoreRun(plan, links: links)
         if plan.needsComparison {
             var reader = reader

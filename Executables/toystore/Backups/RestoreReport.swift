@@ -45,8 +45,8 @@ struct RestoreReport: Encodable {
         if !run.tally.belowQuorum.isEmpty { belowQuorum = run.tally.belowQuorum.map { Key(bytes: $0).quoted } }
         conflicts = run.comparison.conflictCount
         guard run.tally.quarantined > 0 else { return }
-        quarantinedAt = run.cluster.name(of: run.keeper)
-        quarantineAddress = run.cluster.membership[run.keeper]?.endpoint.description
+        quarantinedAt = run.cluster.name(of: run.quarantineMember)
+        quarantineAddress = run.cluster.membership[run.quarantineMember]?.endpoint.description
     }
 
     /// Adds what a reader that has come to its end has left unread.

@@ -21,7 +21,8 @@ extension RestoreMode {
         revives: Bool?
     ) throws(Refusal) {
         let contents: RestorePlan.Contents = isEmpty ? .nothing : .keys
-        let plan = try RestorePlan(for: backup, damaged: damaged, into: cluster, with: contents, revives: revives)
+        let plan: RestorePlan = try RestorePlan(
+            for: backup, damaged: damaged, into: cluster, with: contents, choice: RestorePlan.Choice(revives: revives))
         self = plan.course.mode
     }
 }

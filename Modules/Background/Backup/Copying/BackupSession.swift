@@ -2,14 +2,14 @@ import PlantedBugs
 import Ring
 import StateMachines
 
-/// Decides the course of one backup.
+/// Decides the steps of one backup.
 ///
 /// ```
 ///   take snapshots ──► confirm the holdings ──► enough? ──► copy ──► still enough? ──► commit
 ///     ▲   │                                        └──────────────────────┴──────────► fail
 ///     └───┘ those that are outdated, twice
 /// ```
-/// A member that fails at any step is left out. The driver renews the snapshots while it copies, and releases them
+/// A member that fails at any step is left out. The driver renews each snapshot once it is taken, and releases them
 /// however the backup ends.
 package struct BackupSession: Sendable {
     /// What the driver has to do next.
@@ -136,6 +136,9 @@ package struct BackupSession: Sendable {
     private mutating func confirmHoldings(of member: NodeID, by response: BackupResponse) {
         guard case .cluster(let current) = response, let held = current.membership[member]?.holdings else {
             return leaveOut(member, because: response.problem)
+        }
+        guard current.reporter == member else {
+            return leaveOut(member, because: "another node answers at its address")
         }
         if let counted = cluster.membership[member]?.holdings, counted.allSatisfy(held.contains) { return }
         leaveOut(member, because: "it has handed over partitions since the backup began")

@@ -28,6 +28,18 @@ package struct RestorePlan: Sendable {
         }
     }
 
+    /// What the operator has chosen for values that the cluster may have deleted and reaped.
+    package enum Choice: Sendable {
+        case open
+        case revive
+        case quarantine
+
+        /// Creates the choice to revive, not to revive, or with `nil` neither.
+        package init(revives: Bool?) {
+            self = revives.map { $0 ? .revive : .quarantine } ?? .open
+        }
+    }
+
     /// The refusal to merge a backup into a cluster that has a history of its own.
     package struct MixedHistories: Error, Equatable {
         /// See ``RestoreComparison/conflictCount``.
@@ -38,22 +50,21 @@ package struct RestorePlan: Sendable {
     let course: RestoreCourse
     private let isSameCluster: Bool
     private let contents: Contents
-    private let revives: Bool?
+    private let choice: Choice
 
-    /// Creates the plan for a backup, of which the files of some members may be `damaged`. `revives` is the operator's
-    /// choice, if there is one.
+    /// Creates the plan for a backup, of which the files of some members may be `damaged`.
     package init(
         for backup: BackupManifest, damaged: Set<NodeID> = [], into cluster: ClusterDescription,
-        with contents: Contents, revives: Bool?
+        with contents: Contents, choice: Choice
     ) throws(RestoreMode.Refusal) {
         isSameCluster = backup.isOf(cluster)
         self.contents = contents
-        self.revives = revives
-        // The operator has chosen a merge (`true`), a quarantine (`false`), or neither.
-        switch (isSameCluster, revives) {
-        case (_, false?): course = .quarantine
-        case (true, true?): throw .sameCluster
-        case (true, nil):
+        self.choice = choice
+        switch (choice, isSameCluster: isSameCluster) {
+        case (.quarantine, _): course = .quarantine
+        case (.revive, isSameCluster: true): throw .sameCluster
+        case (.revive, isSameCluster: false): course = .mergeRegardlessOfReaping
+        case (.open, isSameCluster: true):
             // A damaged log may have lost the record that hid a value which was reaped long ago.
             let readsDamagedLog =
                 backup.members.contains { !$0.isSound || damaged.contains($0.id) }
@@ -61,8 +72,7 @@ package struct RestorePlan: Sendable {
             let isCurrent = backup.generation.overlaps(cluster.generation) && !readsDamagedLog
             let mayMerge = isCurrent || PlantedBug.oldBackupIsMerged.isPlanted
             course = mayMerge ? .mergeIntoOwn(readUnder: backup.generation) : .quarantine
-        case (false, true?): course = .mergeRegardlessOfReaping
-        case (false, nil):
+        case (.open, isSameCluster: false):
             guard cluster.generation == .first else { throw .undecided }
             // The tombstones of a cluster in use may be for keys of an earlier restore, and be reaped during this one.
             course = contents == .nothing ? .mergeRegardlessOfReaping : .mergeUntilFirstReaping
@@ -75,7 +85,7 @@ package struct RestorePlan: Sendable {
 
     /// Throws if the comparison shows two unrelated histories, unless the operator has chosen to merge them.
     package func check(_ comparison: RestoreComparison) throws(MixedHistories) {
-        guard revives == nil, comparison.mixesHistories(hasKeys: contents == .keys) else { return }
+        guard choice == .open, comparison.mixesHistories(hasKeys: contents == .keys) else { return }
         throw MixedHistories(conflictCount: comparison.conflictCount)
     }
 }

@@ -42,7 +42,7 @@ package struct RestoreSession: Sendable {
     private static let retryPause = Duration.milliseconds(500)
 
     /// The member whose quarantine is used: the one that has described the cluster, as `--node` chooses.
-    package let keeper: NodeID
+    package let quarantineMember: NodeID
     private let timeout: Duration
     private var course: RestoreCourse
     private var ring: HashRing
@@ -65,7 +65,7 @@ package struct RestoreSession: Sendable {
         self.cluster = cluster
         course = plan.course
         self.timeout = timeout
-        keeper = cluster.reporter
+        quarantineMember = cluster.reporter
         ring = cluster.makeRing()
     }
 
@@ -77,7 +77,7 @@ package struct RestoreSession: Sendable {
 
     /// Begins to restore keys.
     package mutating func restore(_ entries: [TransferEntry]) -> Step {
-        let batch = RestoreBatch(entries, mode: course.mode, keeper: keeper, time: cluster.time)
+        let batch: RestoreBatch = RestoreBatch(entries, mode: course.mode, keeper: quarantineMember, time: cluster.time)
         (work, attempt) = (.restoring(batch), .first)
         return nextStep()
     }

@@ -214,8 +214,8 @@ final class BackupDrill {
         cluster.run(for: 1000)
         let terminal = BackupTerminal(at: cluster) { [cluster] in cluster.run(for: 2, step: 2) }
         // The cluster may have reaped what an attempt has restored. The operator then has to pass `--revive`.
-        let attempts: [Bool?] = [nil, true, true]
-        guard try attempts.contains(where: { try terminal.restore(entries, of: manifest, into: .nothing, revives: $0) })
+        let attempts: [RestorePlan.Choice] = [.open, .revive, .revive]
+        guard try attempts.contains(where: { try terminal.restore(entries, of: manifest, into: .nothing, choice: $0) })
         else {
             throw Violation(.backupsKeepWrites, "a restore fails in a cluster without faults")
         }

@@ -51,10 +51,10 @@ final class BackupTerminal {
     /// Restores a backup in small batches. Returns whether the command succeeds, and throws if its plan refuses.
     func restore(
         _ entries: [TransferEntry], of manifest: BackupManifest, into contents: RestorePlan.Contents,
-        revives: Bool? = nil
+        choice: RestorePlan.Choice = .open
     ) throws -> Bool {
         guard let description = try describe() else { return false }
-        let plan = try RestorePlan(for: manifest, into: description, with: contents, revives: revives)
+        let plan: RestorePlan = try RestorePlan(for: manifest, into: description, with: contents, choice: choice)
         var session = RestoreSession(plan, into: description, timeout: .seconds(5))
         let batches = stride(from: 0, to: entries.count, by: 8).map { Array(entries[$0...].prefix(8)) }
         if plan.needsComparison {
