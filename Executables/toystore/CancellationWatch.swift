@@ -13,16 +13,11 @@ struct CancellationWatch {
         case seenLeaving
     }
 
-    private let id: String
     private var phase: Phase = .notSeenLeaving(count: 0)
-
-    init(of id: String) {
-        self.id = id
-    }
 
     /// Notes the member's next status, and returns whether its departure was cancelled, or is held back.
     mutating func isCancelled(by status: ClusterStatus) -> Bool {
-        if status.members.contains(where: { $0.id == id && ($0.isLeaving || !$0.isPresent) }) {
+        if status.members.contains(where: { $0.id == status.`self` && ($0.isLeaving || !$0.isPresent) }) {
             phase = .seenLeaving
             return false
         }

@@ -82,8 +82,10 @@ extension ClusterStatus {
 
 extension ConnectionOptions {
     /// Returns the cluster as the first node that answers sees it.
-    func status(on console: Console) async throws(CommandFailure) -> ClusterStatus {
-        let json = try await withClient(on: console, to: "get the cluster's status") {
+    func status(on console: Console, to purpose: String = "get the cluster's status") async throws(CommandFailure)
+        -> ClusterStatus
+    {
+        let json = try await withClient(on: console, to: purpose) {
             (client) async throws(ClientFailure) in
             try await client.statusJSON()
         }

@@ -63,12 +63,26 @@ struct Leave: Verb {
         // Members that have left already can still be stopped.
         let departed = stop ? alreadyLeft(among: try await changing.cluster.status(on: console).members) : []
         let departing = try await commitDepartures(except: departed, on: console)
-        guard stop else { return }
-        for leaver in departed + departing {
-            var own = changing.cluster
-            own.node = [leaver.address]
-            try await stopWhenLeft(leaver, through: own, on: console)
+        if stop { try await stopAll(departed + departing, on: console) }
+    }
+
+    /// Stops members one after another. It goes on after a failure, because an earlier command may have stopped some.
+    private func stopAll(_ members: [MemberStatus], on console: Console) async throws(CommandFailure) {
+        var (rest, failures): ([MemberStatus], [CommandFailure]) = (members, [])
+        while let address = rest.first?.address {
+            var own: ConnectionOptions = changing.cluster
+            own.node = [address]
+            do {
+                // A member that has left twice, under one name, has two records with one address.
+                try await stopWhenLeft(oneOf: rest.filter { $0.address == address }, through: own, on: console)
+            } catch {
+                failures.append(error)
+            }
+            rest.removeAll { $0.address == address }
         }
+        guard let last = failures.popLast() else { return }
+        for failure in failures { console.complain(failure.line) }
+        throw last
     }
 
     /// Commits the departures of the named members, or cancels them. Returns the members that leave now.
@@ -99,7 +113,7 @@ struct Leave: Verb {
             if changing.cluster.json { planning.writeBytes = { _ in nil } }
             try await changing.run([.leave(own.id)], commits: true, on: planning)
         }
-        if reason != .restart { try await stopWhenLeft(own, through: changing.cluster, on: console) }
+        if reason != .restart { try await stopWhenLeft(oneOf: [own], through: changing.cluster, on: console) }
         if changing.cluster.json {
             try console.write(Outcome(id: own.id, name: own.name, left: reason != .restart).json)
         } else if reason == .restart {
@@ -107,13 +121,26 @@ struct Leave: Verb {
         }
     }
 
-    /// Stops the process of a member as soon as it has left. `cluster` names its node, and no other.
+    /// Stops the process of a member as soon as it has left. `cluster` names the node of one of the `members`, and no
+    /// other: the node that has applied the change may have been stopped.
     private func stopWhenLeft(
-        _ member: MemberStatus, through cluster: ConnectionOptions, on console: Console
+        oneOf members: [MemberStatus], through cluster: ConnectionOptions, on console: Console
     ) async throws(CommandFailure) {
         var display = ProgressDisplay(on: console)
-        var watch: CancellationWatch = CancellationWatch(of: member.id)
+        var watch: CancellationWatch = CancellationWatch()
         while true {
+            // A stop names no member, so this checks first who would get it.
+            let status: ClusterStatus = try await cluster.status(on: console, to: "stop \(members[0].name)")
+            guard let member = members.first(where: { $0.id == status.`self` }) else {
+                throw CommandFailure(
+                    .no,
+                    "cannot stop \(members[0].name): another node runs at its address, \(members[0].address). Nothing was stopped there."
+                )
+            }
+            if watch.isCancelled(by: status) {
+                throw CommandFailure(
+                    .no, "\(member.name) does not leave any more: its departure was cancelled, or is held back")
+            }
             let json = try await cluster.withClient(on: console, to: "stop \(member.name)") {
                 (client) async throws(ClientFailure) in
                 try await client.stopFormerMember()
@@ -125,12 +152,6 @@ struct Leave: Verb {
                 return console.remark("\(member.name) has left, and stops\n")
             case .notReady: break
             default: throw CommandFailure(.no, "cannot stop \(member.name): \(answer.detail)")
-            }
-            // Not from the node that has applied the change, which this command may have stopped.
-            let status = try await cluster.status(on: console)
-            if watch.isCancelled(by: status) {
-                throw CommandFailure(
-                    .no, "\(member.name) does not leave any more: its departure was cancelled, or is held back")
             }
             let current: MemberStatus? = status.members.first { $0.id == member.id }
             let progress = current.flatMap { status.progress(of: $0) }.map { " (\($0.text))" } ?? ""

@@ -20,7 +20,8 @@ import WireFormat
     }
 
     private static func status(
-        held: Int = 4, state: String = "up", address: String? = nil, down: [String] = [], id: String = "c"
+        held: Int = 4, state: String = "up", address: String? = nil, down: [String] = [], id: String = "c",
+        own: String = "a"
     ) -> String {
         func member(_ id: String, _ name: String, held: Int = 4, state: String = "up") -> MemberStatus {
             MemberStatus(
@@ -30,7 +31,7 @@ import WireFormat
                 hintsPending: 0, version: "1.0")
         }
         return ClusterStatus(
-            cluster: "toys", epoch: 9, partitions: 4, replicas: 2, self: "a",
+            cluster: "toys", epoch: 9, partitions: 4, replicas: 2, self: own,
             members: [member("a", "ann"), member("b", "bo"), member(id, "cleo", held: held, state: state)],
             transfers: []
         ).json
@@ -214,7 +215,8 @@ import WireFormat
             case .stop: answers.withLock { $0.isEmpty ? "{}" : $0.removeFirst() }
             default:
                 Self.status(
-                    state: states.withLock { $0.isEmpty ? last : $0.removeFirst() }, address: address.withLock { $0 })
+                    state: states.withLock { $0.isEmpty ? last : $0.removeFirst() }, address: address.withLock { $0 },
+                    own: "c")
             }
         }) { node in
             address.withLock { $0 = node.address }
@@ -235,8 +237,8 @@ import WireFormat
         state: String, down: [String], isCancelled: Bool
     ) throws {
         let status = try JSONDecoder().decode(
-            ClusterStatus.self, from: Data(Self.status(state: state, down: down).utf8))
-        var watch = CancellationWatch(of: "c")
+            ClusterStatus.self, from: Data(Self.status(state: state, down: down, own: "c").utf8))
+        var watch = CancellationWatch()
         let verdicts = (0...CancellationWatch.patience).map { _ in watch.isCancelled(by: status) }
         #expect(verdicts == Array(repeating: false, count: CancellationWatch.patience) + [isCancelled])
     }
@@ -247,7 +249,7 @@ import WireFormat
             switch request {
             case .stop: #"{"outcome":"applied","detail":"it stops"}"#
             case .plan: Self.answer("invalid")
-            default: Self.status(state: "left", address: address.withLock { $0 }, id: "c0ffee42")
+            default: Self.status(state: "left", address: address.withLock { $0 }, id: "c0ffee42", own: "c0ffee42")
             }
         }) { node in
             address.withLock { $0 = node.address }
@@ -257,12 +259,48 @@ import WireFormat
         }
     }
 
+    @Test func `a node that has taken the address of a former member is not asked to stop`() async throws {
+        let address = Mutex("")
+        let stops = Mutex(0)
+        try await StoringNode.run(answering: { request in
+            guard case .stop = request else { return Self.status(state: "left", address: address.withLock { $0 }) }
+            stops.withLock { $0 += 1 }
+            return #"{"outcome":"applied","detail":"it stops"}"#
+        }) { node in
+            address.withLock { $0 = node.address }
+            let shown = await node.toystore("leave", "--stop", "cleo")
+            #expect(shown.status == .no && shown.complaint.contains("another node runs at its address"))
+            #expect(stops.withLock { $0 } == 0)
+        }
+    }
+
+    @Test func `a member that cannot be stopped does not keep the others running`() async throws {
+        let address = Mutex("")
+        try await StoringNode.run(answering: { request in
+            if case .stop = request { return #"{"outcome":"applied","detail":"it stops"}"# }
+            let text = Self.status(state: "left", address: address.withLock { $0 }, own: "c")
+            guard var status = try? JSONDecoder().decode(ClusterStatus.self, from: Data(text.utf8)) else { return "" }
+            (status.members[1].state, status.members[1].address) = ("left", "no address")
+            return status.json
+        }) { node in
+            address.withLock { $0 = node.address }
+            let shown = await node.toystore("leave", "--stop", "bo", "cleo")
+            #expect(
+                shown.status != .success && shown.complaint.hasPrefix("cleo has left, and stops\n"),
+                "\(shown.complaint)")
+        }
+    }
+
     @Test func `the wait for a member does not need the node that was asked first`() async throws {
         let stops = Mutex([#"{"outcome":"not-ready","detail":"wait"}"#, #"{"outcome":"applied","detail":"it stops"}"#])
         let plan =
             #"{"plan":"p","changes":[{"leave":"c"}],"bytesTotal":0,"failuresTolerated":1,"warnings":[],"moves":[]}"#
         try await StoringNode.run(answering: { request in
-            if case .stop = request { stops.withLock { $0.removeFirst() } } else { Self.status(state: "leaving") }
+            if case .stop = request {
+                stops.withLock { $0.removeFirst() }
+            } else {
+                Self.status(state: "leaving", own: "c")
+            }
         }) { leaver in
             try await StoringNode.run(answering: { request in
                 switch request {
