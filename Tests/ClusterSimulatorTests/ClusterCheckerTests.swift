@@ -124,8 +124,8 @@ import Testing
 
     @Test func `a cluster is not whole if a node is down`() throws {
         let (world, _) = try Self.cluster(strictly: false)
-        #expect(ClusterChecker(world: world).isWhole)
+        #expect(ClusterChecker(world: world).membersAgree)
         world.end(world.hosts[0], by: .powerCut)
-        #expect(!ClusterChecker(world: world).isWhole)
+        #expect(!ClusterChecker(world: world).membersAgree)
     }
 }

@@ -57,6 +57,7 @@ import Testing
         var options = RunOptions(seed: 1)
         (options.seconds, options.faults, options.areFaultsFixed) = (2, [.join], true)
         let report = Simulation(options).run().report
+        #expect(report.contains(/\ndrawn: partitions (16|32|64), .*, W (one|quorum|all)\n/))
         #expect(report.contains("\nfurther checks: ") && !report.contains("drill"))
         #expect(
             report.hasPrefix("pass")

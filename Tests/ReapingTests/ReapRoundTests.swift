@@ -46,7 +46,7 @@ func survey(_ generation: UInt64, _ condition: StoreSurvey.Condition = .sound) -
                 if step == wanted, node == nodes[member] { change(&response) }
                 return (node, response)
             }
-            round.handle(answers)
+            round.handle(answers, at: .zero)
         }
         #expect(round.isOver && round.reapedCount == dropped.count)
         return (dropped, generation, round.blockers)
@@ -95,23 +95,27 @@ func survey(_ generation: UInt64, _ condition: StoreSurvey.Condition = .sound) -
         #expect(run(step: 7, at: owner) { $0 = nil } == ([], 14, [nodes[owner]]))
     }
 
-    @Test(arguments: [(1, 8), (2, 9), (20, 12)])
-    func `short generations do not make a round shorter than seven seconds`(period: Int, seconds: Int) {
+    @Test(arguments: [(1, 0, 7), (2, 0, 8), (20, 0, 12), (20, 3, 7)] as [(Int, UInt64, Int)])
+    func `neither short generations nor other leaders make a round shorter than seven seconds`(
+        period: Int, advancedByOthers: UInt64, seconds: Int
+    ) {
         var round = ReapRound(
             entries, view: view, highest: .first, configuration: ReapConfiguration(period: .seconds(period)))
-        var waited = Duration.zero
+        let start = Instant.zero.advanced(by: .seconds(100))
+        var now = start
         while !round.isOver {
-            waited += round.delay
+            now = round.nextStep(after: now)
+            let others = now > start ? advancedByOthers : 0
             round.handle(
                 round.requests.map { node, request in
                     switch request {
-                    case .poll(let next, _): (node, .surveyed(survey(next.number)))
+                    case .poll(let next, _): (node, .surveyed(survey(next.number + others)))
                     case .confirm: (node, .confirmed(except: []))
                     case .drop: (node, .dropped)
                     }
-                })
+                }, at: now)
         }
-        #expect(waited == .seconds(seconds) && round.reapedCount == 2)
+        #expect(now == start.advanced(by: .seconds(seconds)) && round.reapedCount == 2)
     }
 
     @Test(arguments: 0..<3)

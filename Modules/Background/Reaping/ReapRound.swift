@@ -25,7 +25,7 @@ struct ReapRound: Sendable {
         /// All members advance to `next`, and so on until they have reached `goal`.
         case advance(next: ReapGeneration, goal: ReapGeneration)
         /// Each owner confirms once more. A vote that was only in a message can no longer arrive, but may have.
-        case confirmAgain(isFirstBatch: Bool)
+        case confirmAgain
         case drop
         case over
     }
@@ -40,6 +40,8 @@ struct ReapRound: Sendable {
     /// The entries that the phase still has to confirm or drop.
     private var pending: ArraySlice<Entry>
     private var confirmed: [Entry] = []
+    /// When the owners had confirmed all entries for the first time.
+    private var confirmedAt: Instant = .zero
     /// The partitions that are still in the round.
     private var partitions: PartitionSet
     /// The first survey of each member. Only looked up, never iterated.
@@ -64,15 +66,14 @@ struct ReapRound: Sendable {
 
     var isOver: Bool { phase == .over }
 
-    /// How long to wait before the next ``requests``.
-    var delay: Duration {
+    /// Returns when the next ``requests`` are due, if the last ones were answered at `now`.
+    func nextStep(after now: Instant) -> Instant {
         switch phase {
-        case .advance: configuration.generationTime
-        case .confirmAgain(isFirstBatch: true):
-            // The advances have waited for three generations at least: another round may have taken the first step.
-            // With the default configuration, that is longer than `leastAge`, so nothing is left to wait.
-            max(configuration.leastAge - configuration.generationTime * (Self.distance - 1), .zero)
-        default: .zero
+        case .advance: now.advanced(by: configuration.generationTime)
+        // The advances may have taken any time, because other leaders' rounds share them.
+        case .confirmAgain where !PlantedBug.youngTombstoneIsReaped.isPlanted:
+            max(now, confirmedAt.advanced(by: configuration.leastAge))
+        default: now
         }
     }
 
@@ -90,7 +91,7 @@ struct ReapRound: Sendable {
     }
 
     /// Handles the answers to the ``requests``, in the same order.
-    mutating func handle(_ replies: [Reply]) {
+    mutating func handle(_ replies: [Reply], at now: Instant) {
         switch phase {
         case .baseline:
             for case (let node, .surveyed(let survey)?) in replies { baselines[node] = survey }
@@ -99,6 +100,7 @@ struct ReapRound: Sendable {
             phase = .confirm
         case .confirm:
             guard noteConfirmations(replies), pending.isEmpty else { return }
+            confirmedAt = now
             phase = confirmed.isEmpty ? .over : .measure
         case .measure:
             guard let lowest = checkSurveys(replies) else { return }
@@ -107,10 +109,9 @@ struct ReapRound: Sendable {
             guard let lowest = checkSurveys(replies, atLeast: next) else { return }
             phase = .advance(next: lowest.advanced(by: 1), goal: goal)
             if PlantedBug.reapingConfirmsOnce.isPlanted, lowest >= goal { return proceedWithConfirmed(to: .drop) }
-            if lowest >= goal { proceedWithConfirmed(to: .confirmAgain(isFirstBatch: true)) }
+            if lowest >= goal { proceedWithConfirmed(to: .confirmAgain) }
         case .confirmAgain:
             guard noteConfirmations(replies) else { return }
-            phase = .confirmAgain(isFirstBatch: false)
             if pending.isEmpty { proceedWithConfirmed(to: .drop) }
         case .drop:
             guard endUnlessAll(replies, { $0.answer == .dropped }) else { return }

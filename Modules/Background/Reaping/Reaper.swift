@@ -7,31 +7,31 @@ public import StateMachines
 /// Looks for tombstones in this node's partitions, and leads the rounds that remove them.
 ///
 /// ```
-///   idle ── due ──► listing ── some found ──► waiting ◄──► asking ── the round is over ──► idle
+///   idle ── due ─► scanning ── some found ──► waiting ◄──► asking ── the round is over ──► idle
 /// ```
 /// A node sends nothing unless it has tombstones and can reach all members. Any number of rounds can run in a cluster
 /// at once, and they advance the generation for each other.
 public struct Reaper: TransferMachine, Sendable {
     private enum Activity {
         case idle(until: Instant?)
-        case listing(PartitionSet, TransferTicket)
+        case scanning(PartitionSet, TransferTicket)
         case waiting(until: Instant)
         case asking(Inquiry<ReapRequest>)
     }
 
-    /// A node usually looks only at the partitions of which it is the first owner. One round in this many has all of
+    /// A node usually looks only at the partitions of which it is the first owner. One scan in this many has all of
     /// its partitions, because each store notices at its own time that values have expired.
-    private static let fullRoundRarity = 4
+    private static let fullScanRarity: Int = 4
 
     private let configuration: ReapConfiguration
     private var view: TransferView?
     private var activity = Activity.idle(until: nil)
     private var tickets = TicketSource()
-    private var listed: [Entry] = []
-    /// The token at which the next listing continues, so that keys that must stay cannot fill every round.
+    private var found: [Entry] = []
+    /// The token at which the next scan continues, so that keys that must stay cannot fill every round.
     private var cursor: UInt64 = 0
     private var round: ReapRound?
-    private var roundCount = 0
+    private var scanCount: Int = 0
     private var highestGeneration = ReapGeneration.first
     private var isRequested = false
     private var isServingRequest = false
@@ -58,7 +58,7 @@ public struct Reaper: TransferMachine, Sendable {
     public var nextDeadline: Instant? {
         switch activity {
         case .idle(let due): isPaused ? nil : due
-        case .listing: nil
+        case .scanning: nil
         case .waiting(let end): end
         case .asking(let inquiry): inquiry.deadline
         }
@@ -90,24 +90,24 @@ public struct Reaper: TransferMachine, Sendable {
     /// Ends each event and each timeout.
     private mutating func proceed(at now: Instant, into effects: inout Effects<TransferEffect>) {
         passAnswersToRound(at: now, into: &effects)
-        beginListingIfDue(at: now, into: &effects)
+        beginScanIfDue(at: now, into: &effects)
         sendRequestsIfDue(at: now, into: &effects)
     }
 
     private mutating func passAnswersToRound(at now: Instant, into effects: inout Effects<TransferEffect>) {
         guard case .asking(let inquiry) = activity, inquiry.isOver(at: now) else { return }
-        round?.handle(inquiry.replies)
-        activity = .waiting(until: now.advanced(by: round?.delay ?? .zero))
+        round?.handle(inquiry.replies, at: now)
+        activity = .waiting(until: round?.nextStep(after: now) ?? now)
         if round?.isOver == true { finish(blockedBy: round?.blockers.sorted() ?? [], at: now, into: &effects) }
     }
 
-    private mutating func beginListingIfDue(at now: Instant, into effects: inout Effects<TransferEffect>) {
+    private mutating func beginScanIfDue(at now: Instant, into effects: inout Effects<TransferEffect>) {
         guard case .idle = activity, isRequested || nextDeadline.map({ $0 <= now }) == true, let view else { return }
         (isServingRequest, isRequested) = (isRequested, false)
-        roundCount += 1
-        let isFull = roundCount.isMultiple(of: Self.fullRoundRarity) && !isServingRequest
+        scanCount += 1
+        let isFull: Bool = scanCount.isMultiple(of: Self.fullScanRarity) && !isServingRequest
         let ownedFirst = view.owned.filtered { view.owners(of: $0).first == view.own }
-        list(isFull ? view.owned : ownedFirst, into: &effects)
+        scan(isFull ? view.owned : ownedFirst, into: &effects)
     }
 
     private mutating func sendRequestsIfDue(at now: Instant, into effects: inout Effects<TransferEffect>) {
@@ -123,15 +123,15 @@ public struct Reaper: TransferMachine, Sendable {
         case (.asking(var inquiry), _):
             inquiry.record(result)
             activity = .asking(inquiry)
-        case (.listing(let partitions, let expected), .stored(let ticket, let answer)) where ticket == expected:
-            handleListing(answer, of: partitions, at: now, into: &effects)
+        case (.scanning(let partitions, let expected), .stored(let ticket, let answer)) where ticket == expected:
+            handleScan(answer, of: partitions, at: now, into: &effects)
         default:
             break
         }
     }
 
-    /// Collects a page of tombstones, and then lists the next one or begins the round.
-    private mutating func handleListing(
+    /// Collects a page of tombstones, and then scans the next one or begins the round.
+    private mutating func handleScan(
         _ answer: StorageAnswer, of partitions: PartitionSet, at now: Instant,
         into effects: inout Effects<TransferEffect>
     ) {
@@ -140,24 +140,24 @@ public struct Reaper: TransferMachine, Sendable {
         }
         var absent = view.members.filter { !view.isReachable($0) || !view.supports(.reaping, at: $0) }
         if PlantedBug.absentMemberIsNotPolled.isPlanted { absent = view.members(lacking: .reaping) }
-        listed += entries
-        let isBlocked = !listed.isEmpty && !absent.isEmpty
+        found += entries
+        let isBlocked: Bool = !found.isEmpty && !absent.isEmpty
         cursor = isBlocked ? 0 : next ?? 0
         if isBlocked {
             finish(blockedBy: absent, at: now, into: &effects)
-        } else if next != nil, listed.count < configuration.roundLimit {
-            list(partitions, into: &effects)
-        } else if listed.isEmpty {
+        } else if next != nil, found.count < configuration.roundLimit {
+            scan(partitions, into: &effects)
+        } else if found.isEmpty {
             finish(blockedBy: [], at: now, into: &effects)
         } else {
-            round = ReapRound(listed, view: view, highest: highestGeneration, configuration: configuration)
-            (listed, activity) = ([], .waiting(until: now))
+            round = ReapRound(found, view: view, highest: highestGeneration, configuration: configuration)
+            (found, activity) = ([], .waiting(until: now))
         }
     }
 
-    private mutating func list(_ partitions: PartitionSet, into effects: inout Effects<TransferEffect>) {
+    private mutating func scan(_ partitions: PartitionSet, into effects: inout Effects<TransferEffect>) {
         let ticket = tickets.next()
-        activity = .listing(partitions, ticket)
+        activity = .scanning(partitions, ticket)
         effects.emit(
             .store(.reaping(.scanTombstones(partitions, from: cursor, limit: configuration.scanLimit)), ticket))
     }
@@ -172,7 +172,7 @@ public struct Reaper: TransferMachine, Sendable {
             hasMore = cursor != 0 && round.reapedCount > 0
             if round.reapedCount > 0 { effects.emit(.observe(.reaping(.reaped(keys: round.reapedCount)))) }
         }
-        (listed, blockers) = ([], nodes)
+        (found, blockers) = ([], nodes)
         isRequested = isRequested || isServingRequest && hasMore
         activity = .idle(until: configuration.period.map { hasMore ? now : now.advanced(by: $0) })
         if PlantedBug.blockedRoundIsTheLast.isPlanted, !nodes.isEmpty { activity = .idle(until: nil) }

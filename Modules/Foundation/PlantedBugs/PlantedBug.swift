@@ -275,6 +275,8 @@
     case reapingConfirmsOnce
     /// A record is reaped although its vote hides a value.
     case hidingVoteIsReaped
+    /// A round whose generations other leaders have advanced drops its tombstones at once.
+    case youngTombstoneIsReaped
     /// A replica votes after its start without catching up.
     case restartedReplicaIsTrusted
     /// A promise counts although its replica was restored since.

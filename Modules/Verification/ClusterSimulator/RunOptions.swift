@@ -10,7 +10,7 @@ public struct RunOptions: Sendable {
     public var seconds = 60
     /// The classes of faults that the seed can choose.
     public var faults = FaultKind.allCases
-    /// Whether exactly these classes are on. If not, the seed chooses some of them.
+    /// Whether all these classes are on, as far as they go together. If not, the seed chooses some of them.
     public var areFaultsFixed = false
     /// Whether nodes reap tombstones. Seeds that were recorded before there was reaping run without it.
     public var isReaping = true
@@ -91,4 +91,6 @@ public struct RunOutcome: Sendable {
     var furtherChecks: [String] = []
     /// The faults because of which some rules were not checked.
     var exceptions: [String] = []
+    /// The main options that the seed has drawn.
+    var drawn: String?
 }

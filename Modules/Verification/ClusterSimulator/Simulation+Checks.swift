@@ -142,7 +142,7 @@ extension Simulation {
         return isDamaged
     }
 
-    func isWhole(_: Simulation) -> Bool { ClusterChecker(world: world).isWhole }
+    func membersAgree(_: Simulation) -> Bool { ClusterChecker(world: world).membersAgree }
     func isAliveInGossip(_: Simulation) -> Bool { ClusterChecker(world: world).isAliveInGossip }
     func isAtRest(_: Simulation) -> Bool { ClusterChecker(world: world).isAtRest }
 

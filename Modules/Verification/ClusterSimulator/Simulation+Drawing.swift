@@ -36,6 +36,13 @@ extension Simulation {
         return cluster
     }
 
+    /// Returns the main options that were drawn, for the report.
+    static func describe(_ cluster: WorldOptions, _ load: WorkloadOptions) -> String {
+        "partitions \(cluster.ring.partitions), zones \(cluster.zones), shards \(cluster.shards), "
+            + "bulk copies \(cluster.bulkBatches > 0 ? "on" : "off"), earlier releases \(cluster.earlierReleases), "
+            + "clients \(load.clients), R \(load.read), W \(load.write)"
+    }
+
     /// Draws the clients: how many there are, how often they send requests, and which ones.
     static func drawClients(
         of cluster: WorldOptions, seed: UInt64, using generator: inout SeededGenerator

@@ -95,17 +95,19 @@ public final class Simulation {
     public func run() -> RunOutcome {
         var violation: Violation?
         do throws(Violation) {
-            try startCluster()
-            try runLoadWithFaults()
-            try recover()
-            try comeToRest()
+            // The numbers are those of the steps on the module's page.
+            try startCluster()  // 3
+            try runLoadWithFaults()  // 4
+            try recover()  // 5
+            try comeToRest()  // 6
+            try finishAtomicKeys()
+            try awaitRepair()
             try readEverything()
-            try checkFinalState()
+            try checkFinalState()  // 7
             try finishFeeds()
-            try divergeAndRepair()
-            try reapAll()
-            // Once more, because reaping must not have changed them.
-            try readAtomicKeys()
+            try divergeAndRepair()  // 8
+            try reapAll()  // 9
+            try readAtomicKeys()  // 10: once more, because reaping must not have changed them
             try checkAtomicCalls()
         } catch {
             violation = error
@@ -122,7 +124,8 @@ public final class Simulation {
             operations: workload.history.operations.count,
             parts: injector.parts + workload.activeClients.map { (.client($0), workload.turns(of: $0)) }
                 + (atomic?.parts ?? []),
-            marks: marks, failedDrill: drill?.name, furtherChecks: furtherChecks, exceptions: rules.exceptions)
+            marks: marks, failedDrill: drill?.name, furtherChecks: furtherChecks, exceptions: rules.exceptions,
+            drawn: Self.describe(world.options, workload.options))
     }
 
     /// Returns the events that have led to a violation: those of its key, or else the state of the cluster.
@@ -150,7 +153,7 @@ public final class Simulation {
         } catch {
             throw Violation(.starts, "a node does not start on an empty disk: \(error)")
         }
-        guard try run(for: Self.startLimit, until: isWhole) else {
+        guard try run(for: Self.startLimit, until: membersAgree) else {
             throw Violation(
                 .membershipConverges, "the cluster has not started within \(Duration.nanoseconds(Self.startLimit))")
         }
@@ -206,7 +209,7 @@ public final class Simulation {
     }
 
     private func comeToRest() throws(Violation) {
-        guard try run(for: Self.restLimit, until: isWhole) else {
+        guard try run(for: Self.restLimit, until: membersAgree) else {
             throw Violation(.membershipConverges, "the members do not all see each other after the faults")
         }
         guard try run(for: Self.restLimit, until: isAliveInGossip) else {
@@ -222,10 +225,8 @@ public final class Simulation {
         try endRun(if: checkDelivery())
     }
 
-    /// Reads every key, once anti-entropy has had its time.
+    /// Reads every key, and waits for the repairs that this causes.
     private func readEverything() throws(Violation) {
-        try finishAtomicKeys()
-        try awaitRepair()
         try audit()
         try readAtomicKeys()
         // Repairs that are in flight do not count as work of any node.

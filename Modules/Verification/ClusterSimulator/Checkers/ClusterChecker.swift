@@ -18,7 +18,7 @@ struct ClusterChecker {
 
     /// Whether every host is running, and all nodes have the same membership and see each other as up and reachable.
     /// Those that wait for an operator may go on waiting.
-    var isWhole: Bool {
+    var membersAgree: Bool {
         let nodes = nodes
         guard let first = nodes.first, nodes.count == world.hosts.count(where: { !$0.isGone }) else { return false }
         let epoch = first.exchange.membership.epoch
@@ -39,10 +39,10 @@ struct ClusterChecker {
         }
     }
 
-    /// Whether the cluster is whole, every owner is a holder, no other node has copies, and no work is left. Damaged
+    /// Whether the members agree, every owner is a holder, no other node has copies, and no work is left. Damaged
     /// disks may keep strays.
     var isAtRest: Bool {
-        guard isWhole, let ring = nodes.first?.view.ring else { return false }
+        guard membersAgree, let ring = nodes.first?.view.ring else { return false }
         let isIdle = world.hosts.allSatisfy { host in
             host.isGone || host.isDamaged || host.node.map { $0.workCount == 0 && $0.reader.hintCount == 0 } ?? false
         }

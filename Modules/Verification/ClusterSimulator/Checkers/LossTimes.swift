@@ -2,14 +2,14 @@ import NodeCore
 
 /// The times from which the rules allow for lost data, in nanoseconds. The page of `Histories` defines both kinds.
 struct LossTimes {
-    /// When the first loss happened (``FaultInjector/hasLoss``). Some rules are not checked after it.
+    /// When the first loss happened (``FaultInjector/hasLostCopies``). Some rules are not checked after it.
     private(set) var firstLoss = Int64.max
     /// When the first lapse happened (``FaultInjector/hasLapse``). Further rules are not checked after it.
     private(set) var firstLapse = Int64.max
 
     /// Notes what the faults have caused. Call it after each event.
     mutating func noteFaults(of injector: FaultInjector, at now: Int64) {
-        if injector.hasLoss { firstLoss = min(firstLoss, now) }
+        if injector.hasLostCopies { firstLoss = min(firstLoss, now) }
         if injector.hasLapse { noteLapse(at: now) }
     }
 

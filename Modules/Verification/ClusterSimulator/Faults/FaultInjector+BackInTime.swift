@@ -35,7 +35,7 @@ extension FaultInjector {
         }
         hasLostDisk = true
         hasLapse = true
-        hasLoss = true
+        hasLostCopies = true
         world.marks.count(.restoredBackup)
         world.end(host, by: .kill)
         world.report("the disk of host \(host.index) is restored from an image")
@@ -53,7 +53,7 @@ extension FaultInjector {
         let time = draw(Self.second...60 * Self.second)
         hasLostDisk = true
         hasLapse = true
-        hasLoss = true
+        hasLostCopies = true
         world.marks.count(.clone)
         let index = world.hosts.count
         world.report("host \(index) starts with a copy of the disk of host \(host.index)")

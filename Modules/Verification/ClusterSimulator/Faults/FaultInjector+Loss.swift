@@ -16,7 +16,7 @@ extension FaultInjector {
         // The disk has no copy that counts, however often it is damaged.
         hasLostDisk = true
         hasLapse = hasLapse || kind.forgets
-        hasLoss = hasLoss || kind != .rot
+        hasLostCopies = hasLostCopies || kind != .rot
         host.isDamaged = true
         switch kind {
         case .lyingSync:
@@ -141,7 +141,7 @@ extension FaultInjector {
         world.marks.count(.lostDisk)
         world.report("the disk of host \(host.index) is replaced")
         hasLostDisk = true
-        hasLoss = true
+        hasLostCopies = true
         let lost = host.id
         let takesItsPlace = generator.chance(1, in: 2)
         host.diskFaults.endAll()

@@ -15,7 +15,7 @@ extension FaultInjector {
         world.report("host \(host.index) fails for good")
         world.marks.count(.permanentFailure)
         hasLostDisk = true
-        hasLoss = true
+        hasLostCopies = true
         switchOff(host, in: world)
         removals.append(host.id)
         if kind == .removeDead {
@@ -26,7 +26,7 @@ extension FaultInjector {
     /// Until it knows of its removal, such a node serves requests with copies that the others no longer count.
     mutating func noteRemovalOfRunningMember() {
         hasRemovedRunningMember = true
-        hasLoss = true
+        hasLostCopies = true
         hasLapse = true
     }
 

@@ -34,7 +34,7 @@ struct FaultInjector {
     var hasLapse = false
     /// Whether there was a *loss*: copies were lost without any node reporting it, so that reads may miss acknowledged
     /// writes.
-    var hasLoss = false
+    var hasLostCopies: Bool = false
     /// Whether the lossy disk has been replaced.
     var isLossyDiskReplaced = false
     /// Images of the lossy disk, with the identity that it had.

@@ -110,6 +110,7 @@ extension PlantedBug {
         case .viewOmitsBoots: .restoredPromise
         case .reapingConfirmsOnce: .lateVote
         case .hidingVoteIsReaped: .hiddenValue
+        case .youngTombstoneIsReaped: .hastyRound
         case .restartForgetsReaping, .feedIgnoresReaping: .longPause
         case .gapWakesNobody: .overflowingJournals
         case .rangeOutrunsAMember: .sparseRange

@@ -102,6 +102,34 @@ struct AtomicScripts {
         }
     }
 
+    /// B has short generations, and advances them for the round of A. C misses the drop, and then the first increment.
+    func hurryRound() throws(Violation) {
+        let (a, b, c): (SimulatedHost, SimulatedHost, SimulatedHost) = (key.owners[0], key.owners[1], key.owners[2])
+        b.generationTime = .milliseconds(50)
+        world.end(b, by: .kill)
+        try cluster.restart(b)
+        guard
+            let other = (0..<64).lazy.map({ ScriptedKey("other-\($0)", in: cluster) }).first(where: {
+                $0.owners[0] === b
+            })
+        else { throw Violation(.goodput, "the script finds no key whose first owner is B") }
+        try other.write(.tombstone)
+        try key.write(.tombstone)
+
+        holds.add([.drop], to: c)
+        key.beginRound()
+        cluster.run(for: 200)
+        other.beginRound()
+        guard cluster.run(for: 13_000, until: { !key.isStored(at: a) && !key.isStored(at: b) }) else {
+            throw Violation(.goodput, "the tombstone of the script is not reaped")
+        }
+        let first: String = try increment(at: a, without: [c])
+        holds.lose()
+        guard try increment(at: c, without: []) != first else {
+            throw Violation(.atomicsAreLinearizable, "two increments return \(first)")
+        }
+    }
+
     /// Lets some attempts of a proposer reach nobody, so that its next ballot is above that of any other.
     private func raiseBallot(of proposer: SimulatedHost) {
         let hold = holds.add([.prepare, .accept], from: proposer)

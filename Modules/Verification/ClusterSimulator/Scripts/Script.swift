@@ -44,6 +44,8 @@ package enum Script: String, CaseIterable, Sendable {
     case lateVote
     /// An owner misses the drop of a record whose vote hides a value.
     case hiddenValue
+    /// A node with short generations advances those of a round, and an owner misses its drop.
+    case hastyRound
     /// A key is deleted and all nodes restart, while a consumer pauses for less than the history (``FeedScript``).
     case shortPause
     /// The same for longer, so that the key is reaped.
@@ -118,6 +120,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .restoredPromise: try atomic.restorePromise()
         case .lateVote: try atomic.delayVote()
         case .hiddenValue: try atomic.uncoverValue()
+        case .hastyRound: try atomic.hurryRound()
         case .shortPause, .longPause: try FeedScript(key: key).pause(isLong: self == .longPause)
         case .restoredFeed: try FeedScript(key: key).restoreAll()
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()

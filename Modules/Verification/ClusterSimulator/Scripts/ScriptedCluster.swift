@@ -27,7 +27,7 @@ final class ScriptedCluster {
 
     var nodes: [SingleThreadedNode] { world.hosts.compactMap(\.node) }
 
-    var isWhole: Bool { ClusterChecker(world: world).isWhole }
+    var membersAgree: Bool { ClusterChecker(world: world).membersAgree }
 
     var hasTombstones: Bool { nodes.contains { $0.reader.usage(of: 0...UInt64.max).deleted > 0 } }
 

@@ -91,6 +91,11 @@ struct ScriptedKey {
         cluster.run(for: 13_000)
     }
 
+    /// Returns whether the store of a host has a value or a tombstone.
+    func isStored(at host: SimulatedHost) -> Bool {
+        (try? host.node?.reader.intact(token: token.value, key: key)) != nil
+    }
+
     /// Returns whether the store of a host has a value.
     func hasValue(at host: SimulatedHost) -> Bool {
         (try? host.node?.reader.intact(token: token.value, key: key))?.isDeleted(at: 0) == false

@@ -19,6 +19,7 @@ extension RunOutcome {
         lines.append(
             "seed \(options.seed): \(Int(seconds)) simulated seconds, \(events) events, \(operations) requests, trace "
                 + String(traceHash, radix: 16))
+        if let drawn { lines.append("drawn: \(drawn)") }
         lines.append("faults: \(faults.isEmpty ? "none" : faults)")
         lines.append("further checks: \(furtherChecks.isEmpty ? "none" : furtherChecks.joined(separator: ", "))")
         if !exceptions.isEmpty {

@@ -56,6 +56,8 @@ final class SimulatedHost {
     var queues: [NodeTask.Queue: Int64] = [:]
     /// How many times as long as on a healthy disk a commit takes.
     var commitFactor: Int64 = 1
+    /// The length of generations from its next start on, if that differs from the other hosts.
+    var generationTime: Duration?
     /// Whether new commits wait, as if a sync did not return. The first event afterwards begins one.
     var isDiskStuck = false
     /// Whether records on this disk may be damaged. A stray that cannot be read is never dropped.

@@ -119,6 +119,7 @@ extension World {
         configuration.control.evictAfter = options.evictAfter
         configuration.control.repair = options.repair
         configuration.control.reaping = options.reaping
+        if let time = host.generationTime { configuration.control.reaping.generationTime = time }
         configuration.control.feeds = options.feeds
         if !options.trustsDisks { configuration.control.trustDiskAfter = nil }
         if host.isEarlierRelease { configuration.control.repair.period = nil }
