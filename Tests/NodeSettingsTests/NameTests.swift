@@ -25,6 +25,10 @@ import Testing
         #expect(refusal(file: "\(written): 1") == "node.yaml:1: \(written): there is no such setting")
     }
 
+    @Test func `an empty variable counts as not set, whatever its name is`() {
+        #expect(refusal(variables: ["TOYSTORE_SEEDS": ""]) == refusal(variables: [:]))
+    }
+
     @Test func `the message about an unknown variable suggests the right one`() {
         #expect(
             refusal(variables: ["TOYSTORE_SEEDS": "a"])

@@ -63,7 +63,8 @@ extension Configurable {
 
     private static func variableLayer(_ environment: [String: String]) throws(ConfigurationFailure) -> SettingLayer {
         var layer = SettingLayer()
-        for (variable, text) in environment.sorted(by: { $0.key < $1.key }) where SettingVariable.isSetting(variable) {
+        for (variable, text) in environment.sorted(by: { $0.key < $1.key })
+        where SettingVariable.isSetting(variable) && !text.isEmpty {
             let origin = SettingOrigin.variable(variable)
             if let service = SettingVariable.service(of: variable, text) {
                 // A new service beside the node must not stop its next start, unless it hides a setting.

@@ -2,7 +2,8 @@ internal import Yams
 
 /// A configuration file: a YAML mapping of keys to values, or to lists for repeatable settings.
 ///
-/// Every value is read as text, whatever type YAML gives it: `zone: no` is the zone `no`.
+/// Every value is read as text, whatever type YAML gives it: `zone: no` is the zone `no`. Only its forms of null
+/// are empty.
 struct ConfigurationFile<Configuration: Configurable> {
     let path: String
     private let text: String
