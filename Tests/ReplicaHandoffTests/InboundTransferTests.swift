@@ -39,6 +39,14 @@ import Testing
         #expect(bench.wait() == [pull(2, at: 9)])
     }
 
+    @Test func `an empty last batch that waits for a merge completes its partition with that merge`() {
+        let bench = PullBench()
+        _ = bench.tell(.viewChanged(view(owners: [1], holders: [2])))
+        #expect(bench.answer(2, batch([5], next: 9)) == [merge(5), pull(2, at: 9)])
+        #expect(bench.finish(2).isEmpty)
+        #expect(bench.store() == [.claim(partitions(0))])
+    }
+
     @Test("Partitions are claimed together: at once if nothing else is missing, and otherwise once a second")
     func claims() {
         let bench = Bench(machine: InboundTransfer.withoutBulkCopies())

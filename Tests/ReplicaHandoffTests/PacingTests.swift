@@ -23,7 +23,7 @@ import Testing
         let pulls = PullBench()
         for (holders, isRunning) in [([2], true), ([1, 2], true), ([1], false)] as [([UInt64], Bool)] {
             _ = pulls.tell(.viewChanged(view(owners: [1], holders: holders)))
-            #expect(pulls.machine.meter.isRunning == isRunning)
+            #expect(pulls.machine.context.meter.rate.isRunning == isRunning)
         }
     }
 

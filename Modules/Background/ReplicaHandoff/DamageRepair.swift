@@ -1,5 +1,4 @@
-public import Ring
-import StateMachines
+import Ring
 
 /// The partitions of which this node's own copies have lost records. A node that only joins has none.
 ///
@@ -40,9 +39,6 @@ struct DamageRepair: Sendable {
         }
     }
 
-    /// Returns those of some partitions whose entries can be trusted. A record that cannot be read may still be listed.
-    func intact(of others: PartitionSet) -> PartitionSet { others.subtracting(partitions) }
-
     /// Ends the repair of the partitions that are complete, and returns those of them that were damaged.
     mutating func end(_ complete: PartitionSet) -> PartitionSet {
         let restored = complete.intersection(partitions)
@@ -57,36 +53,5 @@ struct DamageRepair: Sendable {
     /// on just these two, and no copy that is left can show that.
     static func requiredCopies(owners: Int, otherHolders: Int) -> Int {
         InboundTransfer.requiredCopies(owners: owners, holders: max(otherHolders, owners - 1))
-    }
-}
-
-extension InboundTransfer {
-    /// The partitions of which this node's copies have lost records.
-    public var damaged: PartitionSet { damageRepair.partitions }
-
-    /// Reads partitions from their other holders again, because this node's copies have lost records.
-    mutating func beginRepair(of partitions: PartitionSet, at now: Instant) {
-        sources.readAgain(partitions)
-        damageRepair.begin(partitions)
-        if let view { change(to: view, at: now) }
-    }
-
-    /// Returns the damaged partitions that are needed under the next view.
-    mutating func planRepairs(under next: TransferView) -> PartitionSet {
-        // A holder may not have known this node as an owner when it sent its copy for a repair.
-        let released = view?.held.subtracting(next.held) ?? .none(of: next.partitionCount)
-        sources.readAgain(released)
-        return damageRepair.needed(under: next)
-    }
-
-    /// Reports those of the complete partitions that were damaged.
-    mutating func reportRestored(
-        _ complete: PartitionSet, _ view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>
-    ) {
-        let restored = damageRepair.end(complete)
-        guard !restored.isEmpty else { return }
-        effects.emit(.restored(restored))
-        // The ring does not show that a copy is damaged, so no view will follow.
-        change(to: view, at: now)
     }
 }

@@ -48,49 +48,37 @@ extension InboundTransfer {
             let toPull =
                 partitionsLeft == 0
                 ? 0 : bytesPerPartition.map { $0.multipliedReportingOverflow(by: UInt64(partitionsLeft)).0 }
-            let toCopy = source.bulk.map(\.bytesLeft) ?? 0
+            let toCopy: UInt64? = bulkCopies.running.first { $0.source == source.node }.map(\.bytesLeft) ?? 0
             return Progress.Source(
-                node: source.node, partitionsLeft: source.wanted.count, bytesDone: source.bytesMerged,
+                node: source.node, partitionsLeft: source.wanted.count,
+                bytesDone: context.meter.bytesMerged(from: source.node),
                 bytesLeft: toPull.flatMap { pull in toCopy.map { pull &+ $0 } })
         }
         let bytesLeft = list.reduce(UInt64(0)) { sum, source in
             let (total, overflow) = sum.addingReportingOverflow(source.bytesLeft ?? 0)
             return overflow ? .max : total
         }
-        let rate = meter.bytesPerSecond
+        let rate: Double = context.meter.rate.bytesPerSecond
         let seconds = rate > 0 ? Double(bytesLeft) / rate : .infinity
         let isKnown = list.allSatisfy { $0.bytesLeft != nil } && seconds < 1e9
         let damaged = claims.incomplete(of: needed).filtered { partition in
             sources.contains { $0.unsound.contains(partition) }
         }
-        let beingCopied = sources.compactMap(\.bulk).map {
-            Double($0.partitions.count) * $0.fractionMerged
-        }
+        let beingCopied: [Double] = bulkCopies.running.map { Double($0.partitions.count) * $0.fractionMerged }
+        let done: Int = context.meter.partitionsDone
         return Progress(
-            partitionsDone: transferredCount, partitionsTotal: transferredCount + needed.count,
-            partitionsCopied: bulkHistory.copied.count + Int(beingCopied.reduce(0, +)),
+            partitionsDone: done, partitionsTotal: done + needed.count,
+            partitionsCopied: bulkCopies.copied.count + Int(beingCopied.reduce(0, +)),
             partitionsDamaged: damaged.count,
             bytesDone: list.reduce(0) { $0 &+ $1.bytesDone }, bytesLeft: bytesLeft, bytesPerSecond: rate,
             remaining: isKnown && !needed.isEmpty ? .milliseconds(Int64(seconds * 1000)) : nil, sources: list)
     }
 
-    /// Measures a transfer until the former owners have relinquished its partitions, because an operator waits as long.
-    mutating func updateProgress(neededBefore: PartitionSet, _ view: TransferView, at now: Instant) {
-        let received = neededBefore.subtracting(needed).intersection(view.held)
-        transferredCount = needed.isEmpty ? 0 : transferredCount + received.count
-        guard needed.isEmpty else { return meter.begin(at: now) }
-        guard meter.isRunning else { return }
-        let hasFormerOwners = view.owned.contains { partition in
-            view.holders(of: partition).contains { view.isReachable($0) && !view.isOwner($0, of: partition) }
-        }
-        if hasFormerOwners { meter.count(0, at: now) } else { meter.end(at: now) }
-    }
-
     /// For each partition of which no holder has sent everything, the one that probably will.
     private var expectedSenders: [NodeID] {
-        var missing = needed.subtracting(claims.claimed).subtracting(bulkHistory.copied)
+        var missing: PartitionSet = needed.subtracting(claims.claimed).subtracting(bulkCopies.copied)
+        missing.subtract(bulkCopies.partitions)
         for source in sources {
-            if let bulk = source.bulk { missing.subtract(bulk.partitions) }
             missing.subtract(source.done)
         }
         return missing.compactMap { partition in

@@ -1,4 +1,4 @@
-import Ring
+public import Ring
 public import StateMachines
 
 /// The pace of an ``InboundTransfer``.
@@ -43,25 +43,15 @@ public struct InboundTransferConfiguration: Sendable {
 /// partition when it is complete.
 ///
 /// ```
-///  a partition:   needed ──► bulk copy (``BulkCopy``, optional) ──► pulled from each holder ──► complete ──► claimed
-///
-///  the pulls from each holder with partitions that this node needs:
-///
-///          free stream, holder reachable,
-///          no backoff or throttling              known entries are scanned           batch
-///   idle ───────────────────────────────► scanning ──────────────────────► pulling ───────► received
-///    ▲ ▲                                                                     │                 │
-///    │ └─────────── failure, timeout, busy or differentView ─────────────────┘                 │
-///    └────────── the batch before it is on disk, and this one is being stored ─────────────────┘
+///   needed ──► bulk copy from one holder, optional ──► pulled from each holder ──► complete ──► claimed
+///              BulkCopyScheduler, BulkCopy             PullScheduler, PullSource                Claims
 /// ```
 /// A partition is complete when the copies of all reachable holders have been merged, and at least
 /// ``requiredCopies(owners:holders:)``, so that every earlier write is included. If the partition has no holders, it is
 /// complete at once. A copy counts only if its holder knew this node as an owner during the whole pull of the partition
 /// (see ``TransferView/refusals(of:by:)``).
 ///
-/// A holder is read in passes. A pass covers some of the partitions that this node needs from that holder, in the order
-/// of their tokens, and its cursor is the first token that was not merged yet. No partition is in the passes of two
-/// holders at once.
+/// A holder is read in passes (``PullSource``). No partition is in the passes of two holders at once.
 ///
 /// Each request lists the entries that this node has already, as hashes, and the holder sends only the others. So
 /// almost every entry is transferred once, although all copies are read, and after a restart only what is missing.
@@ -74,38 +64,33 @@ public struct InboundTransferConfiguration: Sendable {
 /// A new node must not get a view before it knows the membership of the cluster that it joins. In a ring of its own
 /// there are no other holders, so it would claim every partition, which is right only when a cluster is created.
 ///
-/// While a batch is being stored, the next one is requested, but none after it. So the transfer is as fast as the
-/// store, with at most two batches per stream in memory. After a failure, a pass continues at its cursor. After a
-/// restart, claimed partitions are not read again, and of the others only the hashes are compared (riak_core#994: a
-/// transfer that always starts from zero may never end).
+/// The transfer is as fast as the store, with at most two batches per stream in memory. After a restart, claimed
+/// partitions are not read again, and of the others only the hashes are compared (riak_core#994: a transfer that always
+/// starts from zero may never end).
 public struct InboundTransfer: TransferMachine, Sendable {
-    let configuration: InboundTransferConfiguration
-    var generator: SeededGenerator
-    var tickets = TicketSource()
-    var view: TransferView?
+    private(set) var view: TransferView?
     /// The partitions that this node owns but does not hold, and the damaged ones that it can restore from other
     /// holders.
-    var needed: PartitionSet
-    var damageRepair: DamageRepair
-    var bulkHistory: BulkHistory
-    var claims: Claims
-    var sources = InboundSources()
-    var throttle: Throttle
-    var meter = RateMeter()
-    var transferredCount = 0
+    private(set) var needed: PartitionSet
+    private(set) var bulkCopies: BulkCopyScheduler
+    private(set) var sources: PullScheduler = PullScheduler()
+    private(set) var claims: Claims
+    private(set) var context: InboundContext
+    private var damageRepair: DamageRepair
 
     /// Creates a state machine for a ring of `partitionCount` partitions. It does nothing before the first view.
     public init(
         partitionCount: Int, configuration: InboundTransferConfiguration = InboundTransferConfiguration(), seed: UInt64
     ) {
-        self.configuration = configuration
-        generator = SeededGenerator(seed: seed)
-        throttle = Throttle(bytesPerSecond: configuration.bytesPerSecond)
         needed = .none(of: partitionCount)
-        damageRepair = DamageRepair(partitionCount: partitionCount)
-        bulkHistory = BulkHistory(partitionCount: partitionCount)
+        bulkCopies = BulkCopyScheduler(partitionCount: partitionCount)
         claims = Claims(partitionCount: partitionCount)
+        context = InboundContext(configuration, seed: seed)
+        damageRepair = DamageRepair(partitionCount: partitionCount)
     }
+
+    /// The partitions of which this node's copies have lost records.
+    public var damaged: PartitionSet { damageRepair.partitions }
 
     /// Handles an event in O(sources), or O(partitions × replicas) for a new view.
     public mutating func receive(
@@ -114,13 +99,16 @@ public struct InboundTransfer: TransferMachine, Sendable {
         switch event {
         case .viewChanged(let view):
             change(to: view, at: now)
-            planBulkCopies(view, into: &effects)
+            bulkCopies.plan(needed: needed, from: sources, view, in: &context, into: &effects)
+        case .answered(let ticket, _, _), .failed(let ticket), .stored(let ticket, _):
+            let wasAwaited: Bool =
+                bulkCopies.receive(event, for: ticket, at: now, in: &context, into: &effects)
+                || continuePass(with: event, for: ticket, at: now, into: &effects)
+            guard wasAwaited else { return }
         case .returned(let node):
             if let index = sources.firstIndex(where: { $0.node == node }) {
                 sources[index].resetBackoff(at: now)
             }
-        case .answered(let ticket, _, _), .failed(let ticket), .stored(let ticket, _):
-            guard handleResult(event, for: ticket, at: now, into: &effects) else { return }
         case .damaged(let partitions):
             damageRepair.noteDamagedRecords(in: partitions)
             beginRepair(of: partitions, at: now)
@@ -133,69 +121,90 @@ public struct InboundTransfer: TransferMachine, Sendable {
         proceed(at: now, into: &effects)
     }
 
-    /// Applies a view: determines what is needed and from whom, and discards progress that is no longer valid.
-    mutating func change(to view: TransferView, at now: Instant) {
-        let before = needed
-        needed = view.owned.subtracting(view.held)
-        needed.formUnion(planRepairs(under: view))
-        updateProgress(neededBefore: before, view, at: now)
-        self.view = view
-        // If a partition is lost and comes back later, it is read from the start: this node may have dropped entries
-        // meanwhile.
-        claims.keepOnly(needed)
-        sources.update(needed: needed, claimed: claims.claimed, view)
-        // Whether a partition is complete depends on its holders, which may have changed.
-        claims.claimable = needed.subtracting(claims.claimed).filtered { sources.isComplete($0, view) }
-        sources.skip(claims.claimable)
-    }
-
-    /// Passes a result to the bulk copy or the pass that waits for it. Returns `false` if it comes too late.
-    private mutating func handleResult(
-        _ event: TransferEvent, for ticket: TransferTicket, at now: Instant, into effects: inout Effects<TransferEffect>
-    ) -> Bool {
-        for index in sources.indices {
-            if let awaited = sources[index].bulk?.awaited(ticket) {
-                let result = BulkResult(event, for: awaited)
-                continueBulkCopy(from: index, with: result, for: ticket, at: now, into: &effects)
-                return true
-            }
-            if let awaited = sources[index].awaited(ticket) {
-                continuePass(from: index, with: PassResult(event, for: awaited), at: now, into: &effects)
-                return true
-            }
-        }
-        return false
-    }
-
-    /// Claims what is complete, and starts the requests for the rest. Every event that matters ends here.
-    private mutating func proceed(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        guard let view else { return }
-        if let complete = claims.takeIfDue(of: needed, every: configuration.claimInterval, at: now) {
-            claim(complete.subtracting(view.held), at: now, into: &effects)
-            reportRestored(complete, view, at: now, into: &effects)
-        }
-        sendBulkRequests(view, at: now, into: &effects)
-        startPulls(view, at: now, into: &effects)
-    }
-
-    private mutating func claim(
-        _ partitions: PartitionSet, at now: Instant, into effects: inout Effects<TransferEffect>
-    ) {
-        guard !partitions.isEmpty else { return }
-        effects.emit(.claim(partitions))
-        claims.noteClaim(of: partitions, until: now.advanced(by: configuration.claimTimeout))
-    }
-
     /// Handles timeouts of requests, tries holders again after their backoff, and makes claims that are due.
     public mutating func expire(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        expirePulls(at: now)
-        expireBulkRequests(at: now, into: &effects)
+        for index in sources.indices {
+            sources[index].expire(at: now, in: &context)
+        }
+        bulkCopies.expire(at: now, in: &context)
         claims.expire(at: now)
         proceed(at: now, into: &effects)
     }
 
     /// The next timeout, attempt or claim; O(sources).
-    public var nextDeadline: Instant? { claims.nextDeadline.orEarlier(nextBulkDeadline).orEarlier(nextPullDeadline) }
+    public var nextDeadline: Instant? {
+        guard let view, !sources.isEmpty else { return claims.nextDeadline }
+        return claims.nextDeadline.orEarlier(bulkCopies.nextDeadline(in: context))
+            .orEarlier(sources.nextDeadline(copying: bulkCopies.partitions, view, in: context))
+    }
+
+    /// Applies a view: determines what is needed and from whom, and discards progress that is no longer valid.
+    private mutating func change(to next: TransferView, at now: Instant) {
+        // A holder may not have known this node as an owner when it sent its copy for a repair.
+        if let view { sources.readAgain(view.held.subtracting(next.held)) }
+        view = next
+        let before = needed
+        needed = next.owned.subtracting(next.held)
+        needed.formUnion(damageRepair.needed(under: next))
+        // If a partition is lost and comes back later, it is read from the start: this node may have dropped entries
+        // meanwhile.
+        claims.keepOnly(needed)
+        sources.update(needed: needed, claimed: claims.claimed, next)
+        // Whether a partition is complete depends on its holders, which may have changed.
+        claims.claimable = needed.subtracting(claims.claimed).filtered { sources.isComplete($0, next) }
+        sources.skip(claims.claimable)
+        context.meter.update(needed: needed, before: before, next, at: now)
+        context.meter.keepOnly(sources.map(\.node))
+    }
+
+    /// Passes a result to the pass that waits for it, and notes which partitions that completes. Returns `false` if no
+    /// pass waits for it.
+    private mutating func continuePass(
+        with result: TransferEvent, for ticket: TransferTicket, at now: Instant,
+        into effects: inout Effects<TransferEffect>
+    ) -> Bool {
+        guard let view, let index = sources.firstIndex(where: { $0.awaits(ticket) }) else { return false }
+        if let read = sources[index].receive(result, for: ticket, view, at: now, in: &context, into: &effects) {
+            claims.claimable.formUnion(read.subtracting(claims.claimed).filtered { sources.isComplete($0, view) })
+            sources[index].endPassIfRead(incomplete: claims.incomplete(of: needed), at: now, in: &context)
+        }
+        return true
+    }
+
+    /// Claims what is complete, and sends the requests for the rest. Every event that matters ends here.
+    private mutating func proceed(at now: Instant, into effects: inout Effects<TransferEffect>) {
+        guard let view else { return }
+        claimIfDue(view, at: now, into: &effects)
+        bulkCopies.sendRequests(view, at: now, in: &context, into: &effects)
+        sources.startPulls(
+            copying: bulkCopies.partitions, damaged: damaged, view, at: now, in: &context, into: &effects)
+    }
+
+    /// Claims the complete partitions that this node does not hold, and reports those that were damaged as restored.
+    private mutating func claimIfDue(_ view: TransferView, at now: Instant, into effects: inout Effects<TransferEffect>)
+    {
+        guard let complete = claims.takeIfDue(of: needed, every: context.configuration.claimInterval, at: now) else {
+            return
+        }
+        let new: PartitionSet = complete.subtracting(view.held)
+        if !new.isEmpty {
+            effects.emit(.claim(new))
+            claims.noteClaim(of: new, until: now.advanced(by: context.configuration.claimTimeout))
+        }
+        let restored: PartitionSet = damageRepair.end(complete)
+        if !restored.isEmpty {
+            effects.emit(.restored(restored))
+            // The ring does not show that a copy is damaged, so no view will follow.
+            change(to: view, at: now)
+        }
+    }
+
+    /// Reads partitions from their other holders again, because this node's copies have lost records.
+    private mutating func beginRepair(of partitions: PartitionSet, at now: Instant) {
+        sources.readAgain(partitions)
+        damageRepair.begin(partitions)
+        if let view { change(to: view, at: now) }
+    }
 
     /// Returns how many copies a new owner must merge before it can hold a partition with `owners` owners and `holders`
     /// other holders.

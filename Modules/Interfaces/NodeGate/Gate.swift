@@ -6,7 +6,8 @@ import Synchronization
 import Tracing
 
 /// The one entrance of a node: every operation of a client passes it once, at every interface, before it has any
-/// effect. The interfaces hold the gate, and cannot reach the node behind it.
+/// effect. HTTP and Redis hold only the gate. A program that embeds the node bypasses it for the calls that
+/// cannot be refused (``GatedService``).
 ///
 /// Thread-safe. It decides on the caller's thread. A request for a key may then have to wait in the node's ``Traffic``.
 package final class Gate: Sendable {
@@ -105,15 +106,21 @@ package final class Gate: Sendable {
         guard let line = context.line ?? ownLine else {
             return node.serve(request, via: interface, completion: completion)
         }
-        // The line calls the outer closure only if the request has to wait, and the inner one when its wait is over.
-        let passage = line.enter(request, in: context) {
-            { [trace = ServiceContext.current] passage, request in
-                ServiceContext.$current.withValue(trace) {
-                    self.begin(request, via: interface, by: passage, completion: completion)
-                }
-            }
+        let passage: WaitingLine.Passage<WaitingLine.Pass>? = line.enter(request, in: context) {
+            resumption(via: interface, completion: completion)
         }
         if let passage { begin(request, via: interface, by: passage, completion: completion) }
+    }
+
+    /// Returns what begins a request after its wait, in the caller's trace. Only a request that has to wait needs this.
+    private func resumption(
+        via interface: ClientInterface, completion: @escaping @Sendable (Response) -> Void
+    ) -> @Sendable (WaitingLine.Passage<WaitingLine.Pass>, Request) -> Void {
+        { [trace = ServiceContext.current] passage, request in
+            ServiceContext.$current.withValue(trace) {
+                self.begin(request, via: interface, by: passage, completion: completion)
+            }
+        }
     }
 
     private func begin(

@@ -13,11 +13,11 @@ import UnixSignals
 
 /// A node as a process: it starts with its configuration, reports when it serves, and stops on SIGTERM or SIGINT.
 ///
-/// The node takes its ports and its data directory first, then joins or begins its cluster, then opens HTTP and the
+/// The node takes its data directory and its TCP port, joins or begins its cluster, and then opens UDP, HTTP and the
 /// Redis protocol. Once it serves its share of the data, it prints one line `ready …` on standard output. At SIGTERM or
-/// SIGINT, these two stop first; then the node finishes the requests in flight and closes its storage. SIGHUP, SIGUSR1
-/// and SIGUSR2 ask other programs to open their log files again. The node has no such file, so it logs these signals
-/// and goes on; at SIGHUP, it also reads its secret and certificates again.
+/// SIGINT, HTTP and Redis stop first; then the node finishes the requests in flight and closes its storage. SIGHUP,
+/// SIGUSR1 and SIGUSR2 ask other programs to open their log files again. The node has no such file, so it logs these
+/// signals and goes on; at SIGHUP, it also reads its secret and certificates again.
 public struct Daemon: Sendable {
     private let configuration: DaemonConfiguration
     private let log: NodeLog

@@ -36,7 +36,7 @@ struct CurrentRequest {
 }
 
 /// A request whose body is being received.
-struct Reception {
+struct IncomingBody {
     var request: ParsedRequest
     var body: ByteBuffer
     var length: Int?
@@ -94,7 +94,7 @@ extension HTTPConnection {
         }
         // The length is only a claim: memory grows as bytes arrive.
         let body = length == 0 ? ByteBuffer() : ByteBuffer(capacity: min(length ?? 0, 64 << 10))
-        enter(.receiving(Reception(request: request, body: body, length: length, limit: limit)))
+        enter(.receiving(IncomingBody(request: request, body: body, length: length, limit: limit)))
     }
 
     /// Asks for room before a large body is read. Returns `nil` if it has to wait.
@@ -108,11 +108,11 @@ extension HTTPConnection {
     }
 
     private func goOnWithBody(_ passage: WaitingLine.Passage<Void>) {
-        guard currentRequest.awaitsRoom, case .receiving(let reception) = phase else { return }
+        guard currentRequest.awaitsRoom, case .receiving(let incoming) = phase else { return }
         currentRequest.awaitsRoom = false
         switch passage {
         case .open: inviteBody()
-        case .refused(let failure): refuse(Problem(failure, isWrite: false), reception)
+        case .refused(let failure): refuse(Problem(failure, isWrite: false), incoming)
         }
         goOn()
     }
@@ -131,35 +131,35 @@ extension HTTPConnection {
     }
 
     /// Copies received bytes into the body's own buffer: a slice would keep the whole read buffer in memory.
-    func collect(_ bytes: ByteBuffer, _ reception: inout Reception) {
-        guard reception.body.readableBytes + bytes.readableBytes <= reception.limit else {
-            refuse(.tooLarge("the body", limit: reception.limit), reception)
+    func collect(_ bytes: ByteBuffer, _ incoming: inout IncomingBody) {
+        guard incoming.body.readableBytes + bytes.readableBytes <= incoming.limit else {
+            refuse(.tooLarge("the body", limit: incoming.limit), incoming)
             return
         }
         guard api.bodies.take(bytes.readableBytes) else {
-            refuse(api.noRoom, reception)
+            refuse(api.noRoom, incoming)
             return
         }
-        reception.heldBytes += bytes.readableBytes
-        reception.body.writeImmutableBuffer(bytes)
-        phase = .receiving(reception)
+        incoming.heldBytes += bytes.readableBytes
+        incoming.body.writeImmutableBuffer(bytes)
+        phase = .receiving(incoming)
     }
 
     /// Serves a request whose body has ended.
-    func finishBody(_ reception: Reception) {
-        currentRequest.heldBytes = reception.heldBytes
-        guard reception.length == nil || reception.length == reception.body.readableBytes else {
+    func finishBody(_ incoming: IncomingBody) {
+        currentRequest.heldBytes = incoming.heldBytes
+        guard incoming.length == nil || incoming.length == incoming.body.readableBytes else {
             currentRequest.closes = true
             answer(Reply(Self.brokenOff))
             return
         }
-        serveInSpan(reception.request, body: reception.body)
+        serveInSpan(incoming.request, body: incoming.body)
     }
 
     /// Responds before the body is complete. The connection ends after that, because the rest of
     /// the body may still arrive.
-    private func refuse(_ problem: Problem, _ reception: Reception) {
-        currentRequest.heldBytes = reception.heldBytes
+    private func refuse(_ problem: Problem, _ incoming: IncomingBody) {
+        currentRequest.heldBytes = incoming.heldBytes
         currentRequest.closes = true
         answer(Reply(problem.notApplied()))
     }
@@ -171,8 +171,8 @@ extension HTTPConnection {
     func malformed(_ error: HTTPParserError) {
         let problem = Problem(unreadable: error)
         switch phase {
-        case .receiving(let reception):
-            refuse(problem ?? Self.brokenOff, reception)
+        case .receiving(let incoming):
+            refuse(problem ?? Self.brokenOff, incoming)
         case .between where currentRequest.isWhole:
             guard let problem else {
                 clientClosed()
@@ -194,7 +194,7 @@ extension HTTPConnection {
     /// Handles the end of the client's input. The client may still read.
     func inputClosed() {
         switch phase {
-        case .receiving(let reception): refuse(Self.brokenOff, reception)
+        case .receiving(let incoming): refuse(Self.brokenOff, incoming)
         case .between, .streaming: clientClosed()
         case .serving: currentRequest.closes = true
         case .lingering: closeIfDone()

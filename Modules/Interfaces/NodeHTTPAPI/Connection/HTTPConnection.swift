@@ -15,7 +15,7 @@ import StateMachines
 /// | streaming | anything; it is discarded | the client closes or falls behind, or the server stops |
 /// | lingering | anything; it is discarded | the client closes, or takes too long |
 ///
-/// A request for a key needs no task or actor. Responses from one turn of the event loop are sent with one write.
+/// A request for a key needs no task or actor. Responses that are made during one read share one write.
 final class HTTPConnection: ChannelDuplexHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundIn = ByteBuffer
@@ -23,7 +23,7 @@ final class HTTPConnection: ChannelDuplexHandler {
 
     enum Phase {
         case between
-        case receiving(Reception)
+        case receiving(IncomingBody)
         case serving
         case streaming
         /// The output is closed as soon as the last response is written.
@@ -163,22 +163,22 @@ final class HTTPConnection: ChannelDuplexHandler {
 
     /// Moves the request that is being received out of `phase`. While anything else refers to its body, even the
     /// subject of a `switch`, each further piece would copy all of it.
-    private func takeReception() -> Reception? {
-        guard case .receiving(let reception) = phase else { return nil }
+    private func takeIncomingBody() -> IncomingBody? {
+        guard case .receiving(let incoming) = phase else { return nil }
         phase = .between
-        return reception
+        return incoming
     }
 
     private func handle(_ item: Item) {
-        if case .body(let bytes) = item, var reception = takeReception() {
-            return collect(bytes, &reception)
+        if case .body(let bytes) = item, var incoming = takeIncomingBody() {
+            return collect(bytes, &incoming)
         }
         switch (item, phase) {
         case (.head(let head), .between):
             begin(head)
-        case (.end, .receiving(let reception)):
+        case (.end, .receiving(let incoming)):
             currentRequest.isWhole = true
-            finishBody(reception)
+            finishBody(incoming)
         case (.end, .between), (.end, .serving):
             currentRequest.isWhole = true
             settle()
@@ -293,8 +293,8 @@ extension HTTPConnection {
         guard context != nil else { return }
         context = nil
         line?.close()
-        if case .receiving(let reception) = phase {
-            api.bodies.giveBack(reception.heldBytes)
+        if case .receiving(let incoming) = phase {
+            api.bodies.giveBack(incoming.heldBytes)
         }
         api.bodies.giveBack(currentRequest.heldBytes)
         currentRequest.heldBytes = 0

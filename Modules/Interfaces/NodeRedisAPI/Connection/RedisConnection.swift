@@ -108,10 +108,9 @@ final class RedisConnection: ChannelDuplexHandler {
                 // Commands that need no request would otherwise keep the event loop from other connections.
                 advanceSoon()
                 break
-            } else if phase == .open, !needsInput || inputIsClosed, pipeline.hasRoom, isWritable, acceptCommand() {
-                accepted += 1
             } else {
-                break
+                guard mayAcceptCommand, acceptCommand() else { break }
+                accepted += 1
             }
         }
         if accepted > 0 {
@@ -149,6 +148,11 @@ final class RedisConnection: ChannelDuplexHandler {
             (self.burst, self.isPaused) = (0, false)
             self.advanceSoon()
         }
+    }
+
+    /// Whether the input may have another command, and there is room for it and for its reply.
+    private var mayAcceptCommand: Bool {
+        phase == .open && (!needsInput || inputIsClosed) && pipeline.hasRoom && isWritable
     }
 
     /// Appends the next command to the pipeline. Returns `false` if there is none.

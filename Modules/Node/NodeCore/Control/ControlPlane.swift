@@ -226,7 +226,7 @@ public final class ControlPlane: StateMachine {
     private func advanceDeparture(into effects: inout Effects<ControlEffect>) {
         guard cluster.startup.hasStarted, let record = cluster.ownRecord else { return }
         let (awaitsPeers, background): (Bool, BackgroundWork) = (cluster.startup.awaitsPeers, background)
-        switch departure.advance(record, in: view.ring, remains: awaitsPeers ? .copies : background.remains) {
+        switch departure.advance(record, in: view.ring, remains: awaitsPeers ? .unknown : background.remains) {
         case .leaveRing: cluster.amendOwnRecord(into: &effects) { $0.state = .left }
         case .report: effects.emit(.observe(.left))
         case nil: break

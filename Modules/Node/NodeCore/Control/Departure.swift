@@ -5,8 +5,10 @@ import StateMachines
 /// What a node still has for other nodes.
 enum Remains: Equatable {
     case nothing
-    /// Copies or hints, or it cannot tell yet.
+    /// Copies or hints.
     case copies
+    /// It cannot tell yet, because it has just started, or a ring has not taken effect.
+    case unknown
     /// Another start may find copies that this one could not read.
     case unreadLog
 }

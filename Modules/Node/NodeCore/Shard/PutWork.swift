@@ -40,6 +40,16 @@ final class ReceivedPut: Sendable {
 
     /// Whether this is a read that has become an atomic operation, and so can be repeated.
     var isRead: Bool { request.atomic?.change == AtomicOperation.Change.none }
+
+    /// Returns what the coordinator gives its own store, which answers with the object and its dot.
+    func localWrite(recovered: Object?, under generation: ReapGeneration) -> ClientWrite {
+        var write: ClientWrite = ClientWrite(
+            token: token.value, key: request.key, content: request.content, seeing: request.seeing,
+            precondition: request.precondition, expiry: request.expiry, recovered: recovered, generation: generation,
+            latest: latest)
+        if let firstTimestamp { write.stage = .second(firstTimestamp) }
+        return write
+    }
 }
 
 /// What follows when the outcome of a write is known.
@@ -74,7 +84,7 @@ struct PutWork {
         let (key, asksForUnseen): (ByteBuffer, Bool) = (put.request.key, asksForUnseen)
         for position in step.send {
             var placement: PlacementView = plan.placement
-            placement.asksForUnseen = asksForUnseen && plan.skipsUnknownFields(at: position)
+            placement.asksForUnseen = asksForUnseen && plan.canReportUnseen(at: position)
             effects.emit(
                 .send(
                     .store(key: key, object: object, purpose: .write(placement), generation: generation),

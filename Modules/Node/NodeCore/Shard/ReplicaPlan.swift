@@ -68,8 +68,8 @@ struct ReplicaPlan {
         view.understandsLeases(position < replicas.count ? replicas[position] : fallbacks[position - replicas.count])
     }
 
-    /// Whether a message to the node may have fields that it does not know. That came with the same release as leases.
-    func skipsUnknownFields(at position: Int) -> Bool { understandsLeases(at: position) }
+    /// Whether the node may be asked what a write has not seen. Releases before that of leases would reject the field.
+    func canReportUnseen(at position: Int) -> Bool { understandsLeases(at: position) }
 
     func position(of member: MemberIndex) -> Int? {
         if let position = replicas.firstIndex(of: member) {

@@ -100,7 +100,7 @@ extension RequestShard {
             coordinateElsewhere(forward, at: now, into: &effects)
         case let response?:
             load.countRequest(at: now, into: &effects)
-            reply(response, to: put, at: now, into: &effects)
+            replyToWriter(response, to: put, at: now, into: &effects)
         }
     }
 }

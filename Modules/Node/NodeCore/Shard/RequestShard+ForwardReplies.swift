@@ -58,7 +58,7 @@ extension RequestShard {
         case .coordinated(let response, _):
             guard let put = forwards.remove(call.slot)?.put else { return }
             load.countRequest(at: now, into: &effects)
-            reply(response, to: put, at: now, into: &effects)
+            replyToWriter(response, to: put, at: now, into: &effects)
         case .differentView:
             guard let put = forwards[call.slot]?.put else { return }
             effects.emit(.observe(.disagreed))

@@ -5,7 +5,7 @@ import StateMachines
 import Storage
 
 /// The events of a read: its beginning, the answers of replicas, and its alarm. ``GetCoordination`` decides what each
-/// of them causes, and `apply` carries that out.
+/// of them causes, and `applyGetStep` carries that out.
 extension RequestShard {
     /// Begins a read: asks the holders of the key, or as many of them as the read needs.
     mutating func beginGet(
@@ -39,7 +39,7 @@ extension RequestShard {
                 into: &effects)
             return
         }
-        apply(step, of: slot, at: now, into: &effects)
+        applyGetStep(step, of: slot, at: now, into: &effects)
     }
 
     /// Handles another replica's answer: its copy, or the confirmation of a written-back result.
@@ -59,7 +59,7 @@ extension RequestShard {
             disagreed(call.slot, work, at: now, into: &effects)
             // Enough other replicas may agree with this view.
             let step = gets.change(call.slot) { $0.coordination.hedge() }
-            apply(step, of: call.slot, at: now, into: &effects)
+            applyGetStep(step, of: call.slot, at: now, into: &effects)
         case .wroteBack:
             writeBackStored(call, at: now, into: &effects)
         case .damaged:
@@ -102,7 +102,7 @@ extension RequestShard {
     /// Handles a replica, or the local store, that has stored a written-back result.
     private mutating func writeBackStored(_ call: CallID, at now: Instant, into effects: inout Effects<ShardEffect>) {
         let step = gets.change(call.slot) { $0.coordination.writtenBack(call.position) }
-        apply(step, of: call.slot, at: now, into: &effects)
+        applyGetStep(step, of: call.slot, at: now, into: &effects)
     }
 
     /// Handles a replica's copy, from this node's store or from another node. After the last copy, it is known which
@@ -112,7 +112,7 @@ extension RequestShard {
         into effects: inout Effects<ShardEffect>
     ) {
         guard let next = gets.change(call.slot, { $0.receive(object, from: call.position, origin) }) else { return }
-        apply(next.step, of: call.slot, at: now, into: &effects)
+        applyGetStep(next.step, of: call.slot, at: now, into: &effects)
         if next.releasesDeferred { releaseDeferredCopies(of: call.slot, at: now, into: &effects) }
     }
 
@@ -122,7 +122,7 @@ extension RequestShard {
         releaseDeferredCopies(of: slot, at: now, into: &effects)
         offerFallbacks(toGet: slot)
         let step = gets.change(slot) { $0.coordination.receiveDamage(from: position) }
-        apply(step, of: slot, at: now, into: &effects)
+        applyGetStep(step, of: slot, at: now, into: &effects)
     }
 
     mutating func replicaFailedGet(
@@ -131,7 +131,7 @@ extension RequestShard {
         releaseDeferredCopies(of: slot, at: now, into: &effects)
         offerFallbacks(toGet: slot)
         let step = gets.change(slot) { $0.coordination.fail(position) }
-        apply(step, of: slot, at: now, into: &effects)
+        applyGetStep(step, of: slot, at: now, into: &effects)
     }
 
     /// Handles the alarm of a read.
@@ -149,7 +149,7 @@ extension RequestShard {
         case .fallback:
             gets.setAlarm(.deadline, at: work.deadline, of: slot)
             offerFallbacks(toGet: slot)
-            apply(gets.change(slot) { $0.coordination.useFallbacks() }, of: slot, at: now, into: &effects)
+            applyGetStep(gets.change(slot) { $0.coordination.useFallbacks() }, of: slot, at: now, into: &effects)
             return releaseDeferredCopies(of: slot, at: now, into: &effects)
         case .restart:
             restartGet(slot, at: now, into: &effects)
@@ -158,7 +158,7 @@ extension RequestShard {
             releaseDeferredCopies(of: slot, at: now, into: &effects)
             step = gets.change(slot) { $0.coordination.expire() }
         }
-        apply(step, of: slot, at: now, into: &effects)
+        applyGetStep(step, of: slot, at: now, into: &effects)
     }
 
     /// Begins a read again, under the current view. If the client has its reply, the read only waits for the remaining

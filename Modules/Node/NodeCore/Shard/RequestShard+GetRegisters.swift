@@ -13,7 +13,7 @@ extension RequestShard {
     ) {
         for deferred in gets.change(slot, { $0.releaseDeferredCopies() }) ?? [] {
             let step = gets.change(slot) { $0.receive(deferred: deferred) }
-            apply(step, of: slot, at: now, into: &effects)
+            applyGetStep(step, of: slot, at: now, into: &effects)
         }
     }
 

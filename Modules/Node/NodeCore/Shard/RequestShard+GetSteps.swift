@@ -9,25 +9,27 @@ import Storage
 /// The steps that ``GetCoordination`` decides on: questions to the replicas, the write-back, the reply and repairs.
 extension RequestShard {
     /// Performs the actions that ``GetCoordination`` has decided on.
-    mutating func apply(
+    mutating func applyGetStep(
         _ step: GetStep?, of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         guard let step, !step.isEmpty else { return }
         if handOverIfAtomic(slot, before: step, at: now, into: &effects) { return }
         if !step.ask.isEmpty { gets.change(slot) { $0.ask(step.ask, as: slot, into: &effects) } }
-        // Usually the second step is the last: it replies, and `takeWork` removes the read from the table.
-        guard let work = takeWork(for: step, of: slot) else { return }
+        // The usual read has two steps: the first only asks, and the second replies and finishes.
+        if !step.isFinished, !step.hasReply, (step.writeBack | step.repair).isEmpty { return }
+        // The last step takes the read out of the table, which saves a copy, unless a write-back needs it there.
+        let isRemovedFirst: Bool = step.isFinished && step.writeBack.isEmpty
+        guard let work = isRemovedFirst ? gets.remove(slot) : gets[slot] else { return }
         if let result = work.coordination.result, !step.writeBack.isEmpty {
             writeBack(result, to: step.writeBack, of: slot, work, at: now, into: &effects)
         }
         if let outcome = step.reply {
             measure(work, late: 0)
-            reply(response(for: outcome, of: work), to: work, at: now, into: &effects)
+            replyToReader(response(for: outcome, of: work), to: work, at: now, into: &effects)
         }
         if !step.repair.isEmpty { repair(step.repair, after: work, into: &effects) }
         if step.isFinished {
-            // Only a write-back has kept it there.
-            if !step.writeBack.isEmpty { gets.remove(slot) }
+            if !isRemovedFirst { gets.remove(slot) }
         } else if step.hasReply {
             // Wait for the other replicas, to repair them, but not long. Otherwise a slow replica would fill the table
             // with reads whose clients have their replies.
@@ -48,16 +50,8 @@ extension RequestShard {
         return handOverToProposer(slot, work, before: step, at: now, into: &effects)
     }
 
-    /// Returns the read, or `nil` if the step only asks. The last step takes it out of the table, unless a write-back
-    /// needs it there. So a read with the usual two steps is never copied.
-    @inline(__always)
-    private mutating func takeWork(for step: GetStep, of slot: SlotID) -> GetWork? {
-        if step.isFinished, step.writeBack.isEmpty { return gets.remove(slot) }
-        return step.hasReply || !(step.writeBack | step.repair).isEmpty ? gets[slot] : nil
-    }
-
     /// Passes the result to the client, or to the write that needed the read.
-    private mutating func reply(
+    private mutating func replyToReader(
         _ response: Response, to work: GetWork, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         switch work.recipient {

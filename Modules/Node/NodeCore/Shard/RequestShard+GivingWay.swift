@@ -23,7 +23,7 @@ extension RequestShard {
             let half = now.advanced(byNanoseconds: now.nanoseconds(to: deadline) / 2)
             beginPut(put, from: caller, began: now, deadline: half, at: now, into: &effects)
         } else {
-            // `withoutVote`, as for a Redis `DEL`: only a read, unless that finds a vote.
+            // `withoutVote`, as for a Redis `DEL`, or a W above a majority: only a read, unless that finds a vote.
             let recipient = ReadRecipient.callerUnlessVoted(caller, operation, deadline: deadline)
             beginGet(readForVote(put.key), for: recipient, began: now, deadline: deadline, at: now, into: &effects)
         }

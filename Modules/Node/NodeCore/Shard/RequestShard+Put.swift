@@ -66,15 +66,10 @@ extension RequestShard {
             fail(.busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), put, at: now, into: &effects)
             return
         }
-        let step = puts.change(slot) { $0.coordination.begin() }
-        apply(step, of: slot, at: now, into: &effects)
-        // The put has failed at once if too few replicas can be reached.
+        // The first step does nothing, unless too few replicas can be reached. Then the put fails at once.
+        applyPutStep(puts.change(slot) { $0.coordination.begin() }, of: slot, at: now, into: &effects)
         guard puts.contains(slot) else { return }
-        var write = ClientWrite(
-            token: put.token.value, key: request.key, content: request.content, seeing: request.seeing,
-            precondition: request.precondition, expiry: request.expiry, recovered: recovered?.object,
-            generation: generation, latest: put.latest)
-        if let timestamp = put.firstTimestamp { write.stage = .second(timestamp) }
+        let write: ClientWrite = put.localWrite(recovered: recovered?.object, under: generation)
         effects.emit(.store(CallID(.puts, slot, position: own), .write(write)))
         reportIfNotOwner(put.token, into: &effects)
     }
@@ -97,20 +92,18 @@ extension RequestShard {
         guard let (own, hasDot) = puts.change(call.slot, { ($0.own, $0.local.hasDot) }), own == call.position else {
             return
         }
+        if hasDot { return restartedPutPrepared(call, operation, at: now, into: &effects) }
         switch operation {
-        case .written(let unseen, _) where hasDot:
-            // After `restartPut`, the own store reports like that of any other replica.
-            puts.change(call.slot) { $0.reports.note(unseen) }
         case .written(let object, let dot):
             let step = puts.change(call.slot) { work in
                 work.local = .prepared((object, dot))
                 return work.coordination.prepared()
             }
-            apply(step, of: call.slot, at: now, into: &effects)
+            applyPutStep(step, of: call.slot, at: now, into: &effects)
             if PlantedBug.coordinatorCountsItselfTooEarly.isPlanted {
                 let isDurable = configuration.isDurable
                 let step = puts.change(call.slot) { $0.coordination.acknowledge($0.own, isDurable: isDurable) }
-                apply(step, of: call.slot, at: now, into: &effects)
+                applyPutStep(step, of: call.slot, at: now, into: &effects)
             }
         case .refused(let refusal):
             if let work = puts[call.slot] { putRefused(call, work, refusal, at: now, into: &effects) }
@@ -125,22 +118,18 @@ extension RequestShard {
         into effects: inout Effects<ShardEffect>
     ) {
         switch refusal {
-        case _ where work.put.isSecond && !work.local.hasDot:
+        case _ where work.put.isSecond:
             puts.remove(call.slot)
             let failure = Self.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)
             fail(failure, work.put, at: now, into: &effects)
         case .tooLate where work.put.isFromPeer:
             puts.remove(call.slot)
             effects.emit(.answerPeer(.tooLate(time(at: now)), to: work.put.caller))
-        case .storage(.damaged) where !work.local.hasDot:
+        case .storage(.damaged):
             // The local copy is damaged, so read those of the other replicas first.
             let read = GetRequest(key: work.put.request.key, options: RequestOptions())
             let deadline = min(work.put.deadline, now.advanced(byNanoseconds: 2 * configuration.fallbackDelay))
             beginGet(read, for: .write(call.slot), began: now, deadline: deadline, at: now, into: &effects)
-        case _ where work.local.hasDot:
-            // The write was restarted under another view (`restartPut`), and the other replicas may have it already.
-            puts.change(call.slot) { $0.local.rejectMerge() }
-            replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         default:
             puts.remove(call.slot)
             let failure = Self.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)

@@ -15,7 +15,7 @@ extension RequestShard {
         if failure == nil {
             let isDurable = configuration.isDurable
             let step = puts.change(call.slot) { $0.coordination.acknowledge($0.own, isDurable: isDurable) }
-            apply(step, of: call.slot, at: now, into: &effects)
+            applyPutStep(step, of: call.slot, at: now, into: &effects)
         } else {
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         }
@@ -25,24 +25,23 @@ extension RequestShard {
     mutating func replicaAnsweredPut(
         _ call: CallID, _ response: ReplicaResponse, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        switch response {
+        switch AnswerToPut(response) {
         case .stored(let isDurable):
             let step = puts.change(call.slot) { $0.coordination.acknowledge(call.position, isDurable: isDurable) }
-            apply(step, of: call.slot, at: now, into: &effects)
-        case .copy(let unseen?):
-            // It has stored the object too, and reports what the write has not seen.
+            applyPutStep(step, of: call.slot, at: now, into: &effects)
+        case .storedButUnseen(let unseen):
             let step = puts.change(call.slot) { work in
                 work.reports.note(unseen)
                 return work.coordination.acknowledgeBeforeSecondWrite(call.position)
             }
-            apply(step, of: call.slot, at: now, into: &effects)
+            applyPutStep(step, of: call.slot, at: now, into: &effects)
         case .differentView:
             guard let work = puts[call.slot] else { return }
             effects.emit(.observe(.disagreed))
             effects.emit(.exchangeNeeded(with: work.plan.node(at: call.position)))
             puts.change(call.slot) { $0.isStale = true }
             puts.setAlarm(retryTime(of: work.put.began, before: work.put.deadline, now: now), of: call.slot)
-        case .copy(nil), .busy, .failed, .damaged, .coordinated, .tooLate, .time:
+        case .failed:
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         }
     }
@@ -53,7 +52,7 @@ extension RequestShard {
     ) {
         offerFallbacks(toPut: slot)
         let step = puts.change(slot) { $0.coordination.fail(position) }
-        apply(step, of: slot, at: now, into: &effects)
+        applyPutStep(step, of: slot, at: now, into: &effects)
     }
 
     /// Handles the alarm of a write: its deadline, the time for a restart, or the end of the fallback delay.
@@ -61,7 +60,7 @@ extension RequestShard {
         guard let work = puts[slot] else { return }
         guard now < work.put.deadline else {
             let step = puts.change(slot) { $0.coordination.expire() }
-            apply(step, of: slot, at: now, into: &effects)
+            applyPutStep(step, of: slot, at: now, into: &effects)
             return
         }
         guard !work.isStale else {
@@ -71,7 +70,7 @@ extension RequestShard {
         puts.setAlarm(work.put.deadline, of: slot)
         offerFallbacks(toPut: slot)
         let step = puts.change(slot) { $0.coordination.useFallbacks() }
-        apply(step, of: slot, at: now, into: &effects)
+        applyPutStep(step, of: slot, at: now, into: &effects)
     }
 
     /// Sends a write that already has its dot to the replicas of the new view. Replicas that have acknowledged it are
@@ -89,7 +88,7 @@ extension RequestShard {
             // This node has left, and is not even a fallback of the partition now. Its copy is a stray, which is sent
             // to the owners.
             let step = puts.change(slot) { $0.coordination.expire() }
-            apply(step, of: slot, at: now, into: &effects)
+            applyPutStep(step, of: slot, at: now, into: &effects)
             return
         }
         puts.remove(slot)
@@ -102,11 +101,11 @@ extension RequestShard {
         let alarm = min(work.put.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
         guard let slot = puts.insert(again, alarm: alarm) else { return }
         let step = puts.change(slot) { $0.coordination.resume() }
-        apply(step, of: slot, at: now, into: &effects)
+        applyPutStep(step, of: slot, at: now, into: &effects)
         if case .committed = work.local, !work.asksForUnseen {
             let isDurable = configuration.isDurable
             let step = puts.change(slot) { $0.coordination.acknowledge(own, isDurable: isDurable) }
-            apply(step, of: slot, at: now, into: &effects)
+            applyPutStep(step, of: slot, at: now, into: &effects)
         } else if puts[slot] != nil, let object = work.local.made?.object {
             // The store will report the commit for the old slot, which is ignored. Merging the same object again gives
             // a report for the new one. And if this node has only now become a holder, it may have more than it had.
@@ -115,6 +114,20 @@ extension RequestShard {
                 asksForUnseen: work.asksForUnseen)
             effects.emit(.store(CallID(.puts, slot, position: own), operation))
             reportIfNotOwner(work.put.token, into: &effects)
+        }
+    }
+
+    /// Handles the own store's result after ``restartPut(_:at:into:)``. The store then acts like that of any replica.
+    mutating func restartedPutPrepared(
+        _ call: CallID, _ operation: PreparedOperation, at now: Instant, into effects: inout Effects<ShardEffect>
+    ) {
+        switch PreparedCopy(operation) {
+        case .stored(let unseen):
+            if let unseen { puts.change(call.slot) { $0.reports.note(unseen) } }
+        case .refused:
+            // The write goes on, because the other replicas may have it already.
+            puts.change(call.slot) { $0.local.rejectMerge() }
+            replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         }
     }
 

@@ -7,7 +7,7 @@ import Storage
 /// The steps that ``PutCoordination`` decides on: messages to the replicas, hints, and the response.
 extension RequestShard {
     /// Performs the actions that ``PutCoordination`` has decided on.
-    mutating func apply(
+    mutating func applyPutStep(
         _ step: PutStep?, of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         guard let step, !step.isEmpty else { return }
@@ -21,14 +21,14 @@ extension RequestShard {
             coordinate(second: second, at: now, into: &effects)
         case .respond(let response, let put):
             load.countRequest(at: now, into: &effects)
-            reply(response, to: put, at: now, into: &effects)
+            replyToWriter(response, to: put, at: now, into: &effects)
         case nil:
             break
         }
     }
 
     /// Sends the outcome of a write to its sender: to the client, or to the node that forwarded the write.
-    mutating func reply(
+    mutating func replyToWriter(
         _ response: Response, to put: ReceivedPut, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         var response = response
@@ -48,6 +48,6 @@ extension RequestShard {
     mutating func fail(
         _ failure: RequestFailure, _ put: ReceivedPut, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        reply(.failed(failure), to: put, at: now, into: &effects)
+        replyToWriter(.failed(failure), to: put, at: now, into: &effects)
     }
 }

@@ -120,11 +120,9 @@ extension RequestShard {
     mutating func preparedForPeer(
         _ slot: SlotID, _ operation: PreparedOperation, into effects: inout Effects<ShardEffect>
     ) {
-        switch operation {
-        case .accepted, .partitionDirtied:
-            break
-        case .written(let unseen, _):
-            served.change(slot) { $0.unseen = unseen }
+        switch PreparedCopy(operation) {
+        case .stored(let unseen):
+            if let unseen { served.change(slot) { $0.unseen = unseen } }
         case .refused(let refusal):
             guard let work = served.remove(slot) else { return }
             let response: ReplicaResponse =
@@ -143,7 +141,7 @@ extension RequestShard {
         guard let work = served.remove(slot) else { return }
         // A node to which no client is connected must not delay the writes of others either.
         load.countRequest(at: now, into: &effects)
-        let stored: ReplicaResponse = work.unseen.map { .copy($0) } ?? .stored(durable: configuration.isDurable)
+        let stored: ReplicaResponse = .acknowledging(unseen: work.unseen, isDurable: configuration.isDurable)
         effects.emit(.answerPeer(failure == nil ? stored : .failed, to: work.caller))
     }
 

@@ -14,8 +14,8 @@ import Storage
 ///
 /// | table | requests | removed |
 /// |---|---|---|
-/// | gets | reads of this node's clients | once every replica that was asked has answered, or at the deadline |
-/// | puts | writes that this node coordinates | likewise |
+/// | gets | reads of this node's clients | once every replica that was asked has answered, soon after the reply, or at the deadline |
+/// | puts | writes that this node coordinates | once every replica has answered, or at the deadline |
 /// | forwards | writes of this node's clients that another node coordinates | once it has answered, or at the deadline |
 /// | served | reads and copies of other nodes, for which this node is a replica | once the local store has completed them |
 /// | submitted | atomic operations that this node coordinates | once the proposer of the key has responded |
@@ -24,7 +24,8 @@ import Storage
 /// and `+PutReplicas`. A get passes `+Get` and `+GetSteps`. The other replicas of both are in `+Replica`.
 ///
 /// If a replica has a different view of the partition (`differentView`), the control plane exchanges memberships with
-/// it. The request restarts when a new view arrives, and keeps its deadline.
+/// it. The request restarts when a new view arrives, and keeps its deadline. If its client has the reply
+/// already, it does not restart, and may stay in its table until that deadline.
 public struct RequestShard: StateMachine {
     let configuration: ShardConfiguration
     /// The cluster as the shard sees it now.

@@ -15,7 +15,7 @@ public struct ShardConfiguration: Sendable {
     ///
     /// It limits other waits for slow nodes too:
     /// - A forwarded write's coordinator is asked at this interval whether it is still running.
-    /// - After its response, a read waits at most this long for further copies, to repair stale ones.
+    /// - After its response, a read waits this long for copies to repair; after `differentView`, up to its deadline.
     /// - A strict read that writes back its result sends it to all other replicas after this time.
     /// - If the local copy of a key is damaged, a write waits at most twice as long for those of other replicas.
     public var fallbackDelay: Int64 = 300_000_000

@@ -40,18 +40,18 @@ public struct StorePass {
 
     private var work: ArraySlice<StoreQueue.Entry>
     private var rejectedHints: [StoreQueue.RejectedHint: any StoreClient]
-    private var operations: (rest: ArraySlice<StoreQueue.Operation>, receiver: any StoreClient)?
+    private var operations: (rest: ArraySlice<StoreQueue.Operation>, shard: any StoreClient)?
     private var task: Writing?
     private let interpreter: ProgramInterpreter?
-    private var registers: (rest: ArraySlice<RegisterTask>, receiver: any RegisterClient)?
+    private var registers: (rest: ArraySlice<RegisterTask>, shard: any RegisterClient)?
 
     // The current batch:
     private var count = 0
     private var reads: [Read] = []
     /// The batch's part of the queue's limits. Pass it to ``StoreQueue/release(_:)`` after the commit.
     public private(set) var admitted = (operations: 0, bytes: 0)
-    private var stored: [(receiver: any StoreClient, calls: [CallID])] = []
-    private var voted: [(receiver: any RegisterClient, calls: [CallID])] = []
+    private var stored: [(shard: any StoreClient, calls: [CallID])] = []
+    private var voted: [(shard: any RegisterClient, calls: [CallID])] = []
     private var written: [(isDone: Bool, completion: @Sendable (StorageAnswer) -> Void)] = []
     /// Whether the last batch was prepared.
     private var isLast = false
@@ -90,21 +90,23 @@ public struct StorePass {
         let rejected = rejectedHints.sorted {
             ($0.key.recipient, $0.key.partition) < ($1.key.recipient, $1.key.partition)
         }
-        for (hint, receiver) in rejected {
+        for (hint, shard) in rejected {
             let dirtyPartition = store.markDirty(hint.partition, for: hint.recipient)
-            receiver.prepared([(.ignored, .partitionDirtied(dirtyPartition))])
+            shard.prepared([(.ignored, .partitionDirtied(dirtyPartition))])
         }
         rejectedHints = [:]
         func isFull(_ count: Int) -> Bool {
             count >= limits.operations || store.batchByteCount >= min(limits.bytes, store.batchByteLimit)
         }
         while !isFull(count) {
-            if let (rest, receiver) = operations {
-                let left = prepare(rest, of: receiver, on: store, wall: wall, clock: clock, isFull: isFull)
-                operations = left.isEmpty ? nil : (left, receiver)
-            } else if let (rest, receiver) = registers {
-                let left = perform(rest, of: receiver, on: store, wall: wall, clock: clock, isFull: isFull)
-                registers = left.isEmpty ? nil : (left, receiver)
+            if let (rest, shard) = operations {
+                let left: ArraySlice<StoreQueue.Operation> = prepare(
+                    rest, of: shard, on: store, wall: wall, clock: clock, isFull: isFull)
+                operations = left.isEmpty ? nil : (left, shard)
+            } else if let (rest, shard) = registers {
+                let left: ArraySlice<RegisterTask> = perform(
+                    rest, of: shard, on: store, wall: wall, clock: clock, isFull: isFull)
+                registers = left.isEmpty ? nil : (left, shard)
             } else if var writing = task {
                 while !isFull(count), !writing.rest.isEmpty {
                     if let tokens = writing.rest.indices.prefetchGroup({ writing.rest[$0].objectToken }) {
@@ -129,10 +131,10 @@ public struct StorePass {
 
     private mutating func begin(_ work: StoreQueue.Entry, on store: ObjectStore, _ identity: IdentityFile) {
         switch work {
-        case .registers(let tasks, let receiver):
-            registers = (tasks[...], receiver)
-        case .work(.operations(let operations, let receiver)):
-            self.operations = (operations[...], receiver)
+        case .registers(let tasks, let shard):
+            registers = (tasks[...], shard)
+        case .work(.operations(let operations, let shard)):
+            self.operations = (operations[...], shard)
         case .work(.task(let task, let completion)):
             if let operations = task.operations(in: store.tokenSpace) {
                 self.task = Writing(rest: operations[...], completion: completion)
@@ -145,7 +147,7 @@ public struct StorePass {
     }
 
     private mutating func prepare(
-        _ operations: ArraySlice<StoreQueue.Operation>, of receiver: any StoreClient, on store: ObjectStore,
+        _ operations: ArraySlice<StoreQueue.Operation>, of shard: any StoreClient, on store: ObjectStore,
         wall: UInt64, clock: () -> Instant,
         isFull: (Int) -> Bool
     ) -> ArraySlice<StoreQueue.Operation> {
@@ -174,14 +176,14 @@ public struct StorePass {
             next += 1
         }
         if !prepared.isEmpty {
-            receiver.prepared(prepared)
+            shard.prepared(prepared)
         }
-        stored.append((receiver, calls))
+        stored.append((shard, calls))
         return operations[next...]
     }
 
     private mutating func perform(
-        _ tasks: ArraySlice<RegisterTask>, of receiver: any RegisterClient, on store: ObjectStore, wall: UInt64,
+        _ tasks: ArraySlice<RegisterTask>, of shard: any RegisterClient, on store: ObjectStore, wall: UInt64,
         clock: () -> Instant, isFull: (Int) -> Bool
     ) -> ArraySlice<RegisterTask> {
         var (rest, events, calls) = (tasks, [AtomicEvent](), [CallID]())
@@ -193,8 +195,8 @@ public struct StorePass {
             admitted.operations += 1
             admitted.bytes += task.byteCount
         }
-        receiver.handle(events)
-        voted.append((receiver, calls))
+        shard.handle(events)
+        voted.append((shard, calls))
         return rest
     }
 
@@ -206,16 +208,16 @@ public struct StorePass {
     /// Reports the batch's commit, and begins the next batch. Returns the reads that were submitted before the commit;
     /// the caller may now perform them on any thread.
     public mutating func finish(_ failure: StorageFailure?, on store: ObjectStore) -> [Read] {
-        for (receiver, calls) in stored {
-            receiver.committed(calls, failure)
+        for (shard, calls) in stored {
+            shard.committed(calls, failure)
         }
-        for (receiver, calls) in voted {
-            receiver.handle(calls.map { .committed($0, failure) })
+        for (shard, calls) in voted {
+            shard.handle(calls.map { .committed($0, failure) })
         }
-        if failure != nil, let receiver = stored.first?.receiver {
+        if failure != nil, let shard = stored.first?.shard {
             let dirtyPartitions = store.takePartitionsOfLostHints()
             if !dirtyPartitions.isEmpty {
-                receiver.prepared(dirtyPartitions.map { (.ignored, .partitionDirtied($0)) })
+                shard.prepared(dirtyPartitions.map { (.ignored, .partitionDirtied($0)) })
             }
         }
         for (isDone, completion) in written {

@@ -39,7 +39,8 @@ final class BackgroundWork {
         if inventory?.hasUnreadLog == true, cluster.ownRecord?.effectiveState != .removed { return .unreadLog }
         // Until then, the machines may not know of everything that is to be handed over.
         let isSettled: Bool = inventory != nil && cluster.publisher.isAdopted && cluster.durable.isOnDisk
-        return isSettled && machines.outbound.pending.isEmpty && machines.hints.pending.isEmpty ? .nothing : .copies
+        guard isSettled else { return .unknown }
+        return machines.outbound.pending.isEmpty && machines.hints.pending.isEmpty ? .nothing : .copies
     }
 
     // MARK: - To the machines

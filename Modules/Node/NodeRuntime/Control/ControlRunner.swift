@@ -15,8 +15,8 @@ import WireFormat
 /// Drives the control plane on one event loop: its gossip datagrams, its connections to the other nodes, and its timer.
 ///
 /// It does not share the shards' connections, so that transfers of whole partitions never delay requests.
-// Unchecked, because everything except `eventLoop` is only used on that event loop. The methods under "From any thread"
-// switch to it first.
+// Unchecked, because its variables are only used on its event loop. The methods under "From any thread" switch to it
+// first.
 final class ControlRunner: @unchecked Sendable {
     let eventLoop: any EventLoop
     let storage: StorageRunner

@@ -273,7 +273,7 @@ final class StorageRunner: Sendable {
             {
                 let (prepared, byteCount): (Instant, Int) = (Clock.now(), writer.store.batchByteCount)
                 traffic?.end(.store, lasting: began.nanoseconds(to: prepared))
-                let failure = writer.commit()
+                let failure = writer.commitAndMeasure()
                 traffic?.end(.disk(byteCount: byteCount), lasting: prepared.nanoseconds(to: Clock.now()))
                 let admitted = pass.admitted
                 if queue.withLock({ $0.work.release(admitted) }) {

@@ -47,7 +47,7 @@ final class StorageWriter: @unchecked Sendable {
     var memoryLimit: Int? { lastMemoryLimit.withLock { $0 } }
 
     /// Commits the prepared operations. Returns the failure if some of them may not have been stored.
-    func commit() -> StorageFailure? {
+    func commitAndMeasure() -> StorageFailure? {
         defer { report() }
         let (hasBatch, byteCount, began) = (!store.isBatchEmpty, store.batchByteCount, Clock.now())
         let failure = maintenance.commit(into: &observations)

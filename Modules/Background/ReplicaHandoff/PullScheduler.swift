@@ -5,13 +5,13 @@ import StateMachines
 /// The holders of the partitions that this node needs, and former ones that it has read, sorted by ID.
 ///
 /// It decides what concerns several of them: which one to read next, and when enough have been read.
-struct InboundSources: Sendable, RandomAccessCollection, MutableCollection {
-    private var sources: [InboundSource] = []
+struct PullScheduler: Sendable, RandomAccessCollection, MutableCollection {
+    private var sources: [PullSource] = []
 
     var startIndex: Int { 0 }
     var endIndex: Int { sources.count }
 
-    subscript(index: Int) -> InboundSource {
+    subscript(index: Int) -> PullSource {
         get { sources[index] }
         set { sources[index] = newValue }
     }
@@ -38,7 +38,7 @@ struct InboundSources: Sendable, RandomAccessCollection, MutableCollection {
     private mutating func addIfMissing(_ node: NodeID, partitionCount: Int) -> Int {
         let index = sources.firstIndex { $0.node >= node } ?? endIndex
         if index == endIndex || sources[index].node != node {
-            sources.insert(InboundSource(node: node, partitionCount: partitionCount), at: index)
+            sources.insert(PullSource(node: node, partitionCount: partitionCount), at: index)
         }
         return index
     }
@@ -80,36 +80,54 @@ struct InboundSources: Sendable, RandomAccessCollection, MutableCollection {
         return copies >= DamageRepair.requiredCopies(owners: owners, otherHolders: holders.count)
     }
 
-    // MARK: - Whom to pull from next
+    // MARK: - The next pulls
 
-    /// The number of sources from which a batch is requested or being stored.
-    var activeCount: Int { count(where: \.isActive) }
-
-    /// Returns the source to pull from next: first those with an incomplete pass, then the one that has waited longest.
+    /// Requests the next batch of each source that is ready, as far as there are free streams.
     ///
-    /// - Parameter hasFreeStream: Whether one more source may become active.
-    func next(at now: Instant, hasFreeStream: Bool, _ view: TransferView) -> Int? {
-        func rank(_ index: Int) -> (Int, Instant) { (sources[index].pass.isEmpty ? 1 : 0, sources[index].readyAt) }
-        let ready = indices.filter { index in
-            let source = sources[index]
-            return source.readyAt <= now && (hasFreeStream || source.isActive) && canPull(source, view)
+    /// - Parameters:
+    ///   - copying: The partitions of the bulk copies, which are not pulled yet.
+    ///   - damaged: The partitions of which this node's own copies have lost records.
+    mutating func startPulls(
+        copying: PartitionSet, damaged: PartitionSet, _ view: TransferView, at now: Instant,
+        in context: inout InboundContext, into effects: inout Effects<TransferEffect>
+    ) {
+        // First those with an incomplete pass, then the one that has waited longest.
+        func rank(_ source: PullSource) -> (Int, Instant) { (source.pass.isEmpty ? 1 : 0, source.readyAt) }
+        while context.throttle.readyAt <= now {
+            let ready: [Int] = indices.filter {
+                sources[$0].readyAt <= now && canPull(sources[$0], copying: copying, view, in: context)
+            }
+            guard let index = ready.min(by: { rank(sources[$0]) < rank(sources[$1]) }) else { return }
+            if sources[index].pass.isEmpty { beginPass(at: index, copying: copying, view, now: now) }
+            sources[index].requestBatch(damaged: damaged, view, at: now, in: &context, into: &effects)
         }
-        return ready.min { rank($0) < rank($1) }
     }
 
-    /// Whether a batch could be requested from a source, apart from delays and the limit of streams.
-    func canPull(_ source: InboundSource, _ view: TransferView) -> Bool {
-        guard source.isFree, !source.wanted.isEmpty, view.isReachable(source.node) else { return false }
-        return !source.pass.isEmpty || !available(from: source, view).isEmpty
+    /// Returns the next timeout or attempt of the pulls.
+    func nextDeadline(copying: PartitionSet, _ view: TransferView, in context: InboundContext) -> Instant? {
+        sources.reduce(nil) { (earliest: Instant?, source: PullSource) in
+            let mayPull: Bool = canPull(source, copying: copying, view, in: context)
+            return earliest.orEarlier(mayPull ? Swift.max(source.readyAt, context.throttle.readyAt) : source.timeout)
+        }
+    }
+
+    /// Whether a batch could be requested from a source, apart from delays.
+    private func canPull(
+        _ source: PullSource, copying: PartitionSet, _ view: TransferView, in context: InboundContext
+    ) -> Bool {
+        guard source.isFree, !source.wanted.isEmpty, view.isReachable(source.node),
+            source.isActive || count(where: \.isActive) < context.configuration.streams
+        else { return false }
+        return !source.pass.isEmpty || !available(from: source, copying: copying, view).isEmpty
     }
 
     /// Begins the next pass over a source.
     ///
     /// Each entry should be sent by one holder only, so that the others find it among the known ones. So partitions
     /// that other holders could begin to send at the same time are divided among all of them.
-    mutating func beginPass(at index: Int, _ view: TransferView, now: Instant) {
+    private mutating func beginPass(at index: Int, copying: PartitionSet, _ view: TransferView, now: Instant) {
         let source = sources[index]
-        let available = available(from: source, view)
+        let available: PartitionSet = available(from: source, copying: copying, view)
         let idle = filter { $0.pass.isEmpty && $0.readyAt <= now && view.isReachable($0.node) }
         let share = available.filtered { partition in
             // Never empty: `source` is idle, and wants what is available.
@@ -120,11 +138,10 @@ struct InboundSources: Sendable, RandomAccessCollection, MutableCollection {
     }
 
     /// Returns the partitions that can be read from a source, because no other pass or bulk copy has them.
-    private func available(from source: InboundSource, _ view: TransferView) -> PartitionSet {
-        var result = source.wanted
-        for other in sources where view.isReachable(other.node) {
-            if other.node != source.node { result.subtract(other.pass) }
-            if let bulk = other.bulk { result.subtract(bulk.partitions) }
+    private func available(from source: PullSource, copying: PartitionSet, _ view: TransferView) -> PartitionSet {
+        var result: PartitionSet = source.wanted.subtracting(copying)
+        for other in sources where other.node != source.node && view.isReachable(other.node) {
+            result.subtract(other.pass)
         }
         return result
     }

@@ -1,0 +1,21 @@
+import StateMachines
+
+/// What the bulk copies and the pulls of an ``InboundTransfer`` share.
+struct InboundContext: Sendable {
+    let configuration: InboundTransferConfiguration
+    var tickets: TicketSource = TicketSource()
+    var throttle: Throttle
+    var meter: InboundMeter = InboundMeter()
+    private var generator: SeededGenerator
+
+    init(_ configuration: InboundTransferConfiguration, seed: UInt64) {
+        self.configuration = configuration
+        throttle = Throttle(bytesPerSecond: configuration.bytesPerSecond)
+        generator = SeededGenerator(seed: seed)
+    }
+
+    /// Counts a failure, and returns the time of the next attempt.
+    mutating func fail(_ backoff: inout Backoff, at now: Instant) -> Instant {
+        backoff.fail(at: now, configuration.backoff, using: &generator)
+    }
+}

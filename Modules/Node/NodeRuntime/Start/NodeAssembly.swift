@@ -1,0 +1,172 @@
+import Backup
+import ConnectionAdmission
+import Coordinator
+import Gossip
+import LoadControl
+import NIOCore
+import NIOPosix
+import NodeCore
+import NodeGate
+import NodeMetrics
+import NodeSecurity
+import RPC
+import ReplicaHandoff
+import RequestTracing
+import Ring
+import StateMachines
+import Storage
+import Synchronization
+import WireFormat
+
+/// Puts together the parts of a node that belongs to a cluster, and starts them.
+///
+/// ```
+///   RPCPort ──► Gate ──► LocalNodeService ──► a ShardRunner for each event loop ──► StorageRunner
+///      └──────────────────────┴─────────────► ControlRunner ◄── GossipSocket
+/// ```
+struct NodeAssembly {
+    let environment: NodeEnvironment
+    let home: NodeHome
+    let directory: DataDirectory
+    let port: RPCPort
+    /// The address at which other nodes reach this one.
+    let endpoint: Endpoint
+    let security: NodeGuard?
+    /// Whether this start has created the cluster, alone or with others.
+    let isFounder: Bool
+
+    private var configuration: ServerConfiguration { environment.configuration }
+    private var observers: NodeObservers { environment.observers }
+    private var loops: [any EventLoop] { Array(environment.group.makeIterator()) }
+    private var name: String { home.record?.name ?? "" }
+
+    /// Opens the store and the port for gossip, starts the state machines, and admits peers and clients.
+    ///
+    /// - Parameters:
+    ///   - seeds: The seeds that have not yet proved to belong to the node's cluster.
+    ///   - nameWatch: The task that watches the advertised name, which ends with the node.
+    func start(watching seeds: [Endpoint], nameWatch: Task<Void, Never>?) async throws(StartFailure) -> NodeServer {
+        let seedWatch: SeedWatch = SeedWatch(of: seeds, by: port.inquiries, home, directory, observers: observers)
+        var generator: SeededGenerator = SeededGenerator(seed: .random(in: 0 ... .max))
+        let incarnation: UInt64 = home.identity.identity.incarnation
+        // First, because the store may need the space.
+        SnapshotKeeper.removeLeftovers(in: directory.path, on: directory.fileSystem)
+        let memory: ProcessMemory? = configuration.memory
+        let traffic: Traffic = makeTraffic(within: memory)
+        let (storage, inventory): (StorageRunner, StoreInventory) = try NodeServer.openStorage(
+            home, directory, configuration, traffic: traffic, memory: memory, seededBy: &generator,
+            observers: observers)
+
+        let plane: ControlPlane = ControlPlane(
+            own: home.node, membership: home.membership, restoredIncarnation: incarnation, store: storage.reader,
+            configuration: configuration.control(in: home.ring), seed: generator.next())
+        let view: ClusterView = plane.view
+        let control: ControlRunner = ControlRunner(
+            machine: plane, eventLoop: loops[0], storage: storage, observers: observers, metrics: environment.metrics)
+        let tracer: RequestTracer? = RequestTracer(configuration.tracing, node: name, cluster: configuration.cluster)
+        let settings: ShardConfiguration = configuration.shard(
+            bootID: home.record?.bootID ?? generator.next(), isTraced: tracer != nil)
+        let shards: [ShardRunner] = makeShards(settings, view, storage: storage, control: control, tracer: tracer)
+        let backups: BackupService = BackupService(
+            clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, directory: directory,
+            control: control)
+        let service: LocalNodeService = LocalNodeService(
+            clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, shards: shards,
+            control: control, backups: backups)
+        let gate: Gate = makeGate(before: service, settings, control: control, traffic: traffic)
+        let datagrams: GossipSocket = try await openGossipPort(for: control, orClose: storage)
+
+        var dialer: PeerDialer = port.dialer
+        dialer.admit = { [releases = control.releases] in releases.refusal(ofNodeWith: $0) }
+        for shard in shards {
+            shard.start(view: view, dialer: dialer, randomSeed: generator.next(), shards: shards, control: control)
+        }
+        control.start(
+            dialer: dialer, shards: shards, datagrams: datagrams, seeds: GossipSeeds(configuration.seeds),
+            inventory: inventory, randomSeed: generator.next())
+        loops[0].scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
+            storage.tick()
+            backups.tick()
+        }
+        MetricsCollector(service: service, clients: port.clients, security: security).start()
+        startSecurity(dialer: dialer, control: control, storage: storage)
+        await admit(to: RPCService(of: service, behind: gate, security: security), shards: shards, control: control)
+
+        return NodeServer(
+            service: service, gate: gate, security: security, name: name, endpoint: endpoint, group: environment.group,
+            listener: port.listener, clients: port.clients, datagrams: datagrams, shards: shards, control: control,
+            storage: storage, directory: directory, observers: observers,
+            directReader: DirectReader(
+                control: control, observers: observers, defaultRead: configuration.read, isTraced: tracer != nil),
+            watches: [Task { await seedWatch.run(reportingTo: control) }, nameWatch].compactMap { $0 })
+    }
+
+    /// Returns the queue in which clients' operations wait for their admission.
+    private func makeTraffic(within memory: ProcessMemory?) -> Traffic {
+        let (observers, log): (NodeObservers, OverloadLog) = (observers, OverloadLog(logger: observers.log?.logger))
+        return Traffic(
+            AdmissionQueue(eventLoops: loops.count, byteLimit: min(memory?.limit?.queueBytes ?? .max, 64 << 20)),
+            timeout: configuration.timeout.nanoseconds, timerOn: loops[0]
+        ) { refused in
+            observers.observe(.request(refused))
+            log.noteRefusal(at: Clock.now())
+        }
+    }
+
+    private func makeShards(
+        _ shared: ShardConfiguration, _ view: ClusterView, storage: StorageRunner, control: ControlRunner,
+        tracer: RequestTracer?
+    ) -> [ShardRunner] {
+        loops.enumerated().map { index, loop in
+            var own: ShardConfiguration = shared
+            own.index = index
+            return ShardRunner(
+                index: index, machine: RequestShard(configuration: own, view: view), eventLoop: loop, storage: storage,
+                control: { control.receive($0) }, observers: observers, tracer: tracer)
+        }
+    }
+
+    private func makeGate(
+        before service: LocalNodeService, _ shard: ShardConfiguration, control: ControlRunner, traffic: Traffic
+    ) -> Gate {
+        Gate(
+            before: service, policy: configuration.policy(guardedBy: security), reception: security, traffic: traffic,
+            writeTerms: { [write = shard.write, timeout = shard.timeout] in
+                // All partitions have the same number of owners.
+                let owners: Int = control.publishedView.withLock {
+                    $0.ring.replicas(of: PartitionID(index: 0)).ownerCount
+                }
+                return WriteTerms(owners: owners, write: write, timeout: timeout)
+            })
+    }
+
+    private func openGossipPort(
+        for control: ControlRunner, orClose storage: StorageRunner
+    ) async throws(StartFailure) -> GossipSocket {
+        let address: Endpoint = Endpoint(host: port.bindHost, port: endpoint.port)
+        do {
+            return try await GossipSocket.bind(
+                host: address.host, port: address.port, eventLoop: loops[0], seal: security?.gossip,
+                observers: observers
+            ) { datagram, sender in control.receive(.datagram(datagram, from: sender)) }
+        } catch {
+            await storage.close()
+            throw .port("\(ListenFailure(error, of: .gossip, at: address))")
+        }
+    }
+
+    private func startSecurity(dialer: PeerDialer, control: ControlRunner, storage: StorageRunner) {
+        security?.start(
+            home.node, isFounder: isFounder, dialer: dialer, on: loops[0],
+            members: { [own = home.record] in control.publishedView.withLock { $0.ring.members }.secured(with: own) },
+            time: { storage.time.milliseconds() })
+    }
+
+    /// Admits peers at once, and clients when the node has heard from the members which tokens are valid.
+    private func admit(to service: RPCService, shards: [ShardRunner], control: ControlRunner) async {
+        port.router.start(
+            shards: shards, control: control, service: service, observers: observers, admitsClients: security == nil)
+        await security?.catchUp()
+        port.router.admitClients()
+    }
+}

@@ -1,0 +1,108 @@
+import ConnectionAdmission
+import Logging
+import NIOCore
+import NIOPosix
+import NodeCore
+import NodeMetrics
+import NodeSecurity
+import PosixDisk
+import RPC
+import Ring
+import StateMachines
+import Storage
+import VirtualDisk
+
+/// Starts a node: opens its data directory, its secret and its ``RPCPort``, finds its cluster (``NodeStartRunner``),
+/// and starts its parts (``NodeAssembly``).
+///
+/// The port comes before the cluster, because the node's address depends on it. So a TCP port that is in use is also
+/// detected before the node's identity is written.
+struct NodeLaunch {
+    private let environment: NodeEnvironment
+    private let logger: Logger
+
+    private var configuration: ServerConfiguration { environment.configuration }
+
+    init(_ environment: NodeEnvironment, logger: Logger) {
+        self.environment = environment
+        self.logger = logger
+    }
+
+    func run() async throws(StartFailure) -> NodeServer {
+        let bindHost: String = try await OwnAddress.bound(to: configuration.host)
+        try checkPortNumbers()
+        let (directory, contents): (DataDirectory, DirectoryContents) = try openDirectory()
+        let security: NodeGuard? = try SecurityStart(configuration: configuration, bindHost: bindHost, logger: logger)
+            .run(in: directory, with: contents)
+        security?.watch(on: environment.group.next())
+
+        let node: NodeID = contents.node ?? NodeID(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max))
+        let port: RPCPort = try await RPCPort(
+            of: node, at: bindHost, ring: contents.ring, security: security, environment)
+        var nameWatch: Task<Void, Never>?
+        do throws(StartFailure) {
+            try await checkIsFree(configuration.httpPort, for: .http, at: bindHost)
+            try await checkIsFree(configuration.respPort, for: .redis, at: bindHost)
+            let address: OwnAddress = try await OwnAddress(
+                bound: bindHost, advertising: configuration.reachableHost, observers: environment.observers)
+            nameWatch = Task { [observers = environment.observers] in await address.watch(reportingTo: observers) }
+            let endpoint: Endpoint = Endpoint(host: address.advertised, port: port.listener.endpoint.port)
+
+            let runner: NodeStartRunner = NodeStartRunner(
+                node: node, directory: directory, contents: contents, configuration: configuration, endpoint: endpoint,
+                loopback: LoopbackCheck(bound: bindHost, advertised: address.advertised), inquiries: port.inquiries,
+                responder: port.responder, observers: environment.observers)
+            let (home, unconfirmedSeeds): (NodeHome, [Endpoint]) = try await runner.run()
+
+            let assembly: NodeAssembly = NodeAssembly(
+                environment: environment, home: home, directory: directory, port: port, endpoint: endpoint,
+                security: security, isFounder: !contents.isOfMember && home.record?.state == .up)
+            return try await assembly.start(watching: unconfirmedSeeds, nameWatch: nameWatch)
+        } catch {
+            nameWatch?.cancel()
+            await port.listener.close()
+            throw error
+        }
+    }
+
+    /// Creates and locks the data directory, and checks that this node may use what it contains.
+    private func openDirectory() throws(StartFailure) -> (DataDirectory, DirectoryContents) {
+        let fileSystem: any FileSystem =
+            configuration.fileSystem ?? (configuration.engine == .memory ? VirtualFileSystem() : PosixFileSystem())
+        let directory: DataDirectory = try DataDirectory(path: configuration.directory, fileSystem: fileSystem)
+        let contents: DirectoryContents = try directory.contents()
+        let start: NodeStart = NodeStart(configuration, directory: configuration.directory, contents: contents)
+        if let refusal = start.refusalOfDirectory { throw StartFailure(refusal) }
+        return (directory, contents)
+    }
+
+    private func checkPortNumbers() throws(StartFailure) {
+        let ports: ClosedRange<Int> = 0...Endpoint.portLimit
+        guard ports.contains(configuration.port), ports.contains(configuration.respPort ?? 0),
+            ports.contains(configuration.httpPort(withPort: configuration.port))
+        else {
+            throw .configuration(
+                "a port must be a number from 0 to \(Endpoint.portLimit); without --http-port, HTTP uses --port + 1")
+        }
+        for seed in configuration.seeds where !(1...Endpoint.portLimit).contains(seed.port) {
+            throw .configuration(
+                "the seed \(seed) is not a valid address: its port must be from 1 to \(Endpoint.portLimit)")
+        }
+    }
+
+    /// Checks that the port of a listener is free, if it has one. These listeners start last.
+    private func checkIsFree(
+        _ port: Int?, for kind: ListenFailure.Listener, at host: String
+    ) async throws(StartFailure) {
+        guard let port, port != 0 else { return }
+        let endpoint: Endpoint = Endpoint(host: host, port: port)
+        do {
+            try await Listener(for: kind, at: endpoint, on: environment.group) { _, _ in
+            } serve: { _ in
+            }
+            .bind().close(grace: .zero)
+        } catch {
+            throw .port("\(error)")
+        }
+    }
+}
