@@ -52,17 +52,24 @@ struct Leave: Verb {
         }
     }
 
-    /// Returns those of the named members that have left, unless the same text names a present one.
-    private func alreadyLeft(among members: [MemberStatus]) -> [MemberStatus] {
-        let texts: [String] = member.filter { text in !members.contains { $0.isPresent && $0.isNamed(text) } }
-        return members.filter { $0.hasLeft && texts.contains(where: $0.isNamed) }
+    /// Returns those of the named members that have left, and the names of the others. A text that also names a present
+    /// member means that one.
+    private func sortOut(among members: [MemberStatus]) -> (departed: [MemberStatus], others: [String]) {
+        let texts: [String] = member.filter { text in
+            let named: [MemberStatus] = members.filter { $0.isNamed(text) }
+            return named.contains(where: \.hasLeft) && !named.contains(where: \.isPresent)
+        }
+        return (
+            members.filter { $0.hasLeft && texts.contains(where: $0.isNamed) }, member.filter { !texts.contains($0) }
+        )
     }
 
     func run(on console: Console) async throws(CommandFailure) {
         guard !whenRemoved else { return try await leaveIfRemoved(on: console) }
         // Members that have left already can still be stopped.
-        let departed = stop ? alreadyLeft(among: try await changing.cluster.status(on: console).members) : []
-        let departing = try await commitDepartures(except: departed, on: console)
+        let (departed, names): ([MemberStatus], [String]) =
+            stop ? sortOut(among: try await changing.cluster.status(on: console).members) : ([], member)
+        let departing: [MemberStatus] = try await commitDepartures(of: names, on: console)
         if stop { try await stopAll(departed + departing, on: console) }
     }
 
@@ -87,9 +94,8 @@ struct Leave: Verb {
 
     /// Commits the departures of the named members, or cancels them. Returns the members that leave now.
     private func commitDepartures(
-        except departed: [MemberStatus], on console: Console
+        of names: [String], on console: Console
     ) async throws(CommandFailure) -> [MemberStatus] {
-        let names = member.filter { text in !departed.contains { $0.isNamed(text) } }
         guard !names.isEmpty else { return [] }
         let (changes, members) = try await changing.run(
             names.map { cancel ? .stay($0) : .leave($0) }, commits: true, on: console)

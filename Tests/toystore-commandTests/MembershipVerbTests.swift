@@ -291,6 +291,19 @@ import WireFormat
         }
     }
 
+    @Test func `a name means the present member, also beside the ID of a former one with that name`() async throws {
+        try await StoringNode.run(answering: { request in
+            if case .plan = request { return Self.answer("invalid") }
+            let text = Self.status(state: "left", address: "no address", id: "c0ffee42")
+            guard var status = try? JSONDecoder().decode(ClusterStatus.self, from: Data(text.utf8)) else { return "" }
+            status.members[1].name = "cleo"
+            return status.json
+        }) { node in
+            let shown = await node.toystore("leave", "--stop", "cleo", "c0ffee42")
+            #expect(shown.complaint == "toystore: the reason\n")
+        }
+    }
+
     @Test func `the wait for a member does not need the node that was asked first`() async throws {
         let stops = Mutex([#"{"outcome":"not-ready","detail":"wait"}"#, #"{"outcome":"applied","detail":"it stops"}"#])
         let plan =
