@@ -10,7 +10,7 @@ import Synchronization
 import Tracing
 import WireFormat
 
-// What other threads ask of a shard. Each call switches to its event loop, unless `serve` is there.
+// What other threads ask of a shard. Each call switches to its event loop, except a `serve` from that loop.
 extension ShardRunner {
     /// Opens connections to the nodes of the first view, since requests can arrive before there is another one.
     func start(view: ClusterView, dialer: PeerDialer, randomSeed: UInt64, shards: [ShardRunner], control: ControlRunner)

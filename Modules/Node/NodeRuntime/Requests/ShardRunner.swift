@@ -111,7 +111,7 @@ final class ShardRunner: @unchecked Sendable {
     /// The common time of the members, in milliseconds since 1970.
     var commonTime: UInt64 { storage.time.milliseconds() }
 
-    /// Whether a caller on the event loop needs no inbox. One that is just being told of an effect does.
+    /// Whether a caller on the event loop needs no inbox. A call from inside a completion does need it.
     var takesCallsAtOnce: Bool { !isCarryingOut && !isStopped }
 
     /// The spans of the shard while it has traced requests.

@@ -10,8 +10,8 @@ import Storage
 ///
 /// A coordinator sends a write to all owners and stores a hint for each one that does not acknowledge it, and fallbacks
 /// hand off what they have stored. So an owner can miss a write only if the coordinator stopped in between; read repair
-/// then fixes it. The rule does not hold if partitions move: a former owner that is still a holder gets no hint, and
-/// may become an owner again.
+/// then fixes it. The rule does not hold if partitions move: a coordinator that is not an owner leaves no
+/// hints, and a node may become an owner after the write.
 struct DeliveryChecker {
     private let key: KeyHistory
     private let world: World
