@@ -114,7 +114,7 @@ import Testing
                     guard fast.backupOperations.contains(where: isRenewal) else { return .busy }
                     return asked.last == .describe ? cluster(at: 1) : Self.emptySnapshot
                 }
-                let links = try await MemberLinks(through: client, timeout: .seconds(30))
+                let links = try await MemberLinks(through: client, of: fast.endpoints, timeout: .seconds(30))
                 var run = BackupRun(
                     links: links,
                     directory: try BackupDirectory(at: folder.path(), on: PosixFileSystem(), creating: true),
@@ -127,6 +127,44 @@ import Testing
                 await links.close()
                 #expect(report.members.map(\.included) == [true, true])
             }
+        }
+    }
+
+    @Test func `requests for the member that has described the cluster go to it, and not to another given node`()
+        async throws
+    {
+        try await StoringNode.run { reporter in
+            try await withClient { other, client in
+                reporter.answerBackups { $0.last == .describe ? Self.cluster() : .done }
+                // The first description stands for one from the reporter, after which the client has changed its node.
+                other.answerBackups { $0.count == 1 ? Self.cluster() : StoringNode.cluster() }
+                let links = try await MemberLinks(
+                    through: client, of: other.endpoints + reporter.endpoints, timeout: .seconds(30))
+                let response = await links.ask(
+                    BackupRequest(.snapshot(1, .renew), to: links.cluster.reporter), in: links.cluster)
+                await links.close()
+                #expect(response == .done)
+            }
+        }
+    }
+
+    @Test(arguments: [false, true])
+    func `a restore is refused if another cluster has reaped while the backup was checked`(reaps: Bool) async throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "toystore-test-\(UUID().uuidString)")
+        defer { try? FileManager.default.removeItem(at: folder) }
+        let status = ClusterStatus(
+            cluster: "toys", epoch: 1, partitions: 4, replicas: 3, self: "a", members: [], transfers: [])
+        try await StoringNode.run(json: status.json) { node in
+            node.answerBackups { $0.last == .describe ? Self.cluster() : Self.emptySnapshot }
+            #expect(await node.toystore("backup", folder.path(), "--member", "n1").status == .success)
+            let first = node.backupOperations.count + 1
+            node.answerBackups { asked in
+                guard case .cluster(var cluster) = StoringNode.cluster(id: 2) else { return .busy }
+                if reaps, asked.count > first { cluster.generation = ReapGeneration(4) }
+                return .cluster(cluster)
+            }
+            let output = await node.toystore("restore", folder.path())
+            #expect(output.complaint.contains("it has reaped tombstones") == reaps, "\(output.complaint)")
         }
     }
 
@@ -186,7 +224,7 @@ import Testing
                 default: .done
                 }
             }
-            let links = try await MemberLinks(through: client, timeout: .seconds(30))
+            let links = try await MemberLinks(through: client, of: node.endpoints, timeout: .seconds(30))
             var origin = links.cluster
             if !isSameCluster {
                 let clusterID = origin.configuration.clusterID + 1

@@ -66,6 +66,7 @@ final class StoringNode: Sendable {
     }
 
     var address: String { listener.withLock { $0?.endpoint.description ?? "" } }
+    var endpoints: [Endpoint] { listener.withLock { $0.map { [$0.endpoint] } ?? [] } }
     var requests: [Request] { asked.withLock { $0 } }
 
     /// Makes every further request fail.

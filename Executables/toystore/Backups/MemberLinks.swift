@@ -8,7 +8,7 @@ import Synchronization
 import WireFormat
 
 /// A connection to each member of a cluster, for a backup or a restore. Those to other members than the one that
-/// `--node` names use the addresses that they advertise.
+/// has answered at `--node` use the addresses that they advertise.
 final class MemberLinks: Sendable {
     /// The time limit of a request without `--timeout`. It includes syncs of a busy disk.
     static let standardTimeout = Duration.seconds(30)
@@ -18,12 +18,19 @@ final class MemberLinks: Sendable {
     /// The cluster when the command began.
     let cluster: ClusterDescription
     let timeout: Duration
+    /// The address at which `--node` names the member that has described the cluster.
+    private let reporterEndpoint: Endpoint?
     private let clients = Mutex<[Endpoint: ToystoreClient]>([:])
 
-    init(through contact: ToystoreClient, timeout: Duration) async throws(ClientFailure) {
+    /// Gets the description of the cluster through `contact`, which is the client of `nodes`.
+    init(through contact: ToystoreClient, of nodes: [Endpoint], timeout: Duration) async throws(ClientFailure) {
         self.contact = contact
         self.timeout = timeout
         cluster = try await Self.describe(through: contact, timeout: timeout)
+        // A client of several nodes changes between them, so it cannot carry the requests for one.
+        reporterEndpoint =
+            nodes.count == 1
+            ? nodes[0] : await Self.find(cluster.reporter, among: nodes, contact.configuration, timeout: timeout)
     }
 
     /// Returns the cluster as it is now.
@@ -70,7 +77,8 @@ final class MemberLinks: Sendable {
     }
 
     private func client(of member: NodeID, in cluster: ClusterDescription) throws(ClientFailure) -> ToystoreClient {
-        guard member != cluster.reporter, let endpoint = cluster.membership[member]?.endpoint else { return contact }
+        let given: Endpoint? = member == self.cluster.reporter ? reporterEndpoint : nil
+        guard let endpoint = given ?? cluster.membership[member]?.endpoint else { return contact }
         if let client = clients.withLock({ $0[endpoint] }) { return client }
         // A client connects with its first request, so one that loses a race here needs no closing.
         let client = try ToystoreClient(nodes: [endpoint], configuration: contact.configuration)
@@ -78,6 +86,27 @@ final class MemberLinks: Sendable {
             let kept = clients[endpoint] ?? client
             clients[endpoint] = kept
             return kept
+        }
+    }
+
+    /// Returns the one of some nodes that answers as a member, if any does.
+    private static func find(
+        _ member: NodeID, among nodes: [Endpoint], _ configuration: ClientConfiguration, timeout: Duration
+    ) async -> Endpoint? {
+        await withTaskGroup(of: Endpoint?.self) { group in
+            for node in nodes {
+                group.addTask {
+                    guard let client = try? ToystoreClient(nodes: [node], configuration: configuration) else {
+                        return nil
+                    }
+                    let reporter: NodeID? = try? await describe(through: client, timeout: timeout).reporter
+                    await client.close()
+                    return reporter == member ? node : nil
+                }
+            }
+            defer { group.cancelAll() }
+            for await case let node? in group { return node }
+            return nil
         }
     }
 
@@ -122,9 +151,11 @@ extension ConnectionOptions {
     func withMembers<Value>(
         on console: Console, to purpose: String, _ body: (MemberLinks) async throws -> Value
     ) async throws(CommandFailure) -> Value {
+        let nodes: [Endpoint] = try endpoints(on: console)
         let result = try await withClient(on: console, to: purpose, unanswered: "Try again, or use another --node.") {
             (client) async throws(ClientFailure) -> Result<Value, any Error> in
-            let links = try await MemberLinks(through: client, timeout: timeout ?? MemberLinks.standardTimeout)
+            let links: MemberLinks = try await MemberLinks(
+                through: client, of: nodes, timeout: timeout ?? MemberLinks.standardTimeout)
             let result: Result<Value, any Error>
             do {
                 result = .success(try await body(links))

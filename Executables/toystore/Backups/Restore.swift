@@ -104,8 +104,10 @@ struct Restore: Verb {
     ) async throws -> RestoreRun {
         let members = try await links.contact.status().members.filter(\.isPresent)
         let contents = RestorePlan.Contents(of: members.map { ($0.keys, $0.tombstones) })
-        let plan = try RestorePlan(
-            for: backup.manifest, damaged: backup.damagedMembers, into: links.cluster, with: contents,
+        // Again, and after the numbers: the cluster may have become empty by reaping while the backup was read.
+        let cluster: ClusterDescription = try await links.describe()
+        let plan: RestorePlan = try RestorePlan(
+            for: backup.manifest, damaged: backup.damagedMembers, into: cluster, with: contents,
             choice: RestorePlan.Choice(revives: revive))
         var run = RestoreRun(plan, links: links)
         if plan.needsComparison {
