@@ -117,6 +117,7 @@ struct BulkCopyScheduler: Sendable {
         running.reduce(0) { $0 + $1.batchCount } < context.configuration.bulkBatches
     }
 
+    /// Removes the copies that are over, which frees their ``partitions`` for the pulls.
     private mutating func removeEnded() {
         for copy in running where copy.isOver && copy.fractionMerged >= Self.leastFractionToCount {
             copied.formUnion(copy.partitions)

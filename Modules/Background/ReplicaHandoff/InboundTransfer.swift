@@ -3,7 +3,7 @@ public import StateMachines
 
 /// The pace of an ``InboundTransfer``.
 public struct InboundTransferConfiguration: Sendable {
-    /// The maximum number of holders to pull or copy from at a time. At most two batches of each pull are in memory.
+    /// The maximum number of holders to pull from at a time, and that of bulk copies.
     public var streams: Int
     /// The approximate size of a batch, in bytes.
     public var batchBytes: Int
@@ -51,7 +51,7 @@ public struct InboundTransferConfiguration: Sendable {
 /// complete at once. A copy counts only if its holder knew this node as an owner during the whole pull of the partition
 /// (see ``TransferView/refusals(of:by:)``).
 ///
-/// A holder is read in passes (``PullSource``). No partition is in the passes of two holders at once.
+/// A holder is read in passes (``PullSource``). No partition is in the passes of two reachable holders at once.
 ///
 /// Each request lists the entries that this node has already, as hashes, and the holder sends only the others. So
 /// almost every entry is transferred once, although all copies are read, and after a restart only what is missing.
@@ -64,7 +64,7 @@ public struct InboundTransferConfiguration: Sendable {
 /// A new node must not get a view before it knows the membership of the cluster that it joins. In a ring of its own
 /// there are no other holders, so it would claim every partition, which is right only when a cluster is created.
 ///
-/// The transfer is as fast as the store, with at most two batches per stream in memory. After a restart, claimed
+/// A pull is as fast as the store, with at most two of its batches in memory. After a restart, claimed
 /// partitions are not read again, and of the others only the hashes are compared (riak_core#994: a transfer that always
 /// starts from zero may never end).
 public struct InboundTransfer: TransferMachine, Sendable {

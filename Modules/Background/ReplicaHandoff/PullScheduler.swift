@@ -137,7 +137,7 @@ struct PullScheduler: Sendable, RandomAccessCollection, MutableCollection {
         sources[index].beginPass(over: share.isEmpty ? available : share, view)
     }
 
-    /// Returns the partitions that can be read from a source, because no other pass or bulk copy has them.
+    /// Returns the partitions that can be read from a source, because no bulk copy or reachable source has them.
     private func available(from source: PullSource, copying: PartitionSet, _ view: TransferView) -> PartitionSet {
         var result: PartitionSet = source.wanted.subtracting(copying)
         for other in sources where other.node != source.node && view.isReachable(other.node) {

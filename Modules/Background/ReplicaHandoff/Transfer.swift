@@ -2,9 +2,9 @@ public import Causality
 public import Ring
 public import StateMachines
 
-/// A state machine that moves data between this node and others: ``InboundTransfer``, ``OutboundTransfer`` and
-/// ``HintDelivery``. They have the same events and effects, so that one driver can run all of them. Each ignores the
-/// events that do not concern it.
+/// A state machine for background work, such as ``InboundTransfer``, ``OutboundTransfer`` and ``HintDelivery``. They
+/// have the same events and effects, so that one driver can run all of them. Each ignores the events that do not
+/// concern it.
 public protocol TransferMachine: StateMachine where Event == TransferEvent, Effect == TransferEffect {}
 
 /// What a ``TransferMachine`` is told.

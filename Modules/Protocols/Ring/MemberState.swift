@@ -3,7 +3,7 @@ import PlantedBugs
 /// The state of a member in its lifecycle.
 ///
 /// `joining → up → leaving → left`: the member itself steps to `up` and to `left`. It is `leaving` by an operator's
-/// directive in its record (``Member/effectiveState``). Only an operator can set `removed`, and only an operator ends
+/// directive in its record (``Member/effectiveState``). An operator or an eviction sets `removed`, and an operator ends
 /// `waiting`. Whether a member can be *reached* is not part of the membership, because failures never move ownership
 /// (Dynamo, section 4.8.1).
 public enum MemberState: UInt8, Sendable, CaseIterable {
@@ -15,7 +15,7 @@ public enum MemberState: UInt8, Sendable, CaseIterable {
     case leaving
     /// The member has left after handing over everything. The record stays, so that the ID remains known.
     case left
-    /// An operator has removed the member. Its ID is rejected from then on.
+    /// An operator or an eviction has removed the member. Its ID is rejected from then on.
     case removed
     /// The member is new, and waits until an operator admits it. It owns nothing yet.
     case waiting

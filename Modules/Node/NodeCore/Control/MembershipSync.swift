@@ -59,7 +59,8 @@ struct MembershipSync {
         stopWaiting(at: now, into: &effects)
     }
 
-    /// Ends the wait for the peers (``StartupGuard``), so that transfers and writes may begin.
+    /// Ends the wait for the peers (``StartupGuard``), so that writes may begin. The transfers get their first view,
+    /// with which a new node begins to fetch its partitions.
     private func stopWaiting(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard cluster.startup.stopWaiting() else { return }
         publication.followView(at: now, into: &effects)

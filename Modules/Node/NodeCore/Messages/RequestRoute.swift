@@ -9,7 +9,7 @@ public enum RequestRoute: Hashable, Sendable {
     /// The control plane. The request is about members, whole partitions or statistics
     /// (``ControlCalls/read(question:of:over:knowing:)``).
     case control
-    /// The driver, which answers with JSON. The request is about the cluster: for its status, or to change it.
+    /// The driver, which mostly answers with JSON. The request is about the cluster: for its status, or to change it.
     case status
     /// The driver, which serves a backup or a restore.
     case backup

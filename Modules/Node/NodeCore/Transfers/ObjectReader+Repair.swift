@@ -5,7 +5,7 @@ import ReplicaHandoff
 import Ring
 import Storage
 
-/// What anti-entropy and the scrub read.
+/// What anti-entropy and the scrub read, and the answers to all other queries about the store's copies.
 extension ObjectReader {
     /// The number of entries to read with one hold of the index's lock.
     private static let pageLimit = 256

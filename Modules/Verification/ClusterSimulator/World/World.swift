@@ -15,7 +15,7 @@ import WireFormat
 /// simulated time.
 ///
 /// The seed and the method calls determine everything that happens: all events come from ``schedule``, and all random
-/// numbers from ``generator``.
+/// numbers from seeded generators.
 final class World {
     static let cluster = "simulated"
     /// The maximum number of hosts, including those that join during a run.
