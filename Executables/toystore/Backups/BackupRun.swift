@@ -3,7 +3,7 @@ import StateMachines
 
 /// Carries out the steps of a ``BackupSession``, and keeps its snapshots meanwhile.
 struct BackupRun: Sendable {
-    /// The time limit for renewals and releases at members that may not answer.
+    /// The time limit for releasing the snapshot of a member that has failed, and may not answer.
     private static let shortTimeout = Duration.seconds(2)
 
     private let links: MemberLinks
@@ -45,7 +45,7 @@ struct BackupRun: Sendable {
         var copiedBytes: [NodeID: Int] = [:]
         let renewals: SnapshotRenewals = SnapshotRenewals()
         let renewing: Task<Void, Never> = Task { [links, renewalInterval] in
-            await renewals.run(over: links, every: renewalInterval, timeout: Self.shortTimeout)
+            await renewals.run(over: links, every: renewalInterval)
         }
         defer { renewing.cancel() }
         var step = BackupSession.Step.ask(session.requests)

@@ -4,8 +4,8 @@ import Synchronization
 
 /// Keeps the snapshots of a backup, which their members remove if they are idle for too long.
 ///
-/// A snapshot counts from its member's answer on, because a slow member may take longer than that for its own. That
-/// member is not asked meanwhile: each request would block one of its threads.
+/// The renewals of a snapshot begin with its member's answer, because another member may take its own for longer than
+/// that. They do not begin earlier: while a member takes a snapshot, each renewal blocks one of its threads.
 final class SnapshotRenewals: Sendable {
     /// At this interval, a lost renewal does no harm.
     static let standardInterval: Duration = SnapshotKeeper.timeout / 4
@@ -23,10 +23,12 @@ final class SnapshotRenewals: Sendable {
         requests.withLock { $0 = session.renewals }
     }
 
-    /// Sends the renewals until the task is cancelled. A member that does not answer delays the others by `timeout`.
-    func run(over links: MemberLinks, every interval: Duration, timeout: Duration) async {
+    /// Sends the renewals until the task is cancelled. A member that does not answer delays the others by one standard
+    /// interval, which their snapshots outlast.
+    func run(over links: MemberLinks, every interval: Duration) async {
+        // A member gives no notice before it removes an idle snapshot, so there is no event to wait for.
         while (try? await Task.sleep(for: interval)) != nil {
-            _ = await links.ask(all: requests.withLock { $0 }, in: links.cluster, within: timeout)
+            _ = await links.ask(all: requests.withLock { $0 }, in: links.cluster, within: Self.standardInterval)
         }
     }
 }

@@ -24,7 +24,7 @@ struct ReapRound: Sendable {
         case measure
         /// All members advance to `next`, and so on until they have reached `goal`.
         case advance(next: ReapGeneration, goal: ReapGeneration)
-        /// Each owner confirms once more. An atomic write may have been in a message during the first time.
+        /// Each owner confirms once more. An atomic write may have been in a message when it first did.
         case confirmAgain
         case drop
         case over
