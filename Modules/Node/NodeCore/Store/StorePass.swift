@@ -35,6 +35,7 @@ public struct StorePass {
     private struct Writing {
         var rest: ArraySlice<StoreOperation>
         var isDone = true
+        let promisesDisk: Bool
         let completion: @Sendable (StorageAnswer) -> Void
     }
 
@@ -48,6 +49,8 @@ public struct StorePass {
     // The current batch:
     private var count = 0
     private var reads: [Read] = []
+    /// The reads whose answers hold only if the batch is synced.
+    private var readsAfterSync: [Read] = []
     /// The batch's part of the queue's limits. Pass it to ``StoreQueue/release(_:)`` after the commit.
     public private(set) var admitted = (operations: 0, bytes: 0)
     private var stored: [(shard: any StoreClient, calls: [CallID])] = []
@@ -117,6 +120,7 @@ public struct StorePass {
                 }
                 task = writing
                 guard writing.rest.isEmpty else { break }
+                if writing.promisesDisk { store.requestSync() }
                 written.append((writing.isDone, writing.completion))
                 task = nil
             } else if let next = work.popFirst() {
@@ -137,7 +141,9 @@ public struct StorePass {
             self.operations = (operations[...], shard)
         case .work(.task(let task, let completion)):
             if let operations = task.operations(in: store.tokenSpace) {
-                self.task = Writing(rest: operations[...], completion: completion)
+                self.task = Writing(rest: operations[...], promisesDisk: task.promisesDisk, completion: completion)
+            } else if task.promisesDisk, store.requestSync() {
+                readsAfterSync.append((task, completion))
             } else {
                 reads.append((task, completion))
             }
@@ -227,13 +233,19 @@ public struct StorePass {
             }
             completion(isDone && failure == nil ? .done : .failed)
         }
-        if failure != nil { task?.isDone = false }
+        if failure == nil {
+            reads += readsAfterSync
+        } else {
+            task?.isDone = false
+            for read in readsAfterSync { read.completion(.failed) }
+        }
         defer {
             count = 0
             stored = []
             voted = []
             written = []
             reads = []
+            readsAfterSync = []
             admitted = (0, 0)
         }
         return reads

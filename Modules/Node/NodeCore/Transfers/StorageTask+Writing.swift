@@ -7,6 +7,15 @@ import Storage
 import WireFormat
 
 extension StorageTask {
+    /// Whether the answer says that entries are on disk, so that a node may claim a partition or drop its own copy.
+    /// These entries may be old, so the weaker durability of clients' writes does not apply to them.
+    var promisesDisk: Bool {
+        switch self {
+        case .merge, .mergeBulk, .compare, .compareDigest, .reaping(.quarantine): true
+        default: false
+        }
+    }
+
     /// The operations that carry out the task, or `nil` if it only reads.
     public func operations(in space: TokenSpace) -> [StoreOperation]? {
         switch self {

@@ -42,8 +42,8 @@ struct Batch {
     var endsSuspension = false
     /// Whether it has an object with a register.
     var hasRegisters = false
-    /// Whether a vote depends on it, and on all earlier batches.
-    var isVote = false
+    /// Whether an answer depends on it and on all earlier batches being on disk: a vote, or that to a transfer.
+    var needsSync = false
 
     /// It stays the same for the next batch.
     var memoryPressure: MemoryPressure = .none
@@ -160,7 +160,7 @@ struct Batch {
     /// Begins the next batch, in the memory of this one.
     mutating func removeAll() {
         (byteCount, confirmedRoom) = (0, 0)
-        (generation, endsSuspension, hasRegisters, isVote) = (nil, false, false, false)
+        (generation, endsSuspension, hasRegisters, needsSync) = (nil, false, false, false)
         // Most are empty, and even emptying an empty one takes time.
         if !records.isEmpty { records.removeAll() }
         if !lastOperations.isEmpty { lastOperations.removeAll(keepingCapacity: true) }

@@ -195,6 +195,14 @@ public final class ObjectStore {
         }
     }
 
+    /// Has the next commit sync all batches so far. Returns `false`, and does nothing, if each commit does that anyway.
+    @discardableResult
+    package func requestSync() -> Bool {
+        guard configuration.durability != .sync else { return false }
+        batch.needsSync = true
+        return true
+    }
+
     /// The limits that clients' writes must not exceed.
     package var limits: SiblingLimits { configuration.limits }
 
@@ -238,7 +246,7 @@ public final class ObjectStore {
         // The record is not worth a further attempt at a disk that fails.
         let record: FeedRecord? =
             batch.records.isEmpty && failing != nil ? nil : reader.changes.addRecord(to: &batch, of: reader)
-        if !batch.records.isEmpty || batch.isVote { try storeBatch(with: record) }
+        if !batch.records.isEmpty || batch.needsSync { try storeBatch(with: record) }
         if let next = batch.generation { generation.publish(next, endingSuspension: batch.endsSuspension) }
         // No operation depends on the result.
         if mustProbe, failing != nil { try? probe() }
@@ -259,8 +267,7 @@ public final class ObjectStore {
                 let first: UInt64 = try engine.append(batch.records, durability: durability)
                 if reader.changes.note(batch.records, first: first, with: record) { onAwaitedChange?() }
             }
-            // A vote may also rest on an earlier batch.
-            if batch.isVote, configuration.durability != .sync { try engine.sync() }
+            if batch.needsSync, configuration.durability != .sync { try engine.sync() }
         } catch {
             reader.shared.incidents.add(1, ordering: .releasing)
             gate.failed(error, byteCount: (try? batch.records.byteCount()) ?? 0)

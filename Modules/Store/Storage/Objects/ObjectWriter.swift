@@ -161,7 +161,7 @@ struct ObjectWriter {
         let isMerged = object.merge(incoming)
         guard let epoch = epochs.epoch(after: copy, merging: incoming, into: object) else { throw .busy }
         let outcome = change(&object, ActorID(node: epochs.actor, epoch: epoch))
-        batch.isVote = true
+        batch.needsSync = true
         guard isMerged || !object.isSameState(as: before) else {
             return (outcome, object, object.hash(key: key))
         }
