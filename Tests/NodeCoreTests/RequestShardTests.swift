@@ -64,7 +64,7 @@ import Testing
         }
 
         /// Begins a write that this node coordinates, up to the copies that it sends to the two other nodes.
-        mutating func beginWrite(_ options: RequestOptions = RequestOptions()) throws -> (
+        mutating func beginWrite(_ options: RequestOptions = RequestOptions(), storeTime: Duration? = nil) throws -> (
             own: CallID, others: [CallID], client: Caller
         ) {
             for index in 0... {
@@ -73,6 +73,7 @@ import Testing
                 let put = PutRequest(key: key, content: content, options: options)
                 let began = receive(.request(.put(put), from: .client(UInt64(index))))
                 for case .store(let call, .write) in began {
+                    if let storeTime { _ = wait(storeTime) }
                     var object = Object()
                     let dot = object.write(
                         content, expiry: 0, timestamp: HybridTimestamp(milliseconds: 1), seeing: .everythingHere,
@@ -108,6 +109,15 @@ import Testing
         let hints = effects.filter { if case .store(_, .hint) = $0 { true } else { false } }
         #expect(hints.count == 2)
         #expect(run.shard.workCount == 0)
+    }
+
+    @Test func `silent replicas get their time, and then a fallback, although the own store was slow`() throws {
+        var run = try Run(members: 4)
+        let delay = Duration.nanoseconds(ShardConfiguration().fallbackDelay)
+        _ = try run.beginWrite(storeTime: delay * 2)
+        func sends(_ effects: [ShardEffect]) -> Int { effects.count { if case .send = $0 { true } else { false } } }
+        #expect(sends(run.wait(delay / 2)) == 0)
+        #expect(sends(run.wait(delay / 2)) == 1)
     }
 
     @Test func `a write that the store has rejected is not acknowledged by the next commit`() throws {

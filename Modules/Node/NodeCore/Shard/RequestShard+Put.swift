@@ -95,6 +95,7 @@ extension RequestShard {
         if hasDot { return restartedPutPrepared(call, operation, at: now, into: &effects) }
         switch operation {
         case .written(let object, let dot):
+            renewAlarmIfLate(ofPut: call.slot, at: now)
             let step = puts.change(call.slot) { work in
                 work.local = .prepared((object, dot))
                 return work.coordination.prepared()
@@ -110,6 +111,16 @@ extension RequestShard {
         case .accepted, .partitionDirtied:
             break
         }
+    }
+
+    /// Gives the replicas the whole fallback delay if the own store has used it up. Without a new alarm, no fallback
+    /// would take the place of a silent replica.
+    private mutating func renewAlarmIfLate(ofPut slot: SlotID, at now: Instant) {
+        let delay: Int64 = configuration.fallbackDelay
+        guard let (began, deadline) = puts.change(slot, { ($0.put.began, $0.put.deadline) }),
+            now >= began.advanced(byNanoseconds: delay)
+        else { return }
+        puts.setAlarm(min(deadline, now.advanced(byNanoseconds: delay)), of: slot)
     }
 
     /// Handles the local store's rejection of a write.
