@@ -434,7 +434,7 @@ let package = Package(
             dependencies: [
                 "toystore", "StateMachines", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC",
                 "ClusterClient", "ProcessOutput", "Backup", "Ring", "ReplicaHandoff", "Storage", nioCore, nioPosix,
-                "KeyQueries", "PosixDisk",
+                "KeyQueries", "PosixDisk", "AccessControl", "NodeSecurity",
             ], path: "Tests/toystore-commandTests", swiftSettings: settings),
         executable(
             "toystore-bench", in: "Executables/toystore-bench",

@@ -1,7 +1,9 @@
+import AccessControl
 import Causality
 import ClusterClient
 import Coordinator
 import FoundationEssentials
+import NodeSecurity
 import PosixDisk
 import RPC
 import ReplicaHandoff
@@ -82,11 +84,29 @@ import Testing
         try await StoringNode.run { node in
             node.answerBackups { $0.last == .describe ? Self.cluster() : Self.emptySnapshot }
             for hasManifest in [false, true] {
-                try Data("tokens".utf8).write(to: folder.appending(path: "access"))
+                try AccessFile(in: folder.path(), on: PosixFileSystem()).replace(with: StoredAccess(AccessLedger()))
                 #expect(await node.toystore("backup", folder.path(), "--member", "n1").status == .success)
                 #expect(FileManager.default.fileExists(atPath: folder.path() + "/access") == hasManifest)
             }
         }
+    }
+
+    @Test(arguments: [true, false])
+    func `a first backup refuses a directory whose file access is not its own`(isOfNode: Bool) async throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "toystore-test-\(UUID().uuidString)")
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: false)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        try Data("a log".utf8).write(to: folder.appending(path: isOfNode ? "identity" : "access"))
+        if isOfNode {
+            try AccessFile(in: folder.path(), on: PosixFileSystem()).replace(with: StoredAccess(AccessLedger()))
+        }
+        let before = try Data(contentsOf: folder.appending(path: "access"))
+        try await StoringNode.run { node in
+            node.answerBackups { $0.last == .describe ? Self.cluster() : Self.emptySnapshot }
+            let output = await node.toystore("backup", folder.path(), "--member", "n1")
+            #expect(output.status == .usage && output.complaint.contains("Choose another directory"))
+        }
+        #expect((try? Data(contentsOf: folder.appending(path: "access"))) == before)
     }
 
     @Test func `a snapshot is renewed while another member still takes its own`() async throws {

@@ -32,7 +32,16 @@ struct BackedUpTokens {
     }
 
     /// Removes what an unfinished first backup has left. Without a manifest, nothing says which cluster that is from.
-    func discard() throws(StorageFailure) {
+    /// Throws if the file is something else that has this name.
+    func discard() throws {
+        do throws(StorageFailure) {
+            guard try file.read() != nil else { return }
+        } catch .unsupported {
+            throw CommandFailure(
+                .usage,
+                "the directory has a file “\(StoredAccess.fileName)” that is not from a backup. Choose another directory."
+            )
+        }
         try file.remove()
     }
 

@@ -4,6 +4,7 @@ import PosixDisk
 import ProcessOutput
 import Ring
 import StateMachines
+import Storage
 
 /// Copies the cluster's data into a directory, or verifies such a copy.
 struct Backup: Verb {
@@ -35,6 +36,10 @@ struct Backup: Verb {
     func run(on console: Console) async throws(CommandFailure) {
         guard !directory.isEmpty else { throw CommandFailure(.usage, "the name of the directory is empty.") }
         guard !verify else { return try runVerification(on: console) }
+        // A node has its tokens in a file with the same name as those of a backup.
+        guard (try? PosixFileSystem(opensReadOnly: true).openFile(directory + "/identity")) == nil else {
+            throw CommandFailure(.usage, "\(directory) is the data directory of a node. Choose another directory.")
+        }
         let report = try await cluster.withMembers(on: console, to: "back up into \(directory)") { links in
             let scope = try member.map { try Self.find($0, in: links.cluster) }
             let opened = try BackupDirectory(at: directory, on: PosixFileSystem(), creating: true)
