@@ -143,6 +143,12 @@ import Testing
     }
 
     #if TLS
+    @Test func `a secret that cannot be read is reported with the place that names it`() throws {
+        let configuration = try load(file: "secret-file: /no/such/secret\n")
+        let failure = #expect(throws: ConfigurationFailure.self) { try configuration.checkSecretFile() }
+        #expect(failure?.description.hasPrefix("node.yaml:1: secret-file: ") == true)
+    }
+
     @Test func `a certificate needs its key and a secret`() {
         #expect(refusal(["tls-cert": ["c"], "tls-key": ["k"]])?.contains("needs --secret-file too") == true)
         #expect(refusal(["secret-file": ["s"], "tls-cert": ["c"]])?.contains("both --tls-cert and --tls-key") == true)

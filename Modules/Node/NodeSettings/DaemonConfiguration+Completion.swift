@@ -16,6 +16,11 @@ extension DaemonConfiguration {
         server.name = server.nodeName(atPort: server.port)
         server.dataDirectory = server.directory
         server.certificateNames = allowedHosts + [advertisedRedisEndpoint?.host].compactMap(\.self)
+        if let origin = given.all("secret-file").first?.origin { secretFileOrigin = origin }
+        // The command line reads this variable too, so it may be set in the shell that starts a node.
+        if server.certificateFile == nil, given.all("tls-ca").allSatisfy(\.origin.isVariable) {
+            server.certificateAuthorityFile = nil
+        }
 
         try checkSecurity(given)
         try checkAddress(given)
@@ -36,11 +41,7 @@ extension DaemonConfiguration {
         return port
     }
 
-    private mutating func checkSecurity(_ given: GivenSettings) throws(ConfigurationFailure) {
-        // The command line reads this variable too, so it may be set in the shell that starts a node.
-        if server.certificateFile == nil, given.all("tls-ca").allSatisfy(\.origin.isVariable) {
-            server.certificateAuthorityFile = nil
-        }
+    private func checkSecurity(_ given: GivenSettings) throws(ConfigurationFailure) {
         do {
             _ = try BuiltInCryptography.get()
         } catch {
@@ -61,7 +62,7 @@ extension DaemonConfiguration {
         do {
             _ = try ClusterSecret.all(in: SmallFile(reading: path))
         } catch {
-            throw ConfigurationFailure(origin: .flag("secret-file"), problem: .malformed("\(error)"))
+            throw ConfigurationFailure(origin: secretFileOrigin, problem: .malformed("\(error)"))
         }
     }
 
@@ -95,7 +96,7 @@ extension DaemonConfiguration {
     }
 
     /// Throws if a quorum is larger than the number of replicas that was given with it. If the cluster determines the
-    /// number of replicas, each request checks the quorum.
+    /// number of replicas, the node starts, and each request that uses such a quorum fails as `unavailable`.
     private func check(_ size: QuorumSize, of key: String, _ given: GivenSettings) throws(ConfigurationFailure) {
         guard case .count(let count) = size, let replicas = server.replicas, Int(count) > replicas else { return }
         throw given.conflict("\(count) is more than the number of replicas, \(replicas)", at: key)

@@ -35,6 +35,8 @@ public struct DaemonConfiguration: Sendable {
     package var isRedisStrict = false
     package var redisMulti = RedisMulti.batches
     package var redisFlush = RedisFlush.numbered
+    /// Where the path of the secret's file was given.
+    var secretFileOrigin: SettingOrigin = .flag("secret-file")
     /// The lowest level of messages that are logged.
     public var logLevel = Logger.Level.info
     /// The format of log lines.
