@@ -57,9 +57,11 @@ import VirtualDisk
         func serve(_ request: BackupRequest) throws -> BackupResponse? {
             var (question, answer) = (ByteBuffer(), ByteBuffer())
             request.encode(into: &question)
-            let step = desk.performOnDisk(
-                try BackupRequest(decoding: &question), in: member.store.tokenSpace, at: .zero)
-            guard case .respond(let response) = step else { return nil }
+            let step = desk.begin(try BackupRequest(decoding: &question), at: member.id, in: member.store.tokenSpace) {
+                cluster.description
+            }
+            guard case .useSnapshot(let use) = step, case .respond(let response) = desk.useSnapshot(use, at: .zero)
+            else { return nil }
             response.encode(into: &answer)
             return try BackupResponse(decoding: &answer)
         }

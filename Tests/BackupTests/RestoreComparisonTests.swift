@@ -65,7 +65,7 @@ import Testing
         #expect(try !RestorePlan(for: manifest, into: manifest.cluster, with: .keys, choice: .open).needsComparison)
 
         try plan(.perhapsTombstones).check(comparison())
-        #expect(throws: RestorePlan.MixedHistories(conflictCount: 0)) { try plan(.keys).check(comparison()) }
+        #expect(throws: RestoreRefusal.mixedHistories(conflictCount: 0)) { try plan(.keys).check(comparison()) }
         try plan(.keys, choice: .revive).check(comparison())
     }
 

@@ -252,14 +252,14 @@ import Testing
             }
             let manifest = BackupManifest(cluster: origin, scope: nil, members: [])
             let plan = try RestorePlan(for: manifest, into: links.cluster, with: .keys, choice: .open)
-            var run = RestoreRun(plan, links: links)
-            var refusal: RestoreMode.Refusal?
+            var run = RestoreRun(plan, into: links.cluster, through: links)
+            var failure: CommandFailure?
             do {
                 try await run.restore([Self.cart])
-            } catch let error as RestoreMode.Refusal {
-                refusal = error
+            } catch let error as CommandFailure {
+                failure = error
             }
-            #expect(refusal == (isSameCluster ? nil : .undecided))
+            #expect(failure?.message.contains("What was restored stays") == (isSameCluster ? nil : true))
             #expect(node.backupOperations.contains(.quarantine([Self.cart])) == isSameCluster)
         }
     }

@@ -184,11 +184,7 @@ extension CommandFailure {
             self.init(failure.status, "cannot \(purpose): \(failure). \(failure.advice)")
             return
         }
-        if let refusal = error as? RestoreMode.Refusal {
-            self.init(refusal)
-            return
-        }
-        if let refusal = error as? RestorePlan.MixedHistories {
+        if let refusal = error as? RestoreRefusal {
             self.init(refusal)
             return
         }

@@ -3,7 +3,6 @@ import Backup
 import ClusterClient
 import Glibc
 import NodeCore
-import ReplicaHandoff
 import StateMachines
 
 /// Brings the data of a backup into a cluster.
@@ -48,6 +47,8 @@ struct Restore: Verb {
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
+    private static let adviceIfInterrupted: String = "What was restored stays. Run the command again."
+
     func run(on console: Console) async throws(CommandFailure) {
         guard !directory.isEmpty else { throw CommandFailure(.usage, "the name of the directory is empty.") }
         try ExpectedPath.backup.check(directory)
@@ -57,34 +58,13 @@ struct Restore: Verb {
         var prefix: ByteBuffer?
         if let asWrites { prefix = try keyEncoding.decode(asWrites).bytes }
         Self.raiseDescriptorLimit()
-        var isMergedIntoItsCluster = false
         let report = try await cluster.withMembers(on: console, to: "restore \(directory)") { links in
             let backup = try CheckedBackup(at: directory, on: console)
             try checkDamage(of: backup)
-            let tokens = noTokens || prefix != nil ? nil : try BackedUpTokens(in: directory, isReadOnly: true).read()
-            var reader = try BackupReader(backup.manifest, in: backup.directory, damaged: backup.damagedMembers)
-            var report = RestoreReport(backup)
-            let advice = "What was restored stays. Run the command again."
-            if let prefix {
-                var rewrite = Rewrite(prefix: prefix, client: links.contact, time: links.cluster.time)
-                console.ifInterrupted(say: advice)
-                try await forEachBatch(of: &reader, "restoring", at: rate, on: console) { try await rewrite.write($0) }
-                (report.written, report.present) = (rewrite.written, rewrite.present)
-            } else {
-                var run = try await prepareRun(of: backup, reader, through: links, on: console)
-                console.ifInterrupted(say: advice)
-                try await forEachBatch(of: &reader, "restoring", at: rate, on: console) { try await run.restore($0) }
-                report.add(run.session)
-                isMergedIntoItsCluster = backup.manifest.isOf(links.cluster) && run.session.tally.merged > 0
-            }
-            if let tokens { try await BackedUpTokens.restore(tokens, through: links, on: console) }
-            report.add(reader)
-            return report
+            if let prefix { return try await restoreAsWrites(backup, under: prefix, through: links, on: console) }
+            return try await restoreCopies(backup, through: links, on: console)
         }
         try console.write(cluster.json ? report.json : report.text, effect: " The restore is finished.")
-        if isMergedIntoItsCluster {
-            console.remark("keys that were deleted since the backup stay deleted: --as-writes brings them back\n")
-        }
         if let shortfall = report.shortfall { throw CommandFailure(.no, shortfall) }
     }
 
@@ -98,39 +78,36 @@ struct Restore: Verb {
             """)
     }
 
-    /// Makes the plan, and carries out its comparison if it has one.
-    private func prepareRun(
-        of backup: CheckedBackup, _ reader: BackupReader, through links: MemberLinks, on console: Console
-    ) async throws -> RestoreRun {
-        let members = try await links.contact.status().members.filter(\.isPresent)
-        let contents = RestorePlan.Contents(of: members.map { ($0.keys, $0.tombstones) })
-        // Again, and after the numbers: the cluster may have become empty by reaping while the backup was read.
-        let cluster: ClusterDescription = try await links.describe()
-        let plan: RestorePlan = try RestorePlan(
-            for: backup.manifest, damaged: backup.damagedMembers, into: cluster, with: contents,
-            choice: RestorePlan.Choice(revives: revive))
-        var run = RestoreRun(plan, links: links)
-        if plan.needsComparison {
-            var reader = reader
-            try await forEachBatch(of: &reader, "comparing", at: nil, on: console) { try await run.compare($0) }
-            try plan.check(run.session.comparison)
+    /// Brings the copies of a backup into the cluster with their versions, and then its tokens.
+    private func restoreCopies(
+        _ backup: CheckedBackup, through links: MemberLinks, on console: Console
+    ) async throws -> RestoreReport {
+        let tokens = noTokens ? nil : try BackedUpTokens(in: directory, isReadOnly: true).read()
+        var batches = try BackupBatches(of: backup, on: console)
+        var run = try await RestoreRun(of: backup, choice: RestorePlan.Choice(revives: revive), through: links)
+        if run.plan.needsComparison {
+            var firstReading = batches
+            try await firstReading.forEach("comparing", at: nil) { try await run.compare($0) }
+            try run.plan.check(run.session.comparison)
         }
-        return run
+        console.ifInterrupted(say: Self.adviceIfInterrupted)
+        try await batches.forEach("restoring", at: rate) { try await run.restore($0) }
+        if let tokens { try await BackedUpTokens.restore(tokens, through: links, on: console) }
+        if backup.manifest.isOf(links.cluster), run.session.tally.merged > 0 {
+            console.remark("keys that were deleted since the backup stay deleted: --as-writes brings them back\n")
+        }
+        return RestoreReport(backup, read: batches.reader, by: run.session)
     }
 
-    private func forEachBatch(
-        of reader: inout BackupReader, _ activity: String, at rate: ByteRate?, on console: Console,
-        _ body: ([TransferEntry]) async throws -> Void
-    ) async throws {
-        let progress = BackupProgress(activity, byteCount: reader.byteCount, on: console)
-        defer { progress.end() }
-        var (began, shown) = (ContinuousClock.now, 0)
-        while let entries = try reader.nextBatch() {
-            try await body(entries)
-            progress.advance(by: reader.bytesRead - shown)
-            try await rate?.pause(after: entries.storedByteCount, since: began)
-            (began, shown) = (.now, reader.bytesRead)
-        }
+    /// Writes the values of a backup again, like a client.
+    private func restoreAsWrites(
+        _ backup: CheckedBackup, under prefix: ByteBuffer, through links: MemberLinks, on console: Console
+    ) async throws -> RestoreReport {
+        var batches = try BackupBatches(of: backup, on: console)
+        var rewrite = Rewrite(prefix: prefix, client: links.contact, time: links.cluster.time)
+        console.ifInterrupted(say: Self.adviceIfInterrupted)
+        try await batches.forEach("restoring", at: rate) { try await rewrite.write($0) }
+        return RestoreReport(backup, read: batches.reader, by: rewrite)
     }
 
     /// Raises the limit of open files as far as possible, because all segments of the backup are open at once.
@@ -144,31 +121,29 @@ struct Restore: Verb {
 }
 
 extension CommandFailure {
-    /// Creates the failure of a restore that has no mode.
-    init(_ refusal: RestoreMode.Refusal) {
-        let message =
-            switch refusal {
-            case .sameCluster:
-                "--revive is for another cluster than that of the backup. To undo deletes, use --as-writes."
-            case .undecided:
+    /// Creates the failure of a restore that does not begin.
+    init(_ refusal: RestoreRefusal) {
+        switch refusal {
+        case .revivalInOwnCluster:
+            self.init(
+                .usage, "--revive is for another cluster than that of the backup. To undo deletes, use --as-writes.")
+        case .otherClusterHasReaped:
+            self.init(
+                .usage,
                 """
                 this is not the cluster of the backup, and it has reaped tombstones. If this data was restored into it \
                 before, keys that were deleted since would come back. Pass --revive to restore everything, as for a first \
                 or an interrupted restore, or --no-revive to quarantine what the cluster does not know.
+                """)
+        case .mixedHistories(let count):
+            let effect =
+                count == 0 ? "" : " \(Quantity.keys(count)) of the backup would get siblings there, or come back."
+            self.init(
+                .usage,
                 """
-            }
-        self.init(.usage, message)
-    }
-
-    /// Creates the failure of a restore that its comparison has stopped.
-    init(_ refusal: RestorePlan.MixedHistories) {
-        let count = refusal.conflictCount
-        let effect = count == 0 ? "" : " \(Quantity.keys(count)) of the backup would get siblings there, or come back."
-        self.init(
-            .usage,
-            """
-            this is not the cluster of the backup, and it has data of its own, so nothing was restored.\(effect) Check \
-            --node. Pass --revive to merge the backup into it, or --no-revive to quarantine what it does not know.
-            """)
+                this is not the cluster of the backup, and it has data of its own, so nothing was restored.\(effect) Check \
+                --node. Pass --revive to merge the backup into it, or --no-revive to quarantine what it does not know.
+                """)
+        }
     }
 }

@@ -30,13 +30,22 @@ struct RestoreReport: Encodable {
     var written: Int?
     var present: Int?
 
-    init(_ backup: CheckedBackup) {
+    /// Creates the part about the backup, whose reader has come to its end.
+    private init(_ backup: CheckedBackup, read reader: BackupReader) {
         cluster = backup.manifest.cluster.name
         time = ValueReport.time(backup.manifest.cluster.time)
         partitions = CoverageReport(backup.manifest.coverage(damaged: backup.damagedMembers))
+        if reader.unreadCount > 0 { unreadRecords = reader.unreadCount }
+        if reader.passedOverCount > 0 { passedOver = reader.passedOverCount }
     }
 
-    mutating func add(_ run: RestoreSession) {
+    init(_ backup: CheckedBackup, read reader: BackupReader, by rewrite: Rewrite) {
+        self.init(backup, read: reader)
+        (written, present) = (rewrite.written, rewrite.present)
+    }
+
+    init(_ backup: CheckedBackup, read reader: BackupReader, by run: RestoreSession) {
+        self.init(backup, read: reader)
         (merged, known, quarantined) = (run.tally.merged, run.tally.known, run.tally.quarantined)
         incompleteMembers = run.tally.incomplete.map(run.cluster.name(of:)).sorted()
         let stored = Set(run.tally.belowQuorum)
@@ -47,12 +56,6 @@ struct RestoreReport: Encodable {
         guard run.tally.quarantined > 0 else { return }
         quarantinedAt = run.cluster.name(of: run.quarantineMember)
         quarantineAddress = run.cluster.membership[run.quarantineMember]?.endpoint.description
-    }
-
-    /// Adds what a reader that has come to its end has left unread.
-    mutating func add(_ reader: BackupReader) {
-        if reader.unreadCount > 0 { unreadRecords = reader.unreadCount }
-        if reader.passedOverCount > 0 { passedOver = reader.passedOverCount }
     }
 
     /// What the backup has, and the cluster may lack. `nil` if everything was restored.

@@ -1,16 +1,32 @@
 import Backup
+import ClusterClient
+import NodeCore
 import ReplicaHandoff
 import StateMachines
 
-/// Carries out the steps of a ``RestoreSession``.
+/// Makes a ``RestorePlan``, and carries out the steps of its ``RestoreSession``.
 struct RestoreRun {
+    let plan: RestorePlan
     private let links: MemberLinks
     private let began = ContinuousClock.now
     private(set) var session: RestoreSession
 
-    init(_ plan: RestorePlan, links: MemberLinks) {
+    /// Asks the cluster what it has, and makes the plan. Throws a `RestoreRefusal` if there is none.
+    init(of backup: CheckedBackup, choice: RestorePlan.Choice, through links: MemberLinks) async throws {
+        let members: [MemberStatus] = try await links.contact.status().members.filter(\.isPresent)
+        let contents: RestorePlan.Contents = RestorePlan.Contents(of: members.map { ($0.keys, $0.tombstones) })
+        // Again, and after the numbers: the cluster may have become empty by reaping while the backup was read.
+        let cluster: ClusterDescription = try await links.describe()
+        let plan: RestorePlan = try RestorePlan(
+            for: backup.manifest, damaged: backup.damagedMembers, into: cluster, with: contents, choice: choice)
+        self.init(plan, into: cluster, through: links)
+    }
+
+    init(_ plan: RestorePlan, into cluster: ClusterDescription, through links: MemberLinks) {
+        self.plan = plan
         self.links = links
-        session = RestoreSession(plan, into: links.cluster, timeout: links.timeout)
+        session = RestoreSession(
+            plan, into: cluster, quarantineMember: links.cluster.reporter, timeout: links.timeout)
     }
 
     /// Adds keys to the session's comparison. Writes nothing.
@@ -32,13 +48,30 @@ struct RestoreRun {
             case .describe(let pause):
                 // Members do not announce that they are back, or have learned the ring.
                 try await Task.sleep(for: pause)
-                step = session.handle(try await links.describe())
+                step = session.handle(try await describe())
             case .done: return
             case .lackQuorum(let failing, let isMoving): throw failure(failing, isMoving: isMoving)
-            case .refuse(let refusal): throw refusal
+            case .stopForReaping: throw Self.hasReaped
             }
         }
     }
+
+    private func describe() async throws(CommandFailure) -> ClusterDescription {
+        do {
+            return try await links.describe()
+        } catch {
+            let failure: CommandFailure = CommandFailure(error, to: "go on with the restore")
+            throw CommandFailure(failure.status, failure.message + " What was restored stays.")
+        }
+    }
+
+    private static let hasReaped: CommandFailure = CommandFailure(
+        .usage,
+        """
+        the restore has stopped, because the cluster has begun to reap tombstones, so deleted keys could come back. \
+        What was restored stays. Run the command again with --revive to restore the rest too, or with --no-revive to \
+        quarantine it.
+        """)
 
     private func failure(_ failing: [NodeID: String], isMoving: Bool) -> CommandFailure {
         let causes = failing.map { "\n  \(session.cluster.name(of: $0)): \($1)" }.sorted().joined()

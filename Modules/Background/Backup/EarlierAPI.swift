@@ -7,6 +7,27 @@ public import Storage
 // Entry points for programs that drive a restore themselves. Toystore's own restore does not use them: see
 // `RestorePlan`, `RestoreSession` and `BackupDesk`.
 
+/// What a restore does with the values that the cluster does not know.
+///
+/// Such a value was lost, or never was in this cluster, or else it was deleted and its tombstone reaped. Only the first
+/// two may come back.
+public enum RestoreMode: Equatable, Sendable {
+    /// Merge everything. The owners reject copies that were read under this generation once they could have reaped a
+    /// tombstone for them. With `nil`, they never do.
+    case merge(readUnder: ReapGeneration?)
+    /// Put these values into a quarantine, and change nothing else.
+    case quarantine
+
+    /// The reason why there is no mode for a restore.
+    public enum Refusal: Error, Equatable, Sendable {
+        /// The cluster is not that of the backup, and has reaped. Only the operator knows whether an earlier restore
+        /// brought keys into it that were deleted since.
+        case undecided
+        /// Values cannot be revived with their old dots in the cluster that may have deleted them.
+        case sameCluster
+    }
+}
+
 extension RestoreMode {
     /// Chooses the mode for a backup and a cluster.
     ///
@@ -21,13 +42,37 @@ extension RestoreMode {
         revives: Bool?
     ) throws(Refusal) {
         let contents: RestorePlan.Contents = isEmpty ? .nothing : .keys
-        let plan: RestorePlan = try RestorePlan(
-            for: backup, damaged: damaged, into: cluster, with: contents, choice: RestorePlan.Choice(revives: revives))
-        self = plan.course.mode
+        let choice: RestorePlan.Choice = RestorePlan.Choice(revives: revives)
+        do throws(RestoreRefusal) {
+            let plan: RestorePlan = try RestorePlan(
+                for: backup, damaged: damaged, into: cluster, with: contents, choice: choice)
+            self.init(RestoreBatch.Phase(firstOf: plan.course))
+        } catch {
+            throw error == .revivalInOwnCluster ? .sameCluster : .undecided
+        }
+    }
+
+    fileprivate init(_ phase: RestoreBatch.Phase) {
+        self = if case .merging(let generation) = phase { .merge(readUnder: generation) } else { .quarantine }
     }
 }
 
 extension RestoreBatch {
+    /// Creates a batch. `keeper` is the member whose quarantine is used. Values that have expired by `time`, in
+    /// milliseconds since 1970, do not go there.
+    public init(_ entries: [TransferEntry], mode: RestoreMode, keeper: NodeID, time: UInt64) {
+        let course: RestoreCourse =
+            switch mode {
+            case .merge(let generation?): .mergeIntoOwn(backupGeneration: generation)
+            case .merge(nil): .mergeRegardlessOfReaping
+            case .quarantine: .quarantine
+            }
+        self.init(entries, on: course, quarantineMember: keeper, time: time)
+    }
+
+    /// The mode, which changes to ``RestoreMode/quarantine`` if the backup has become too old.
+    public var mode: RestoreMode { RestoreMode(phase) }
+
     /// Handles the responses to the ``requests(in:)`` for the same ring, in their order. Returns `false` if too few
     /// have succeeded, so that the step has to be repeated. A batch that is too old turns to the quarantine, in any
     /// cluster.

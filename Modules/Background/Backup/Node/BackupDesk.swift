@@ -7,22 +7,52 @@ import Storage
 /// Decides how a member serves the requests of backups and restores. Its driver only chooses the threads.
 ///
 /// ```
-///   begin ──► performOnDisk ──► admit ──► store ──► respond
-///     └─────────────┴─────────────┴────────────────────▲
+///   describe                       begin ─────────────────────────────────► respond
+///   take, read, renew, release     begin ──► useSnapshot ─────────────────► respond
+///   contexts                       begin ──► readContexts ────────────────► respond
+///   merge                          begin ──► screen ──► admit ──► store ──► respond
+///   quarantine                     begin ──► screen ────────────► store ──► respond
 /// ```
-/// The driver lets one request write at a time, because each is checked against what the earlier ones have stored.
 package struct BackupDesk: Sendable {
-    /// What the driver has to do next for a request.
+    /// What the driver has to do next for a request. The three after `respond` call the method of their name, on a
+    /// thread that may wait for the disk.
     package enum Step: Sendable {
         /// Send the response.
         case respond(BackupResponse)
-        /// Call ``performOnDisk(_:in:at:)`` on a thread that may wait for the disk.
-        case performOnDisk(BackupRequest, in: TokenSpace)
+        /// Take, read, renew or release a snapshot.
+        case useSnapshot(SnapshotUse)
+        /// Read the contexts of keys.
+        case readContexts([ByteBuffer], in: TokenSpace)
+        /// Check the limits of entries against the stored copies. So no other request may be between this step and its
+        /// response: answer `busy` if one is.
+        case screen(Write)
         /// Call ``admit(_:by:)`` where rings are adopted, and carry out its step at once. The merge is then queued
         /// before any transfer that a later ring causes.
         case admit(Merge)
         /// Store this, and send the response, or ``unwritten`` if the store fails.
         case store(StorageTask, then: BackupResponse)
+    }
+
+    /// What a backup wants of a snapshot.
+    package struct SnapshotUse: Sendable {
+        fileprivate let id: UInt64
+        fileprivate let action: BackupRequest.SnapshotAction
+        fileprivate let readsRegisters: Bool
+
+        /// Whether it reads a chunk, and so is paced together with the node's transfers.
+        package var isPaced: Bool { if case .read = action { true } else { false } }
+    }
+
+    /// The entries that a restore has sent.
+    package struct Write: Sendable {
+        fileprivate enum Target {
+            case objects(of: NodeID, readUnder: ReapGeneration?, heldKeys: Set<ByteBuffer>)
+            case quarantine
+        }
+
+        fileprivate let entries: [TransferEntry]
+        fileprivate let target: Target
+        fileprivate let tokenSpace: TokenSpace
     }
 
     /// The entries of a merge that are within the limits.
@@ -56,33 +86,47 @@ package struct BackupDesk: Sendable {
     package func begin(
         _ request: BackupRequest, at member: NodeID, in tokenSpace: TokenSpace, describe: () -> ClusterDescription
     ) -> Step {
-        guard request.operation != .describe else { return .respond(.cluster(describe())) }
-        guard request.member == member else { return .respond(.failed("another node answers at its address")) }
-        return .performOnDisk(request, in: tokenSpace)
-    }
-
-    /// Carries out ``Step/performOnDisk(_:in:)``: works on a snapshot, reads contexts, or checks the limits of entries.
-    package func performOnDisk(_ request: BackupRequest, in tokenSpace: TokenSpace, at now: Instant) -> Step {
         switch request.operation {
         case .describe:
-            preconditionFailure("a description does not read the disk")
+            return .respond(.cluster(describe()))
+        case _ where request.member != member:
+            return .respond(.failed("another node answers at its address"))
         case .snapshot(let id, let action):
-            let response = snapshots.perform(action, on: id, at: now)
-            guard case .snapshot(let snapshot) = response, snapshot.hasRegisters, !request.readsRegisters else {
-                return .respond(response)
-            }
-            _ = snapshots.perform(.release, on: id, at: now)
-            return .respond(.failed("it has data of atomic operations, so the backup needs a later toystore"))
+            return .useSnapshot(SnapshotUse(id: id, action: action, readsRegisters: request.readsRegisters))
         case .contexts(let keys):
-            return .respond(reader.contexts(of: keys, in: tokenSpace))
+            return .readContexts(keys, in: tokenSpace)
         case .merge(let entries, let generation):
-            let (kept, response) = limits.screen(entries, for: .objects, of: reader, in: tokenSpace)
-            return .admit(
-                Merge(
-                    member: request.member, generation: generation, entries: kept, heldKeys: request.heldKeys,
-                    response: response))
+            let target: Write.Target = .objects(of: member, readUnder: generation, heldKeys: request.heldKeys)
+            return .screen(Write(entries: entries, target: target, tokenSpace: tokenSpace))
         case .quarantine(let entries):
-            let (kept, response) = limits.screen(entries, for: .quarantine, of: reader, in: tokenSpace)
+            return .screen(Write(entries: entries, target: .quarantine, tokenSpace: tokenSpace))
+        }
+    }
+
+    /// Carries out ``Step/useSnapshot(_:)``.
+    package func useSnapshot(_ use: SnapshotUse, at now: Instant) -> Step {
+        let response: BackupResponse = snapshots.perform(use.action, on: use.id, at: now)
+        guard case .snapshot(let snapshot) = response, snapshot.hasRegisters, !use.readsRegisters else {
+            return .respond(response)
+        }
+        _ = snapshots.perform(.release, on: use.id, at: now)
+        return .respond(.failed("it has data of atomic operations, so the backup needs a later toystore"))
+    }
+
+    /// Carries out ``Step/readContexts(_:in:)``.
+    package func readContexts(_ keys: [ByteBuffer], in tokenSpace: TokenSpace) -> Step {
+        .respond(reader.contexts(of: keys, in: tokenSpace))
+    }
+
+    /// Carries out ``Step/screen(_:)``.
+    package func screen(_ write: Write) -> Step {
+        switch write.target {
+        case .objects(let member, let generation, let heldKeys):
+            let (kept, response) = limits.screen(write.entries, for: .objects, of: reader, in: write.tokenSpace)
+            return .admit(
+                Merge(member: member, generation: generation, entries: kept, heldKeys: heldKeys, response: response))
+        case .quarantine:
+            let (kept, response) = limits.screen(write.entries, for: .quarantine, of: reader, in: write.tokenSpace)
             return .store(.reaping(.quarantine(kept)), then: response)
         }
     }

@@ -1,5 +1,5 @@
 import Causality
-public import ReplicaHandoff
+import ReplicaHandoff
 public import Ring
 public import StateMachines
 
@@ -43,10 +43,21 @@ public struct RestoreBatch: Sendable {
     }
 
     /// What the next step does. A merge has one step, and a quarantine the other two.
-    private enum Phase {
+    enum Phase {
+        /// The members answer `tooOld` once they are two generations beyond `readUnder`. With `nil`, they never do.
         case merging(readUnder: ReapGeneration?)
         case askingHolders
         case quarantining
+
+        init(firstOf course: RestoreCourse) {
+            switch course {
+            case .mergeRegardlessOfReaping: self = .merging(readUnder: nil)
+            // The backup's generation means nothing in another cluster. That one is still in its first.
+            case .mergeUntilFirstReaping: self = .merging(readUnder: .first)
+            case .mergeIntoOwn(let generation): self = .merging(readUnder: generation)
+            case .quarantine: self = .askingHolders
+            }
+        }
     }
 
     /// What the replies to a step mean.
@@ -64,16 +75,15 @@ public struct RestoreBatch: Sendable {
     private let time: UInt64
     /// The entries that the next step is about.
     private var entries: [TransferEntry]
-    private var phase: Phase
+    private(set) var phase: Phase
     /// What has happened so far.
     public private(set) var tally = Tally()
 
-    /// Creates a batch. `keeper` is the member whose quarantine is used. Values that have expired by `time`, in
-    /// milliseconds since 1970, do not go there.
-    public init(_ entries: [TransferEntry], mode: RestoreMode, keeper: NodeID, time: UInt64) {
+    /// Creates a batch. Values that have expired by `time`, in milliseconds since 1970, do not go to the quarantine.
+    init(_ entries: [TransferEntry], on course: RestoreCourse, quarantineMember: NodeID, time: UInt64) {
         self.entries = []
-        phase = if case .merge(let generation) = mode { .merging(readUnder: generation) } else { .askingHolders }
-        quarantineMember = keeper
+        phase = Phase(firstOf: course)
+        self.quarantineMember = quarantineMember
         self.time = time
         for entry in entries {
             // An object that several coordinators have added to can be larger than any that a client writes.
@@ -84,11 +94,6 @@ public struct RestoreBatch: Sendable {
 
     /// Whether nothing is left to do.
     public var isDone: Bool { entries.isEmpty }
-
-    /// The mode, which changes to ``RestoreMode/quarantine`` if the backup has become too old.
-    public var mode: RestoreMode {
-        if case .merging(let generation) = phase { .merge(readUnder: generation) } else { .quarantine }
-    }
 
     /// Returns the requests of the next step, which can be sent at the same time.
     public func requests(in ring: HashRing) -> [BackupRequest] {

@@ -40,12 +40,6 @@ package struct RestorePlan: Sendable {
         }
     }
 
-    /// The refusal to merge a backup into a cluster that has a history of its own.
-    package struct MixedHistories: Error, Equatable {
-        /// See ``RestoreComparison/conflictCount``.
-        package let conflictCount: Int
-    }
-
     /// The course with which the restore begins.
     let course: RestoreCourse
     private let isSameCluster: Bool
@@ -56,13 +50,13 @@ package struct RestorePlan: Sendable {
     package init(
         for backup: BackupManifest, damaged: Set<NodeID> = [], into cluster: ClusterDescription,
         with contents: Contents, choice: Choice
-    ) throws(RestoreMode.Refusal) {
+    ) throws(RestoreRefusal) {
         isSameCluster = backup.isOf(cluster)
         self.contents = contents
         self.choice = choice
         switch (choice, isSameCluster: isSameCluster) {
         case (.quarantine, _): course = .quarantine
-        case (.revive, isSameCluster: true): throw .sameCluster
+        case (.revive, isSameCluster: true): throw .revivalInOwnCluster
         case (.revive, isSameCluster: false): course = .mergeRegardlessOfReaping
         case (.open, isSameCluster: true):
             // A damaged log may have lost the record that hid a value which was reaped long ago.
@@ -71,9 +65,9 @@ package struct RestorePlan: Sendable {
                 && !backup.coverage(damaged: damaged).missing.isEmpty
             let isCurrent = backup.generation.overlaps(cluster.generation) && !readsDamagedLog
             let mayMerge = isCurrent || PlantedBug.oldBackupIsMerged.isPlanted
-            course = mayMerge ? .mergeIntoOwn(readUnder: backup.generation) : .quarantine
+            course = mayMerge ? .mergeIntoOwn(backupGeneration: backup.generation) : .quarantine
         case (.open, isSameCluster: false):
-            guard cluster.generation == .first else { throw .undecided }
+            guard cluster.generation == .first else { throw .otherClusterHasReaped }
             // The tombstones of a cluster in use may be for keys of an earlier restore, and be reaped during this one.
             course = contents == .nothing ? .mergeRegardlessOfReaping : .mergeUntilFirstReaping
         }
@@ -84,8 +78,8 @@ package struct RestorePlan: Sendable {
     package var needsComparison: Bool { !isSameCluster && contents != .nothing && course != .quarantine }
 
     /// Throws if the comparison shows two unrelated histories, unless the operator has chosen to merge them.
-    package func check(_ comparison: RestoreComparison) throws(MixedHistories) {
+    package func check(_ comparison: RestoreComparison) throws(RestoreRefusal) {
         guard choice == .open, comparison.mixesHistories(hasKeys: contents == .keys) else { return }
-        throw MixedHistories(conflictCount: comparison.conflictCount)
+        throw .mixedHistories(conflictCount: comparison.conflictCount)
     }
 }

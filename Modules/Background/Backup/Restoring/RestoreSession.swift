@@ -23,7 +23,7 @@ package struct RestoreSession: Sendable {
         /// `isMoving` tells whether one of them has another ring.
         case lackQuorum([NodeID: String], isMoving: Bool)
         /// End the restore, because another cluster than that of the backup has reaped meanwhile.
-        case refuse(RestoreMode.Refusal)
+        case stopForReaping
     }
 
     private enum Work {
@@ -41,7 +41,7 @@ package struct RestoreSession: Sendable {
     /// The first retry is immediate. Later ones give the members time to return or to learn the ring.
     private static let retryPause = Duration.milliseconds(500)
 
-    /// The member whose quarantine is used: the one that has described the cluster, as `--node` chooses.
+    /// The member whose quarantine is used.
     package let quarantineMember: NodeID
     private let timeout: Duration
     private var course: RestoreCourse
@@ -61,11 +61,11 @@ package struct RestoreSession: Sendable {
     package private(set) var comparison = RestoreComparison()
 
     /// Creates a restore that repeats the steps of a batch for at most `timeout`.
-    package init(_ plan: RestorePlan, into cluster: ClusterDescription, timeout: Duration) {
+    package init(_ plan: RestorePlan, into cluster: ClusterDescription, quarantineMember: NodeID, timeout: Duration) {
         self.cluster = cluster
         course = plan.course
         self.timeout = timeout
-        quarantineMember = cluster.reporter
+        self.quarantineMember = quarantineMember
         ring = cluster.makeRing()
     }
 
@@ -77,7 +77,8 @@ package struct RestoreSession: Sendable {
 
     /// Begins to restore keys.
     package mutating func restore(_ entries: [TransferEntry]) -> Step {
-        let batch: RestoreBatch = RestoreBatch(entries, mode: course.mode, keeper: quarantineMember, time: cluster.time)
+        let batch: RestoreBatch = RestoreBatch(
+            entries, on: course, quarantineMember: quarantineMember, time: cluster.time)
         (work, attempt) = (.restoring(batch), .first)
         return nextStep()
     }
@@ -104,7 +105,7 @@ package struct RestoreSession: Sendable {
             case .advanced: break
             case .lacksQuorum: return retry(at: now)
             case .tooOld:
-                guard course.quarantinesIfTooOld else { return .refuse(.undecided) }
+                guard case .mergeIntoOwn = course else { return .stopForReaping }
                 // Later batches begin with the quarantine, and this one turns to it.
                 course = .quarantine
                 batch.turnToQuarantine()

@@ -64,33 +64,24 @@ final class BackupService: Sendable {
                 name: clusterName, configuration: view.ring.configuration, membership: control.machine.membership,
                 reporter: view.own, generation: view.generation, time: control.storage.time.milliseconds())
         }
-        if case .respond(let response) = step { return completion(response) }
-        switch request.operation {
-        case .snapshot(_, .read):
-            // The control plane paces these reads together with its transfers.
-            control.handle(.backupRead(byteCount: BackupRequest.chunkByteCount))
-            control.finishBatch()
-            afterPause { self.carryOut(step, completion) }
-        case .merge, .quarantine:
-            guard !isWriting.exchange(true, ordering: .acquiring) else { return completion(.busy) }
-            carryOut(step) { response in
-                self.isWriting.store(false, ordering: .releasing)
-                completion(response)
-            }
-        case .describe, .snapshot, .contexts:
-            carryOut(step, completion)
-        }
+        carryOut(step, completion)
     }
 
     private func carryOut(_ step: BackupDesk.Step, _ completion: @escaping Completion) {
         switch step {
         case .respond(let response):
             completion(response)
-        case .performOnDisk(let request, let tokenSpace):
-            control.storage.runOnTaskThread { [self] isOpen in
-                guard isOpen else { return completion(Self.stopping) }
-                carryOut(desk.performOnDisk(request, in: tokenSpace, at: Clock.now()), completion)
+        case .useSnapshot(let use):
+            pace(if: use.isPaced) { self.onTaskThread(completion) { self.desk.useSnapshot(use, at: Clock.now()) } }
+        case .readContexts(let keys, let tokenSpace):
+            onTaskThread(completion) { self.desk.readContexts(keys, in: tokenSpace) }
+        case .screen(let write):
+            guard !isWriting.exchange(true, ordering: .acquiring) else { return completion(.busy) }
+            let endWrite: Completion = { response in
+                self.isWriting.store(false, ordering: .releasing)
+                completion(response)
             }
+            onTaskThread(endWrite) { self.desk.screen(write) }
         case .admit(let merge):
             control.eventLoop.execute { [self] in
                 carryOut(desk.admit(merge, by: control.machine.view.ring), completion)
@@ -100,9 +91,20 @@ final class BackupService: Sendable {
         }
     }
 
-    /// Calls `body` when the current pause of background work has ended. It does not wait for the next one too, so that
-    /// transfers cannot starve a backup.
-    private func afterPause(_ body: @escaping @Sendable () -> Void) {
+    /// Gets the next step on a thread that may wait for the disk, and carries it out.
+    private func onTaskThread(_ completion: @escaping Completion, _ next: @escaping @Sendable () -> BackupDesk.Step) {
+        control.storage.runOnTaskThread { isOpen in
+            self.carryOut(isOpen ? next() : .respond(Self.stopping), completion)
+        }
+    }
+
+    /// Counts the read of a chunk as a step of background work, and calls `body` when the current pause of that has
+    /// ended. It does not wait for the next one too, so that transfers cannot starve a backup. Runs on the event loop
+    /// of the control plane.
+    private func pace(if isPaced: Bool, _ body: @escaping @Sendable () -> Void) {
+        guard isPaced else { return body() }
+        control.handle(.backupRead(byteCount: BackupRequest.chunkByteCount))
+        control.finishBatch()
         guard let end = control.machine.pauseEnd else { return body() }
         control.eventLoop.scheduleTask(in: .nanoseconds(max(Clock.now().nanoseconds(to: end), 0)), body)
     }

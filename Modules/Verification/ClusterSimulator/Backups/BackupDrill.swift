@@ -196,7 +196,7 @@ final class BackupDrill {
         add(2)
         do {
             _ = try BackupTerminal(at: cluster) {}.restore(entries, of: manifest, into: .keys)
-        } catch is RestorePlan.MixedHistories {
+        } catch RestoreRefusal.mixedHistories {
             return
         }
         throw Violation(.restoresReviveNothing, "a cluster with keys of its own does not refuse the backup of another")

@@ -55,7 +55,8 @@ final class BackupTerminal {
     ) throws -> Bool {
         guard let description = try describe() else { return false }
         let plan: RestorePlan = try RestorePlan(for: manifest, into: description, with: contents, choice: choice)
-        var session = RestoreSession(plan, into: description, timeout: .seconds(5))
+        var session = RestoreSession(
+            plan, into: description, quarantineMember: description.reporter, timeout: .seconds(5))
         let batches = stride(from: 0, to: entries.count, by: 8).map { Array(entries[$0...].prefix(8)) }
         if plan.needsComparison {
             guard try batches.allSatisfy({ try carryOut(session.compare($0), of: &session) }) else { return false }
@@ -76,7 +77,7 @@ final class BackupTerminal {
                 guard let description = try describe() else { return false }
                 step = session.handle(description)
             case .done: return true
-            case .lackQuorum, .refuse: return false
+            case .lackQuorum, .stopForReaping: return false
             }
         }
     }
@@ -105,8 +106,9 @@ final class BackupTerminal {
             guard host.node === node else { return unreachable }
             switch step {
             case .respond(let response): return response
-            case .performOnDisk(let request, let space):
-                step = desk.performOnDisk(request, in: space, at: world.instant)
+            case .useSnapshot(let use): step = desk.useSnapshot(use, at: world.instant)
+            case .readContexts(let keys, let space): step = desk.readContexts(keys, in: space)
+            case .screen(let write): step = desk.screen(write)
             case .admit(let merge): step = desk.admit(merge, by: node.view.ring)
             case .store(let task, let response): return store(task, at: node) ? response : BackupDesk.unwritten
             }
