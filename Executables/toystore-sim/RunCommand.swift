@@ -47,7 +47,8 @@ struct RunCommand: ParsableCommand {
         }
         print(outcome.report)
         print(
-            "\(Int(outcome.seconds / elapsed)) simulated seconds and \(Int(Double(outcome.events) / elapsed)) events per real second"
+            "\(Int(outcome.seconds / elapsed)) simulated seconds and \(Int(Double(outcome.events) / elapsed)) events per real second, "
+                + "including the time of any drills"
         )
         if marks {
             print(outcome.marks)

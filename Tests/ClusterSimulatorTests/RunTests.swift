@@ -61,7 +61,7 @@ import Testing
         #expect(report.contains("\nfurther checks: ") && !report.contains("drill"))
         #expect(
             report.hasPrefix("pass")
-                && report.hasSuffix("some rules were not checked, because of faults that move partitions"))
+                && report.hasSuffix("\nnot checked, because of faults that move partitions: ownersAreTold"))
     }
 
     @Test func `a report names the drill that has failed`() {

@@ -33,7 +33,8 @@ public struct RunOptions: Sendable {
         self.seed = seed
     }
 
-    /// The command that repeats the run.
+    /// The command that repeats the run. It cannot express fewer than three ``nodes``, or ``faults`` that are
+    /// restricted but not fixed.
     public var command: String { "toystore-sim run \(arguments)" }
 
     /// The arguments of that command.
@@ -89,7 +90,7 @@ public struct RunOutcome: Sendable {
     var failedDrill: String?
     /// The checks and drills that not every run has, as far as this one has begun them.
     var furtherChecks: [String] = []
-    /// The faults because of which some rules were not checked.
+    /// The lines of the report about rules that were not checked.
     var exceptions: [String] = []
     /// The main options that the seed has drawn.
     var drawn: String?

@@ -26,14 +26,28 @@ struct RulesInForce {
     /// lose a partition and regain it, and declare itself a holder in between (see the page of `ReplicaHandoff`).
     var newHoldersHaveAll: Bool { allCopiesCount && lacks(FaultKind.returningPartitions) }
 
-    /// The faults of the run because of which some rules are not checked.
+    /// For each kind of fault of the run because of which some rules are not checked, a line that names them.
     var exceptions: [String] {
-        let all: [(name: String, applies: Bool)] = [
-            ("a lost disk", !allCopiesCount), ("copies that were lost unnoticed", !readsAreRegular),
-            ("a node that forgot synced writes", !sessionsHold),
-            ("faults that move partitions", !lacks(FaultKind.movingPartitions)),
+        let all: [(cause: String, applies: Bool, rules: String)] = [
+            (
+                "a lost disk", !allCopiesCount,
+                "holdersMeet, newHoldersHaveAll, handoversAreComplete, hintsAreConfirmed, ownersAreTold, "
+                    + "incarnationsGrow, listingsAreComplete"
+            ),
+            (
+                "copies that were lost unnoticed", !readsAreRegular,
+                "readsRegular, plainWritesReplace, listingsAreComplete"
+            ),
+            (
+                "a node that forgot synced writes", !sessionsHold,
+                "the guarantees of sessions, linearizable, plainWritesReplace, listingsAreComplete"
+            ),
+            (
+                "faults that move partitions", !lacks(FaultKind.movingPartitions),
+                lacks(FaultKind.returningPartitions) ? "ownersAreTold" : "ownersAreTold, newHoldersHaveAll"
+            ),
         ]
-        return all.filter(\.applies).map(\.name)
+        return all.filter(\.applies).map { "not checked, because of \($0.cause): \($0.rules)" }
     }
 
     private func lacks(_ kinds: [FaultKind]) -> Bool {

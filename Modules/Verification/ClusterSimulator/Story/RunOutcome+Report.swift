@@ -22,9 +22,7 @@ extension RunOutcome {
         if let drawn { lines.append("drawn: \(drawn)") }
         lines.append("faults: \(faults.isEmpty ? "none" : faults)")
         lines.append("further checks: \(furtherChecks.isEmpty ? "none" : furtherChecks.joined(separator: ", "))")
-        if !exceptions.isEmpty {
-            lines.append("some rules were not checked, because of \(exceptions.joined(separator: ", "))")
-        }
+        lines += exceptions
         return lines.joined(separator: "\n")
     }
 }
