@@ -66,11 +66,15 @@ struct Leave: Verb {
 
     func run(on console: Console) async throws(CommandFailure) {
         guard !whenRemoved else { return try await leaveIfRemoved(on: console) }
+        guard stop else {
+            try await commitDepartures(of: member, on: console)
+            return
+        }
         // Members that have left already can still be stopped.
-        let (departed, names): ([MemberStatus], [String]) =
-            stop ? sortOut(among: try await changing.cluster.status(on: console).members) : ([], member)
-        let departing: [MemberStatus] = try await commitDepartures(of: names, on: console)
-        if stop { try await stopAll(departed + departing, on: console) }
+        let status: ClusterStatus = try await changing.cluster.status(on: console)
+        let (departed, others): ([MemberStatus], [String]) = sortOut(among: status.members)
+        let leaving: [MemberStatus] = try await commitDepartures(of: others, on: console)
+        try await stopAll(departed + leaving, on: console)
     }
 
     /// Stops members one after another. It goes on after a failure, because an earlier command may have stopped some.
@@ -93,6 +97,7 @@ struct Leave: Verb {
     }
 
     /// Commits the departures of the named members, or cancels them. Returns the members that leave now.
+    @discardableResult
     private func commitDepartures(
         of names: [String], on console: Console
     ) async throws(CommandFailure) -> [MemberStatus] {

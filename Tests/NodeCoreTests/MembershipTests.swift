@@ -173,6 +173,31 @@ import WireFormat
         #expect(Outcome(&effects).acceptsWrites)
     }
 
+    @Test func `a new node that owns no partition is not up, and coordinates no write, before a member knows it`()
+        throws
+    {
+        let ring = try #require(RingConfiguration(partitions: 4, replicas: 1))
+        var (own, other) = (member(Self.own, .joining), member(Self.other))
+        (own.weight, own.holdings, other.holdings) = (1, .none(of: 4), .all(of: 4))
+        let control = ControlPlane(
+            own: Self.own, membership: Membership([own, other]), restoredIncarnation: 1,
+            configuration: ControlConfiguration(cluster: "virtual", ring: ring), seed: 1)
+        var effects = Effects<ControlEffect>()
+        func settle() -> Bool {
+            for _ in 0..<2 { control.receive(.membershipPersisted, at: .zero, into: &effects) }
+            control.receive(.viewAdopted(control.membership.epoch), at: .zero, into: &effects)
+            return Outcome(&effects).acceptsWrites
+        }
+        control.receive(.start(seeds: []), at: .zero, into: &effects)
+        try #require((0..<4).allSatisfy { control.view.ring.ownerIDs(of: PartitionID(index: $0)) == [Self.other] })
+        control.expire(at: Instant.zero.advanced(by: .seconds(2)), into: &effects)
+        #expect(!settle() && control.ownRecord?.state == .joining)
+
+        let answer = MembershipExchange(configuration: ring, membership: control.membership)
+        control.receive(.exchangeAnswered(answer, from: Self.other), at: .zero, into: &effects)
+        #expect(settle() && control.ownRecord?.state == .up)
+    }
+
     @Test func `a node that has missed generations coordinates no write before its store is suspended`() throws {
         let control = control(knowing: [member(Self.own), member(Self.other)])
         var effects = Effects<ControlEffect>()

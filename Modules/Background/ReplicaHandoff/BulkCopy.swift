@@ -96,7 +96,8 @@ struct BulkCopy: Sendable {
         case .stored(_, let answer): taskFinished(answer, ticket, at: now, in: &context)
         case .answered(_, let response, let size):
             sourceAnswered(response, size: size, ticket, at: now, in: &context, into: &effects)
-        default: retry(ticket, at: now, in: &context)
+        case .failed: retry(ticket, at: now, in: &context)
+        default: preconditionFailure("\(result) is not a result")
         }
     }
 

@@ -29,7 +29,7 @@ struct BulkCopyScheduler: Sendable {
 
     /// Starts copies of the partitions that have just become needed, and ends those that are of no use any more.
     mutating func plan(
-        needed: PartitionSet, from sources: PullScheduler, _ view: TransferView, in context: inout InboundContext,
+        needed: PartitionSet, from sources: [PullSource], _ view: TransferView, in context: inout InboundContext,
         into effects: inout Effects<TransferEffect>
     ) {
         guard context.configuration.bulkBatches > 0 else { return }
@@ -85,15 +85,17 @@ struct BulkCopyScheduler: Sendable {
         }
     }
 
-    /// Passes a result to the copy that waits for it. Returns `false` if none does.
+    /// Returns whether a copy waits for the result with this ticket.
+    func awaits(_ ticket: TransferTicket) -> Bool { running.contains { $0.awaits(ticket) } }
+
+    /// Passes a result to the copy that waits for it.
     mutating func receive(
         _ result: TransferEvent, for ticket: TransferTicket, at now: Instant, in context: inout InboundContext,
         into effects: inout Effects<TransferEffect>
-    ) -> Bool {
-        guard let index = running.firstIndex(where: { $0.awaits(ticket) }) else { return false }
+    ) {
+        guard let index = running.firstIndex(where: { $0.awaits(ticket) }) else { return }
         running[index].receive(result, for: ticket, at: now, in: &context, into: &effects)
         removeEnded()
-        return true
     }
 
     /// Fails the requests that have timed out.

@@ -80,7 +80,7 @@ extension InboundTransfer {
         guard let view, claims.claimable.intersection(damaged).isEmpty else { return .running }
         let isExhausted = damaged.allSatisfy { partition in
             view.holders(of: partition).allSatisfy { holder in
-                holder == view.own || sources.contains { $0.node == holder && $0.done.contains(partition) }
+                holder == view.own || pulls.sources.contains { $0.node == holder && $0.done.contains(partition) }
             }
         }
         return isExhausted ? .exhausted : .running

@@ -41,6 +41,7 @@ extension InboundTransfer {
 
     /// The current progress; O(partitions × sources).
     public var progress: Progress {
+        let sources = pulls.sources
         let senders = expectedSenders
         let bytesPerPartition = sources.lazy.compactMap(\.bytesPerPartition).max()
         let list = sources.map { source in
@@ -76,6 +77,7 @@ extension InboundTransfer {
 
     /// For each partition of which no holder has sent everything, the one that probably will.
     private var expectedSenders: [NodeID] {
+        let sources = pulls.sources
         var missing: PartitionSet = needed.subtracting(claims.claimed).subtracting(bulkCopies.copied)
         missing.subtract(bulkCopies.partitions)
         for source in sources {

@@ -73,7 +73,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
     /// holders.
     private(set) var needed: PartitionSet
     private(set) var bulkCopies: BulkCopyScheduler
-    private(set) var sources: PullScheduler = PullScheduler()
+    private(set) var pulls: PullScheduler = PullScheduler()
     private(set) var claims: Claims
     private(set) var context: InboundContext
     private var damageRepair: DamageRepair
@@ -99,16 +99,18 @@ public struct InboundTransfer: TransferMachine, Sendable {
         switch event {
         case .viewChanged(let view):
             change(to: view, at: now)
-            bulkCopies.plan(needed: needed, from: sources, view, in: &context, into: &effects)
+            bulkCopies.plan(needed: needed, from: pulls.sources, view, in: &context, into: &effects)
         case .answered(let ticket, _, _), .failed(let ticket), .stored(let ticket, _):
-            let wasAwaited: Bool =
+            if bulkCopies.awaits(ticket) {
                 bulkCopies.receive(event, for: ticket, at: now, in: &context, into: &effects)
-                || continuePass(with: event, for: ticket, at: now, into: &effects)
-            guard wasAwaited else { return }
-        case .returned(let node):
-            if let index = sources.firstIndex(where: { $0.node == node }) {
-                sources[index].resetBackoff(at: now)
+            } else if pulls.awaits(ticket), let view {
+                pulls.receive(
+                    event, for: ticket, needed: needed, claims: &claims, view, at: now, in: &context, into: &effects)
+            } else {
+                return  // The result is late.
             }
+        case .returned(let node):
+            pulls.resetBackoff(of: node, at: now)
         case .damaged(let partitions):
             damageRepair.noteDamagedRecords(in: partitions)
             beginRepair(of: partitions, at: now)
@@ -123,9 +125,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
 
     /// Handles timeouts of requests, tries holders again after their backoff, and makes claims that are due.
     public mutating func expire(at now: Instant, into effects: inout Effects<TransferEffect>) {
-        for index in sources.indices {
-            sources[index].expire(at: now, in: &context)
-        }
+        pulls.expire(at: now, in: &context)
         bulkCopies.expire(at: now, in: &context)
         claims.expire(at: now)
         proceed(at: now, into: &effects)
@@ -133,15 +133,15 @@ public struct InboundTransfer: TransferMachine, Sendable {
 
     /// The next timeout, attempt or claim; O(sources).
     public var nextDeadline: Instant? {
-        guard let view, !sources.isEmpty else { return claims.nextDeadline }
+        guard let view, !pulls.sources.isEmpty else { return claims.nextDeadline }
         return claims.nextDeadline.orEarlier(bulkCopies.nextDeadline(in: context))
-            .orEarlier(sources.nextDeadline(copying: bulkCopies.partitions, view, in: context))
+            .orEarlier(pulls.nextDeadline(copying: bulkCopies.partitions, view, in: context))
     }
 
     /// Applies a view: determines what is needed and from whom, and discards progress that is no longer valid.
     private mutating func change(to next: TransferView, at now: Instant) {
         // A holder may not have known this node as an owner when it sent its copy for a repair.
-        if let view { sources.readAgain(view.held.subtracting(next.held)) }
+        if let view { pulls.readAgain(view.held.subtracting(next.held)) }
         view = next
         let before = needed
         needed = next.owned.subtracting(next.held)
@@ -149,26 +149,12 @@ public struct InboundTransfer: TransferMachine, Sendable {
         // If a partition is lost and comes back later, it is read from the start: this node may have dropped entries
         // meanwhile.
         claims.keepOnly(needed)
-        sources.update(needed: needed, claimed: claims.claimed, next)
+        pulls.update(needed: needed, claimed: claims.claimed, next)
         // Whether a partition is complete depends on its holders, which may have changed.
-        claims.claimable = needed.subtracting(claims.claimed).filtered { sources.isComplete($0, next) }
-        sources.skip(claims.claimable)
+        claims.claimable = needed.subtracting(claims.claimed).filtered { pulls.isComplete($0, next) }
+        pulls.skip(claims.claimable)
         context.meter.update(needed: needed, before: before, next, at: now)
-        context.meter.keepOnly(sources.map(\.node))
-    }
-
-    /// Passes a result to the pass that waits for it, and notes which partitions that completes. Returns `false` if no
-    /// pass waits for it.
-    private mutating func continuePass(
-        with result: TransferEvent, for ticket: TransferTicket, at now: Instant,
-        into effects: inout Effects<TransferEffect>
-    ) -> Bool {
-        guard let view, let index = sources.firstIndex(where: { $0.awaits(ticket) }) else { return false }
-        if let read = sources[index].receive(result, for: ticket, view, at: now, in: &context, into: &effects) {
-            claims.claimable.formUnion(read.subtracting(claims.claimed).filtered { sources.isComplete($0, view) })
-            sources[index].endPassIfRead(incomplete: claims.incomplete(of: needed), at: now, in: &context)
-        }
-        return true
+        context.meter.keepOnly(pulls.sources.map(\.node))
     }
 
     /// Claims what is complete, and sends the requests for the rest. Every event that matters ends here.
@@ -176,7 +162,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
         guard let view else { return }
         claimIfDue(view, at: now, into: &effects)
         bulkCopies.sendRequests(view, at: now, in: &context, into: &effects)
-        sources.startPulls(
+        pulls.startPulls(
             copying: bulkCopies.partitions, damaged: damaged, view, at: now, in: &context, into: &effects)
     }
 
@@ -201,7 +187,7 @@ public struct InboundTransfer: TransferMachine, Sendable {
 
     /// Reads partitions from their other holders again, because this node's copies have lost records.
     private mutating func beginRepair(of partitions: PartitionSet, at now: Instant) {
-        sources.readAgain(partitions)
+        pulls.readAgain(partitions)
         damageRepair.begin(partitions)
         if let view { change(to: view, at: now) }
     }

@@ -2,25 +2,16 @@ import PlantedBugs
 import Ring
 import StateMachines
 
-/// The holders of the partitions that this node needs, and former ones that it has read, sorted by ID.
-///
-/// It decides what concerns several of them: which one to read next, and when enough have been read.
-struct PullScheduler: Sendable, RandomAccessCollection, MutableCollection {
-    private var sources: [PullSource] = []
-
-    var startIndex: Int { 0 }
-    var endIndex: Int { sources.count }
-
-    subscript(index: Int) -> PullSource {
-        get { sources[index] }
-        set { sources[index] = newValue }
-    }
+/// The pulls of an ``InboundTransfer``: decides which ``PullSource`` to read next, and when enough have been read.
+struct PullScheduler: Sendable {
+    /// The holders of the partitions that this node needs, and former ones that it has read, sorted by ID.
+    private(set) var sources: [PullSource] = []
 
     // MARK: - What is wanted from whom
 
     /// Wants each partition that is needed and not claimed from all of its holders, and forgets what is not needed.
     mutating func update(needed: PartitionSet, claimed: PartitionSet, _ view: TransferView) {
-        for index in indices {
+        for index in sources.indices {
             sources[index].wanted = .none(of: view.partitionCount)
         }
         for partition in needed.subtracting(claimed) {
@@ -29,15 +20,15 @@ struct PullScheduler: Sendable, RandomAccessCollection, MutableCollection {
                 if !sources[index].counts(for: partition) { sources[index].wanted.insert(partition) }
             }
         }
-        for index in indices {
+        for index in sources.indices {
             sources[index].keepOnly(needed)
         }
         sources.removeAll { !$0.isActive && $0.wanted.isEmpty && $0.done.isEmpty }
     }
 
     private mutating func addIfMissing(_ node: NodeID, partitionCount: Int) -> Int {
-        let index = sources.firstIndex { $0.node >= node } ?? endIndex
-        if index == endIndex || sources[index].node != node {
+        let index = sources.firstIndex { $0.node >= node } ?? sources.endIndex
+        if index == sources.endIndex || sources[index].node != node {
             sources.insert(PullSource(node: node, partitionCount: partitionCount), at: index)
         }
         return index
@@ -45,16 +36,47 @@ struct PullScheduler: Sendable, RandomAccessCollection, MutableCollection {
 
     /// Stops reading partitions that are complete.
     mutating func skip(_ complete: PartitionSet) {
-        for index in indices {
+        for index in sources.indices {
             sources[index].skip(complete)
         }
     }
 
     /// Forgets that partitions were read.
     mutating func readAgain(_ partitions: PartitionSet) {
-        for index in indices {
+        for index in sources.indices {
             sources[index].readAgain(partitions)
         }
+    }
+
+    // MARK: - Results and failures
+
+    /// Returns whether a pass waits for the result with this ticket.
+    func awaits(_ ticket: TransferTicket) -> Bool { sources.contains { $0.awaits(ticket) } }
+
+    /// Passes a result to the pass that waits for it, and adds the partitions that it completes to the `claims`.
+    mutating func receive(
+        _ result: TransferEvent, for ticket: TransferTicket, needed: PartitionSet, claims: inout Claims,
+        _ view: TransferView, at now: Instant, in context: inout InboundContext,
+        into effects: inout Effects<TransferEffect>
+    ) {
+        guard let index = sources.firstIndex(where: { $0.awaits(ticket) }),
+            let read = sources[index].receive(result, for: ticket, view, at: now, in: &context, into: &effects)
+        else { return }
+        let complete: PartitionSet = read.subtracting(claims.claimed).filtered { isComplete($0, view) }
+        claims.claimable.formUnion(complete)
+        sources[index].endPassIfRead(incomplete: claims.incomplete(of: needed), at: now, in: &context)
+    }
+
+    /// Fails the pulls that have timed out.
+    mutating func expire(at now: Instant, in context: inout InboundContext) {
+        for index in sources.indices {
+            sources[index].expire(at: now, in: &context)
+        }
+    }
+
+    /// Ends the backoff of a source that has returned.
+    mutating func resetBackoff(of node: NodeID, at now: Instant) {
+        if let index = sources.firstIndex(where: { $0.node == node }) { sources[index].resetBackoff(at: now) }
     }
 
     // MARK: - When a partition is complete
@@ -66,7 +88,7 @@ struct PullScheduler: Sendable, RandomAccessCollection, MutableCollection {
         let holders = view.holders(of: partition).filter { $0 != view.own }
         var copies = 0
         for holder in holders {
-            if let source = first(where: { $0.node == holder }), source.done.contains(partition) {
+            if let source = sources.first(where: { $0.node == holder }), source.done.contains(partition) {
                 if PlantedBug.partitionIsClaimedTooEarly.isPlanted { return true }
                 if source.counts(for: partition) { copies += 1 }
             } else if view.isReachable(holder) {
@@ -94,7 +116,7 @@ struct PullScheduler: Sendable, RandomAccessCollection, MutableCollection {
         // First those with an incomplete pass, then the one that has waited longest.
         func rank(_ source: PullSource) -> (Int, Instant) { (source.pass.isEmpty ? 1 : 0, source.readyAt) }
         while context.throttle.readyAt <= now {
-            let ready: [Int] = indices.filter {
+            let ready: [Int] = sources.indices.filter {
                 sources[$0].readyAt <= now && canPull(sources[$0], copying: copying, view, in: context)
             }
             guard let index = ready.min(by: { rank(sources[$0]) < rank(sources[$1]) }) else { return }
@@ -107,7 +129,7 @@ struct PullScheduler: Sendable, RandomAccessCollection, MutableCollection {
     func nextDeadline(copying: PartitionSet, _ view: TransferView, in context: InboundContext) -> Instant? {
         sources.reduce(nil) { (earliest: Instant?, source: PullSource) in
             let mayPull: Bool = canPull(source, copying: copying, view, in: context)
-            return earliest.orEarlier(mayPull ? Swift.max(source.readyAt, context.throttle.readyAt) : source.timeout)
+            return earliest.orEarlier(mayPull ? max(source.readyAt, context.throttle.readyAt) : source.timeout)
         }
     }
 
@@ -116,7 +138,7 @@ struct PullScheduler: Sendable, RandomAccessCollection, MutableCollection {
         _ source: PullSource, copying: PartitionSet, _ view: TransferView, in context: InboundContext
     ) -> Bool {
         guard source.isFree, !source.wanted.isEmpty, view.isReachable(source.node),
-            source.isActive || count(where: \.isActive) < context.configuration.streams
+            source.isActive || sources.count(where: \.isActive) < context.configuration.streams
         else { return false }
         return !source.pass.isEmpty || !available(from: source, copying: copying, view).isEmpty
     }
@@ -128,7 +150,7 @@ struct PullScheduler: Sendable, RandomAccessCollection, MutableCollection {
     private mutating func beginPass(at index: Int, copying: PartitionSet, _ view: TransferView, now: Instant) {
         let source = sources[index]
         let available: PartitionSet = available(from: source, copying: copying, view)
-        let idle = filter { $0.pass.isEmpty && $0.readyAt <= now && view.isReachable($0.node) }
+        let idle = sources.filter { $0.pass.isEmpty && $0.readyAt <= now && view.isReachable($0.node) }
         let share = available.filtered { partition in
             // Never empty: `source` is idle, and wants what is available.
             let candidates = idle.filter { $0.wanted.contains(partition) }

@@ -114,8 +114,10 @@ struct PullSource: Sendable {
             scanFinished(answer, view, at: now, in: &context, into: &effects)
         case .answered(_, let response, let size):
             return sourceAnswered(response, size: size, view, at: now, in: &context, into: &effects)
-        default:
+        case .failed:
             backOff(at: now, in: &context)
+        default:
+            preconditionFailure("\(result) is not a result")
         }
         return nil
     }

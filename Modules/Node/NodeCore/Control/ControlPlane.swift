@@ -84,7 +84,7 @@ public final class ControlPlane: StateMachine {
         liveness = Liveness(
             cluster, publication: publication, background: background, rollback: rollback, notices: notices)
         sync = MembershipSync(
-            cluster: cluster, liveness: liveness, publication: publication,
+            cluster: cluster, liveness: liveness, publication: publication, background: background,
             generations: GenerationFollower(cluster, background: background), rollback: rollback, commits: commits,
             notices: notices)
     }
@@ -209,10 +209,23 @@ public final class ControlPlane: StateMachine {
         while cluster.startup.hasStarted, view.standing != background.machines.standing {
             publication.publish(at: now, into: &effects)
         }
+        finishJoinIfComplete(into: &effects)
         acceptWritesIfSafe(into: &effects)
         advanceDeparture(into: &effects)
         nextDeadline = cluster.nextDeadline.orEarlier(background.machines.nextDeadline).orEarlier(rollback.nextDeadline)
             .orEarlier(eviction.watch.nextDeadline).orEarlier(pauseEnd).orEarlier(listing.nextDeadline)
+    }
+
+    /// Changes this node's state from `joining` to `up` if it holds all partitions that it owns.
+    private func finishJoinIfComplete(into effects: inout Effects<ControlEffect>) {
+        guard cluster.startup.hasStarted, !cluster.startup.awaitsPeers, cluster.ownRecord?.effectiveState == .joining,
+            let record = cluster.durable.pending[cluster.own], record.effectiveState == .joining
+        else { return }
+        let owned: PartitionSet = cluster.publisher.latestForTransfers.owned
+        // A node with a small weight may own none. Then no transfer has shown that a member knows it.
+        let isComplete: Bool =
+            owned.isEmpty ? !cluster.startup.awaitsRecognition : owned.allSatisfy(record.holdings.contains)
+        if isComplete { cluster.amendOwnRecord(into: &effects) { $0.state = .up } }
     }
 
     /// Ends the start. A write must not overtake what the peers have sent: a membership, or a generation that suspends

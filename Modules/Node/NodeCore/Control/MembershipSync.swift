@@ -13,6 +13,7 @@ struct MembershipSync {
     let cluster: ClusterState
     let liveness: Liveness
     let publication: Publication
+    let background: BackgroundWork
     let generations: GenerationFollower
     let rollback: RollbackRecovery
     let commits: Commits
@@ -37,7 +38,7 @@ struct MembershipSync {
         publication.publish(at: now, into: &effects)
         cluster.startExchanges(at: now, into: &effects)
         if all.isEmpty {
-            stopWaiting(at: now, into: &effects)
+            startBackgroundWork(at: now, into: &effects)
         }
     }
 
@@ -56,14 +57,13 @@ struct MembershipSync {
             cluster.changeActor(into: &effects)
             if cluster.isNew { cluster.startup.requireRecognition() }
         }
-        stopWaiting(at: now, into: &effects)
+        startBackgroundWork(at: now, into: &effects)
     }
 
-    /// Ends the wait for the peers (``StartupGuard``), so that writes may begin. The transfers get their first view,
-    /// with which a new node begins to fetch its partitions.
-    private func stopWaiting(at now: Instant, into effects: inout Effects<ControlEffect>) {
+    /// Ends the wait for the peers (``StartupGuard``), and starts the background work, such as the transfers of a join.
+    private func startBackgroundWork(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard cluster.startup.stopWaiting() else { return }
-        publication.followView(at: now, into: &effects)
+        background.passLatestView(at: now, into: &effects)
     }
 
     // MARK: - Exchanges with peers
@@ -107,7 +107,7 @@ struct MembershipSync {
         merge(theirs, at: now, into: &effects)
         generations.noteGeneration(in: exchange, of: node, at: now, into: &effects)
         if cluster.startup.received(from: node, cluster.durable.pending, own: cluster.own) {
-            stopWaiting(at: now, into: &effects)
+            startBackgroundWork(at: now, into: &effects)
         }
         if theirs[cluster.own] != nil, theirs[node]?.isEstablished == true {
             cluster.startup.recognized()

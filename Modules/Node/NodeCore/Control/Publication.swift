@@ -35,26 +35,8 @@ struct Publication {
         listing.notify(.viewChanged(next), at: now, into: &effects)
         eviction.watch.viewChanged(next)
         notices.viewChanged(into: &effects)
-        followView(at: now, into: &effects)
-    }
-
-    /// Passes the latest view to the background work, and changes the state from `joining` to `up` if this node holds
-    /// all partitions that it owns. It may own none, because of a small weight.
-    ///
-    /// Does nothing while the node waits for its peers (``StartupGuard``): it must not change its record then.
-    func followView(at now: Instant, into effects: inout Effects<ControlEffect>) {
-        guard !cluster.startup.awaitsPeers else { return }
-        background.notify(.viewChanged(cluster.publisher.latestForTransfers), at: now, into: &effects)
-        becomeUpIfComplete(into: &effects)
-    }
-
-    private func becomeUpIfComplete(into effects: inout Effects<ControlEffect>) {
-        let ring = cluster.view.ring
-        guard let record = cluster.durable.pending[cluster.own], record.effectiveState == .joining,
-            let index = ring.index(of: cluster.own),
-            ring.partitions(ownedBy: index).allSatisfy({ record.holdings.contains($0) })
-        else { return }
-        cluster.amendOwnRecord(into: &effects) { $0.state = .up }
+        // Background work changes this node's record, which must not happen while it waits (``StartupGuard``).
+        if !cluster.startup.awaitsPeers { background.passLatestView(at: now, into: &effects) }
     }
 
     /// Handles that all shards use the view of an epoch or a later one.

@@ -24,22 +24,12 @@ final class ReapResponder {
         firstIncident = generator.next()
     }
 
-    /// Serves a request as far as the control plane can. Returns the task with which the store answers it, or `nil` if
-    /// this node refuses. `noteGeneration` has the store enter a generation, if that is its next one.
-    func serve(
-        _ request: ReapRequest, under epoch: RingEpoch, noteGeneration: (ReapGeneration) -> Void
-    ) -> StorageTask? {
+    /// Returns the task with which the store answers a request, or `nil` if this node refuses.
+    func task(for request: ReapRequest, under epoch: RingEpoch) -> StorageTask? {
         switch request {
-        case .poll(let generation, let sequence):
-            guard mayAnswerPoll(under: epoch) else { return nil }
-            // The `GenerationKeeper` gives the store its task first. The store works in order, so the survey, which is
-            // `ObjectReader.survey`, already shows the new generation.
-            noteGeneration(generation)
-            return .inspect(.survey(since: sequence))
-        case .confirm(let entries):
-            return .reaping(.confirm(entries))
-        case .drop(let entries):
-            return .reaping(.drop(entries))
+        case .poll(_, let sequence): mayAnswerPoll(under: epoch) ? .inspect(.survey(since: sequence)) : nil
+        case .confirm(let entries): .reaping(.confirm(entries))
+        case .drop(let entries): .reaping(.drop(entries))
         }
     }
 

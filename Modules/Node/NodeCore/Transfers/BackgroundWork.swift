@@ -45,6 +45,12 @@ final class BackgroundWork {
 
     // MARK: - To the machines
 
+    /// Passes the view that was published last to all machines. They do nothing before their first one, so that call
+    /// starts them: a new node then begins to fetch its partitions (`InboundTransfer`).
+    func passLatestView(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        notify(.viewChanged(cluster.publisher.latestForTransfers), at: now, into: &effects)
+    }
+
     /// Passes an event to all machines. Each ignores what does not concern it.
     func notify(_ event: TransferEvent, at now: Instant, into effects: inout Effects<ControlEffect>) {
         if case .inventory(let inventory) = event { self.inventory = inventory }
@@ -87,6 +93,16 @@ final class BackgroundWork {
     /// If it is further ahead, a revalidation begins.
     func noteGeneration(_ generation: ReapGeneration, at now: Instant, into effects: inout Effects<ControlEffect>) {
         notify(.generationSeen(generation), .generations, at: now, into: &effects)
+    }
+
+    /// Serves a request of a round of reaping. Returns the task that answers it, or `nil` if this node refuses.
+    func serve(
+        _ request: ReapRequest, under epoch: RingEpoch, at now: Instant, into effects: inout Effects<ControlEffect>
+    ) -> StorageTask? {
+        guard let task = reapResponder.task(for: request, under: epoch) else { return nil }
+        // A poll also has the store enter its generation. The store works in order, so the survey shows that.
+        if case .poll(let generation, _) = request { noteGeneration(generation, at: now, into: &effects) }
+        return task
     }
 
     func storeHasForgotten(_ count: UInt64, at now: Instant, into effects: inout Effects<ControlEffect>) {
@@ -197,9 +213,7 @@ final class BackgroundWork {
         _ request: ReapRequest, under epoch: RingEpoch, _ ticket: TransferTicket, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
-        if let task = reapResponder.serve(
-            request, under: epoch, noteGeneration: { noteGeneration($0, at: now, into: &effects) })
-        {
+        if let task = serve(request, under: epoch, at: now, into: &effects) {
             emitTask(task, .transfer(.reaper, ticket), at: now, into: &effects)
         } else {
             notify(.failed(ticket), .reaper, at: now, into: &effects)

@@ -8,7 +8,12 @@ import Storage
 /// Serves the requests of other nodes' background work: checks each against the view, has the store carry it out, and
 /// sends the store's answer back.
 ///
-/// Transfers, repair, reaping, listings and operators' commands all arrive as a `HandoffRequest`.
+/// | request | from the other node's | checked by |
+/// |---|---|---|
+/// | `bulk`, `pull` | inbound transfer, as in a join | ``TransferSource`` |
+/// | `offer`, `offerDigest`, `deliver` | outbound transfer or hints; `deliver` also from repair | `canConfirm` |
+/// | `inspect`, `direct` | repair, listings, and operator | `canAnswer`, ``ListingService`` |
+/// | `reap` | reaper | ``ReapResponder`` |
 struct PeerResponder {
     let cluster: ClusterState
     let background: BackgroundWork
@@ -16,6 +21,7 @@ struct PeerResponder {
     let listing: ListingService
 
     private var pacing: BackgroundPacing { background.pacing }
+    private var source: TransferSource { TransferSource(cluster: cluster, background: background) }
 
     /// Serves a request, now or at the end of a pause.
     func serve(
@@ -29,9 +35,8 @@ struct PeerResponder {
         }
     }
 
-    /// Checks a request against the view that all shards use, and starts its task in the same step. Under the latest
-    /// view, a shard could still acknowledge writes without a new owner after that owner has read this node's copy. The
-    /// store carries out tasks in order, after all earlier operations.
+    /// Checks a request against the view that all shards use, and starts its task in the same step. The store carries
+    /// out tasks in order, after all earlier operations.
     private func serveNow(
         _ request: HandoffRequest, from node: NodeID, _ caller: ControlCaller, at now: Instant,
         into effects: inout Effects<ControlEffect>
@@ -40,14 +45,10 @@ struct PeerResponder {
         // If a check fails, there is no task, and the answer is `differentView`.
         var task: StorageTask?
         switch request {
-        case .pull(let pull):
-            guard pull.partitions.capacity == view.partitionCount, view.agrees(with: pull) else { break }
-            var refused = view.refusals(of: pull, by: node)
-            // A new holder must not take a copy that may lack votes for one of those that it needs.
-            refused.formUnion(pull.partitions.filtered { cluster.view.isCatchingUp($0) })
-            task = .pull(pull, refused: refused, heldCount: view.held.count)
         case .bulk(let bulk):
-            if view.canAnswer(bulk, of: node) { task = .bulk(bulk) }
+            task = source.task(for: bulk, of: node)
+        case .pull(let pull):
+            task = source.task(for: pull, of: node)
         case .offer(let offer):
             reapResponder.noteHandover(by: node, at: now)
             if view.canConfirm(offer.partition, at: offer.epoch) { task = .compare(offer) }
@@ -67,7 +68,7 @@ struct PeerResponder {
             }
             if view.canAnswer(query) || view.canAnswer(query, asHolderUnder: epoch) { task = query.task }
         case .reap(let request, let epoch):
-            task = reapResponder.serve(request, under: epoch) { background.noteGeneration($0, at: now, into: &effects) }
+            task = background.serve(request, under: epoch, at: now, into: &effects)
         case .direct(let command, _):
             background.notify(.directed(command), at: now, into: &effects)
             return effects.emit(.answerHandoff(.delivered, caller))
@@ -84,7 +85,7 @@ struct PeerResponder {
         if pacing.isStep(answer) { background.endStep(at: now, into: &effects) }
         var answer: StorageAnswer = answer
         switch answer {
-        case .pulled(let batch) where isInDoubt(batch, at: now, into: &effects):
+        case .pulled(let batch) where source.isInDoubt(batch, at: now, into: &effects):
             return effects.emit(.answerHandoff(.busy, caller))
         case .inspected(.surveyed(let survey)):
             answer = .inspected(.surveyed(reapResponder.addingNodeState(to: survey)))
@@ -108,14 +109,5 @@ struct PeerResponder {
     /// time, which an exchange shows.
     private func isInStep(_ entries: [TransferEntry]) -> Bool {
         entries.allSatisfy { $0.generation.overlaps(cluster.view.generation) } || PlantedBug.oldCopyIsMerged.isPlanted
-    }
-
-    /// Returns whether the store may have forgotten a vote before it read a batch, and has the node catch up if so.
-    private func isInDoubt(_ batch: PulledBatch, at now: Instant, into effects: inout Effects<ControlEffect>) -> Bool {
-        let (view, forgettings) = (cluster.view, background.machines.store?.forgettings ?? 0)
-        guard forgettings > 0 else { return false }
-        background.storeHasForgotten(forgettings, at: now, into: &effects)
-        let partitions = cluster.publisher.adopted
-        return batch.entries.contains { view.isCatchingUp($0.partition(in: partitions), forgettings: forgettings) }
     }
 }
