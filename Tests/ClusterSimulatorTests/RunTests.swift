@@ -61,7 +61,7 @@ import Testing
         #expect(report.contains("\nfurther checks: ") && !report.contains("drill"))
         #expect(
             report.hasPrefix("pass")
-                && report.hasSuffix("\nnot checked, because of faults that move partitions: ownersAreTold"))
+                && report.hasSuffix("\nnot checked to the end, because of faults that move partitions: ownersAreTold"))
     }
 
     @Test func `a report names the drill that has failed`() {

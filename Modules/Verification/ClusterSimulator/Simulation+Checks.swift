@@ -66,6 +66,8 @@ extension Simulation {
         let isRule = strict.isAtomicRead(of: replicas) && strict.isMajorityWrite(of: replicas)
         if isRule {
             world.marks.count(.linearizableRun)
+        } else {
+            skippedRules.append("not checked, because strict requests do not use majorities: linearizable")
         }
         for key in workload.history.keys where key.model == .singleWriter {
             guard LinearityChecker.check(key, workload.history.operations, workload.options) != nil else { continue }
@@ -158,7 +160,11 @@ extension Simulation {
             all += 1
             done += operation.outcome == .done ? 1 : 0
         }
-        guard all >= 20, done * 100 < all * 95 else { return nil }
+        guard all >= 20 else {
+            skippedRules.append("not checked, because too few requests followed the faults: goodput")
+            return nil
+        }
+        guard done * 100 < all * 95 else { return nil }
         var violation = Violation(
             .goodput, "\(done) of \(all) requests succeeded from 10 to 20 seconds after the faults ended")
         violation.story = ["the faults ended at \(Instant(nanoseconds: faultsEnded))"]

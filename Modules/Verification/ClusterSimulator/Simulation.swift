@@ -48,6 +48,8 @@ public final class Simulation {
     var auditedKeys: [Bool] = []
     /// See ``RunOutcome/furtherChecks``.
     var furtherChecks: [String] = []
+    /// The lines of the report about rules that the run has left out for another reason than its faults.
+    var skippedRules: [String] = []
 
     /// The maximum time for the start of the cluster, and for coming to rest, in nanoseconds.
     private static let startLimit: Int64 = 300 * FaultInjector.second
@@ -124,7 +126,8 @@ public final class Simulation {
             operations: workload.history.operations.count,
             parts: injector.parts + workload.activeClients.map { (.client($0), workload.turns(of: $0)) }
                 + (atomic?.parts ?? []),
-            marks: marks, failedDrill: drill?.name, furtherChecks: furtherChecks, exceptions: rules.exceptions,
+            marks: marks, failedDrill: drill?.name, furtherChecks: furtherChecks,
+            exceptions: skippedRules + rules.exceptions,
             drawn: Self.describe(world.options, workload.options))
     }
 
@@ -218,7 +221,11 @@ public final class Simulation {
         }
         try pauseReaping()
         var hasRested = try run(for: Self.restLimit, until: isAtRest)
-        if !hasRested, injector.acceptLoss(in: world) { hasRested = try run(for: Self.restLimit, until: isAtRest) }
+        if !hasRested, injector.acceptLoss(in: world), try run(for: Self.restLimit, until: isAtRest) {
+            // That has restarted a node, which ends its pause.
+            try pauseReaping()
+            hasRested = try run(for: Self.restLimit, until: isAtRest)
+        }
         guard hasRested else {
             throw Violation(.comesToRest, "the cluster does not come to rest after the faults")
         }

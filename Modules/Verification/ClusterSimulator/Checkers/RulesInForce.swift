@@ -47,7 +47,7 @@ struct RulesInForce {
                 lacks(FaultKind.returningPartitions) ? "ownersAreTold" : "ownersAreTold, newHoldersHaveAll"
             ),
         ]
-        return all.filter(\.applies).map { "not checked, because of \($0.cause): \($0.rules)" }
+        return all.filter(\.applies).map { "not checked to the end, because of \($0.cause): \($0.rules)" }
     }
 
     private func lacks(_ kinds: [FaultKind]) -> Bool {
