@@ -14,13 +14,15 @@ struct BackedUpTokens {
 
     /// Returns what the backup has, or `nil` if it was made without TLS.
     func read() throws(CommandFailure) -> AccessLedger? {
-        do {
+        do throws(StorageFailure) {
             return try file.read()?.ledger
-        } catch {
+        } catch .unsupported {
             throw CommandFailure(
                 .no,
                 "the tokens of the backup, in its file \(StoredAccess.fileName), are damaged or of a later release. The next "
-                    + "backup replaces them, and toystore restore --no-tokens does without them.")
+                    + "backup over TLS replaces them, and toystore restore --no-tokens does without them.")
+        } catch {
+            throw CommandFailure(.no, "cannot read the tokens of the backup: \(error).")
         }
     }
 
@@ -28,7 +30,17 @@ struct BackedUpTokens {
     func save(from links: MemberLinks) async throws {
         guard links.contact.configuration.tls != nil else { return }
         let ledger = try await links.contact.send(.report).ledger.withoutPlaintext
-        try file.replace(with: StoredAccess(ledger.merging((try? read()) ?? AccessLedger())))
+        try file.replace(with: StoredAccess(ledger.merging(try earlierLedger() ?? AccessLedger())))
+    }
+
+    /// Returns what the file has, or `nil` if it is missing or damaged. Throws if it may be readable another time.
+    private func earlierLedger() throws(StorageFailure) -> AccessLedger? {
+        do {
+            return try file.read()?.ledger
+        } catch {
+            guard case .unsupported = error else { throw error }
+            return nil
+        }
     }
 
     /// Removes what an unfinished first backup has left. Without a manifest, nothing says which cluster that is from.

@@ -88,7 +88,7 @@ struct Restore: Verb {
         if run.plan.needsComparison {
             var firstReading = batches
             try await firstReading.forEach("comparing", at: nil) { try await run.compare($0) }
-            try run.plan.check(run.session.comparison)
+            try run.checkComparison()
         }
         console.ifInterrupted(say: Self.adviceIfInterrupted)
         try await batches.forEach("restoring", at: rate) { try await run.restore($0) }

@@ -34,6 +34,11 @@ struct RestoreRun {
         try await carryOut(session.compare(entries))
     }
 
+    /// Throws a `RestoreRefusal` if the comparison of all keys forbids the restore.
+    func checkComparison() throws(RestoreRefusal) {
+        try plan.check(session.comparison)
+    }
+
     mutating func restore(_ entries: [TransferEntry]) async throws {
         try await carryOut(session.restore(entries))
     }

@@ -7,6 +7,7 @@ public import Storage
 ///
 ///     manifest      the last finished backup (BackupManifest)
 ///     segments/     a file for each segment of each member (BackupFile)
+///     access        the tokens, which the command line keeps there
 ///
 /// A backup first adds files, then replaces the manifest, and only then removes the files that are no longer needed. So
 /// whenever it is interrupted, the directory has the earlier backup, or none. Any thread can use it.

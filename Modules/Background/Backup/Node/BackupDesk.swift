@@ -4,7 +4,8 @@ import Ring
 import StateMachines
 import Storage
 
-/// Decides how a member serves the requests of backups and restores. Its driver only chooses the threads.
+/// Decides how a member serves the requests of backups and restores. Its driver has the threads, and limits how many
+/// requests use them.
 ///
 /// ```
 ///   describe                       begin ─────────────────────────────────► respond

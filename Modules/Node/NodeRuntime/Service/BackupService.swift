@@ -9,7 +9,7 @@ import Storage
 import Synchronization
 
 /// Serves the requests of `toystore backup` and `toystore restore`. ``BackupDesk`` decides; this type chooses the
-/// threads.
+/// threads, limits the requests in progress, and paces reads.
 final class BackupService: Sendable {
     /// The maximum number of requests in progress. Further ones are answered with `busy`.
     private static let requestLimit = 16
