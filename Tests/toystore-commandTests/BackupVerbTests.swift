@@ -109,6 +109,20 @@ import Testing
         #expect((try? Data(contentsOf: folder.appending(path: "access"))) == before)
     }
 
+    @Test func `tokens that cannot be read at the moment do not count as damaged`() throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "toystore-test-\(UUID().uuidString)")
+        // No read of a folder succeeds.
+        try FileManager.default.createDirectory(at: folder.appending(path: "access"), withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        let tokens = BackedUpTokens(in: folder.path(), isReadOnly: false)
+        #expect(throws: StorageFailure.self) { try tokens.earlierLedger() }
+        let failure = #expect(throws: CommandFailure.self) { try tokens.read() }
+        #expect(failure?.message.hasPrefix("cannot read") == true)
+        try FileManager.default.removeItem(at: folder.appending(path: "access"))
+        try Data("damaged".utf8).write(to: folder.appending(path: "access"))
+        #expect(try tokens.earlierLedger() == nil)
+    }
+
     @Test func `a snapshot is renewed while another member still takes its own`() async throws {
         let folder = FileManager.default.temporaryDirectory.appending(path: "toystore-test-\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(at: folder) }

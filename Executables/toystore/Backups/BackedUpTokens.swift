@@ -34,7 +34,7 @@ struct BackedUpTokens {
     }
 
     /// Returns what the file has, or `nil` if it is missing or damaged. Throws if it may be readable another time.
-    private func earlierLedger() throws(StorageFailure) -> AccessLedger? {
+    func earlierLedger() throws(StorageFailure) -> AccessLedger? {
         do {
             return try file.read()?.ledger
         } catch {
