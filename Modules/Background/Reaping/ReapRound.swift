@@ -92,34 +92,40 @@ struct ReapRound: Sendable {
 
     /// Handles the answers to the ``requests``, in the same order.
     mutating func handle(_ replies: [Reply], at now: Instant) {
+        phase = nextPhase(after: replies, at: now)
+    }
+
+    /// Notes what the answers show, and returns the phase that follows. One that has further batches follows itself.
+    private mutating func nextPhase(after replies: [Reply], at now: Instant) -> Phase {
         switch phase {
         case .baseline:
             for case (let node, .surveyed(let survey)?) in replies { baselines[node] = survey }
-            guard checkSurveys(replies) != nil else { return }
+            guard checkSurveys(replies) != nil else { return .over }
             pending = ArraySlice(pending.filter(isInRound))
-            phase = .confirm
+            return .confirm
         case .confirm:
-            guard noteConfirmations(replies), pending.isEmpty else { return }
+            guard noteConfirmations(replies) else { return .over }
+            guard pending.isEmpty else { return .confirm }
             confirmedAt = now
-            phase = confirmed.isEmpty ? .over : .measure
+            return confirmed.isEmpty ? .over : .measure
         case .measure:
-            guard let lowest = checkSurveys(replies) else { return }
-            phase = .advance(next: lowest.advanced(by: 1), goal: highestGeneration.advanced(by: Self.distance))
+            guard let lowest = checkSurveys(replies) else { return .over }
+            return .advance(next: lowest.advanced(by: 1), goal: highestGeneration.advanced(by: Self.distance))
         case .advance(let next, let goal):
-            guard let lowest = checkSurveys(replies, atLeast: next) else { return }
-            phase = .advance(next: lowest.advanced(by: 1), goal: goal)
-            if PlantedBug.reapingConfirmsOnce.isPlanted, lowest >= goal { return proceedWithConfirmed(to: .drop) }
-            if lowest >= goal { proceedWithConfirmed(to: .confirmAgain) }
+            guard let lowest = checkSurveys(replies, atLeast: next) else { return .over }
+            guard lowest >= goal else { return .advance(next: lowest.advanced(by: 1), goal: goal) }
+            if PlantedBug.reapingConfirmsOnce.isPlanted { return proceedWithConfirmed(to: .drop) }
+            return proceedWithConfirmed(to: .confirmAgain)
         case .confirmAgain:
-            guard noteConfirmations(replies) else { return }
-            if pending.isEmpty { proceedWithConfirmed(to: .drop) }
+            guard noteConfirmations(replies) else { return .over }
+            return pending.isEmpty ? proceedWithConfirmed(to: .drop) : .confirmAgain
         case .drop:
-            guard endUnlessAll(replies, { $0.answer == .dropped }) else { return }
+            guard noteBlockers(among: replies, unless: { $0.answer == .dropped }) else { return .over }
             reapedCount += batch.count
             pending = pending.dropFirst(batch.count)
-            if pending.isEmpty { phase = .over }
+            return pending.isEmpty ? .over : .drop
         case .over:
-            break
+            return .over
         }
     }
 
@@ -153,9 +159,9 @@ struct ReapRound: Sendable {
         partitions.contains(view.tokenSpace.partition(of: entry.token))
     }
 
-    private mutating func proceedWithConfirmed(to next: Phase) {
+    private mutating func proceedWithConfirmed(to next: Phase) -> Phase {
         (pending, confirmed) = (ArraySlice(confirmed.filter(isInRound)), [])
-        phase = pending.isEmpty ? .over : next
+        return pending.isEmpty ? .over : next
     }
 
     /// Handles the confirmations of a batch. Returns `false` if the round is over.
@@ -166,7 +172,6 @@ struct ReapRound: Sendable {
                 indices.allSatisfy(share.entries.indices.contains)
             else {
                 blockers.insert(reply.node)
-                phase = .over
                 return false
             }
             if PlantedBug.ownersNeedNotHaveTheTombstone.isPlanted { continue }
@@ -191,9 +196,8 @@ struct ReapRound: Sendable {
         let isInStep = { [highestGeneration] (generation: ReapGeneration) in
             generation >= least && generation.overlaps(highestGeneration)
         }
-        if partitions.isEmpty { phase = .over }
-        guard endUnlessAll(replies, { generations[$0.node].map(isInStep) ?? false }), !isOver else { return nil }
-        return generations.values.min()
+        let areInStep: Bool = noteBlockers(among: replies) { generations[$0.node].map(isInStep) ?? false }
+        return areInStep && !partitions.isEmpty ? generations.values.min() : nil
     }
 
     /// Returns whether a member's store is sound, and has had no restart or other incident since its first survey.
@@ -211,11 +215,10 @@ struct ReapRound: Sendable {
         }
     }
 
-    /// Ends the round unless all answers meet a condition, and returns whether they do.
-    private mutating func endUnlessAll(_ replies: [Reply], _ condition: (Reply) -> Bool) -> Bool {
+    /// Notes the members whose answers do not meet a condition, and returns whether all do.
+    private mutating func noteBlockers(among replies: [Reply], unless condition: (Reply) -> Bool) -> Bool {
         let failed = replies.filter { !condition($0) }.map(\.node)
         blockers.formUnion(failed)
-        if !failed.isEmpty { phase = .over }
         return failed.isEmpty
     }
 }

@@ -109,7 +109,7 @@ package final class Gate: Sendable {
         let passage: WaitingLine.Passage<WaitingLine.Pass>? = line.enter(request, in: context) {
             resumption(via: interface, completion: completion)
         }
-        if let passage { begin(request, via: interface, by: passage, completion: completion) }
+        if let passage { passToNode(request, via: interface, by: passage, completion: completion) }
     }
 
     /// Returns what begins a request after its wait, in the caller's trace. Only a request that has to wait needs this.
@@ -118,12 +118,12 @@ package final class Gate: Sendable {
     ) -> @Sendable (WaitingLine.Passage<WaitingLine.Pass>, Request) -> Void {
         { [trace = ServiceContext.current] passage, request in
             ServiceContext.$current.withValue(trace) {
-                self.begin(request, via: interface, by: passage, completion: completion)
+                self.passToNode(request, via: interface, by: passage, completion: completion)
             }
         }
     }
 
-    private func begin(
+    private func passToNode(
         _ request: Request, via interface: ClientInterface, by passage: WaitingLine.Passage<WaitingLine.Pass>,
         completion: @escaping @Sendable (Response) -> Void
     ) {

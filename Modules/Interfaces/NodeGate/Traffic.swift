@@ -95,7 +95,7 @@ package final class Traffic: Sendable {
             let decision: AdmissionQueue.Decision = state.queue.enter(demand, from: line.id, at: now)
             if case .wait(let ticket, let hasShare) = decision {
                 state.waiters[ticket.number] = Waiter(line: line, verdict: verdict())
-                line.hasShare = hasShare
+                line.isFull = hasShare
             }
             keepTicking(&state)
             return decision
@@ -142,7 +142,7 @@ package final class Traffic: Sendable {
         return state.effects.compactMap { effect in
             guard let waiter = state.waiters.removeValue(forKey: effect.ticket.number) else { return nil }
             let waited: Int64 = effect.ticket.arrival.nanoseconds(to: now)
-            waiter.line.hasShare = false
+            waiter.line.isFull = false
             state.waitedNanoseconds &+= waited
             return Delivery(waiter: waiter, effect: effect, waited: waited)
         }

@@ -37,7 +37,7 @@ package final class WaitingLine: Sendable {
     /// Where it is told about what has waited; `nil` for any thread.
     let eventLoop: (any EventLoop)?
     private let traffic: Traffic
-    private let isFull: Atomic<Bool> = Atomic(false)
+    private let fullness: Atomic<Bool> = Atomic(false)
 
     init(into traffic: Traffic, on eventLoop: (any EventLoop)?) {
         self.traffic = traffic
@@ -46,9 +46,9 @@ package final class WaitingLine: Sendable {
     }
 
     /// Whether as many of its requests wait as is its share. The connection then reads no further ones.
-    package internal(set) var hasShare: Bool {
-        get { isFull.load(ordering: .relaxed) }
-        set { isFull.store(newValue, ordering: .relaxed) }
+    package internal(set) var isFull: Bool {
+        get { fullness.load(ordering: .relaxed) }
+        set { fullness.store(newValue, ordering: .relaxed) }
     }
 
     /// Refuses the requests that wait, and all later ones.

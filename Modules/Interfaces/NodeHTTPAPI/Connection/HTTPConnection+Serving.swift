@@ -5,9 +5,17 @@ import NIOCore
 import NIOHTTP1
 import NodeCore
 import NodeGate
+import RequestTracing
 import StateMachines
+import Tracing
 
 extension HTTPConnection {
+    /// Passes a request to the node, in the context of its span if it has one.
+    func serveInSpan(_ request: ParsedRequest, body: ByteBuffer) {
+        guard let span = currentRequest.span else { return serve(request, body: body) }
+        ServiceContext.withValue(span.context) { serve(request, body: body) }
+    }
+
     /// Passes a request through the gate, and responds when the node has answered.
     func serve(_ parsed: ParsedRequest, body: ByteBuffer) {
         guard let eventLoop = context?.eventLoop else { return }

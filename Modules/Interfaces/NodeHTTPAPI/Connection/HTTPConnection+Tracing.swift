@@ -19,12 +19,6 @@ extension HTTPConnection {
         currentRequest.span = span
     }
 
-    /// Passes a request to the node, in the context of its span if it has one.
-    func serveInSpan(_ request: ParsedRequest, body: ByteBuffer) {
-        guard let span = currentRequest.span else { return serve(request, body: body) }
-        ServiceContext.withValue(span.context) { serve(request, body: body) }
-    }
-
     /// Ends the span of a traced request with the status of its response.
     func endSpan(with status: Int) {
         guard let span = currentRequest.span.take() else { return }

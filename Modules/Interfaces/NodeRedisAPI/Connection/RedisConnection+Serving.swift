@@ -25,7 +25,7 @@ extension RedisConnection {
     }
 
     /// Passes a request or a query through the gate to the node, which may answer on any thread.
-    func begin(_ work: Pipeline.Work, on eventLoop: any EventLoop) {
+    func startWork(_ work: Pipeline.Work, on eventLoop: any EventLoop) {
         switch work {
         case .serve(let step):
             // Once an operation has written, its reply cannot be rejected. So a read shows first whether that fits.
@@ -33,7 +33,7 @@ extension RedisConnection {
             if !api.connections.unreadAnswers.haveRoom, case .put(let put) = step.request {
                 isProbe = put.atomic?.returned == .oldValue || put.atomic?.isProgram == true
             }
-            send(step, isProbe: isProbe, on: eventLoop)
+            passToGate(step, isProbe: isProbe, on: eventLoop)
         case .ask(let query):
             ask(query, on: eventLoop)
         case .publish(let message, let command):
@@ -92,7 +92,7 @@ extension RedisConnection {
     }
 
     /// Sends the request of a step, or as a probe, a read of its key.
-    private func send(_ step: Pipeline.Step, isProbe: Bool, on eventLoop: any EventLoop) {
+    private func passToGate(_ step: Pipeline.Step, isProbe: Bool, on eventLoop: any EventLoop) {
         let request = isProbe ? .get(GetRequest(key: step.request.key)) : step.request
         let call = Call(connection: self, step: step, isProbe: isProbe, sent: api.wallClock())
         step.inSpan {
@@ -110,10 +110,10 @@ extension RedisConnection {
         guard let context else { return }
         noteRefusal(in: response)
         let fits = hasRoom(for: response)
-        if fits, call.isProbe { return send(call.step, isProbe: false, on: context.eventLoop) }
+        if fits, call.isProbe { return passToGate(call.step, isProbe: false, on: context.eventLoop) }
         let response = fits ? response : .failed(.busy(retryAfterMilliseconds: 1000))
         if let next = pipeline.receive(response, for: call.step, sentAt: call.sent, now: api.wallClock) {
-            begin(.serve(next), on: context.eventLoop)
+            startWork(.serve(next), on: context.eventLoop)
         }
         advanceSoon()
     }

@@ -84,7 +84,8 @@ final class RedisConnection: ChannelDuplexHandler {
     /// Does everything that is possible now, except to send short replies.
     ///
     /// The loop prefers the later stages of commands, because those free memory. A `SET` passes it three times:
-    /// `acceptCommand` parses it, `begin` sends its request, and in a later call `writeNextReply` encodes its reply.
+    /// `acceptCommand` parses it, `startWork` sends its request, and in a later call `writeNextReply` encodes
+    /// its reply.
     func advance() {
         isAdvanceScheduled = false
         guard let context, phase != .closing else { return }
@@ -98,12 +99,12 @@ final class RedisConnection: ChannelDuplexHandler {
             if burst >= Self.burstLimit {
                 pause(on: context.eventLoop)
                 break
-            } else if largeCommand == .waiting || line?.hasShare == true {
+            } else if largeCommand == .waiting || line?.isFull == true {
                 // It goes on when a request that waits has its response.
                 break
             } else if let work = pipeline.nextWork() {
                 burst += 1
-                begin(work, on: context.eventLoop)
+                startWork(work, on: context.eventLoop)
             } else if accepted == Pipeline.windowLimits.upperBound || output.readableBytes >= Pipeline.byteTarget {
                 // Commands that need no request would otherwise keep the event loop from other connections.
                 advanceSoon()

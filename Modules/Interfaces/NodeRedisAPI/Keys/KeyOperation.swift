@@ -56,7 +56,8 @@ struct KeyOperation {
 
     init(writing value: ByteBuffer, to key: ByteBuffer, expiry: Expiry) {
         // Without a context, the put replaces every value that its quorum has.
-        request = .put(PutRequest(key: key, content: .value(value, contentType: ""), expiry: expiry))
+        request = .put(
+            PutRequest(key: key, content: .value(value, contentType: ""), seeing: .everythingHere, expiry: expiry))
         stage = .write
     }
 

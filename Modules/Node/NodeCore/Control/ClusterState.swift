@@ -1,4 +1,5 @@
 import Gossip
+import ReplicaHandoff
 import Ring
 import StateMachines
 import WireFormat
@@ -7,10 +8,10 @@ import WireFormat
 ///
 /// | a change of the membership is | property | used by |
 /// |---|---|---|
-/// | merged | `durable.pending` | this node's further changes of it |
+/// | merged | `merged` | this node's further changes of it |
 /// | on disk | `membership` | exchanges with peers |
-/// | published | `view`, `publisher.latestForTransfers` | the shards, and this node's own transfers |
-/// | used by all shards | `publisher.adopted` | answers to other nodes' transfers |
+/// | published | `view`, `published` | the shards, and this node's own transfers |
+/// | adopted by all shards | `adopted` | answers to other nodes' transfers |
 final class ClusterState {
     let own: NodeID
     let configuration: ControlConfiguration
@@ -41,11 +42,17 @@ final class ClusterState {
         self.generator = generator
     }
 
+    /// The records of all members, with the changes that wait for the disk.
+    var merged: Membership { durable.pending }
     /// The records of all members, as they are on disk.
     var membership: Membership { durable.current }
     var ownRecord: Member? { membership[own] }
     /// The view that was published last.
     var view: ClusterView { publisher.latest }
+    /// The same in the form that background work uses.
+    var published: TransferView { publisher.latestForTransfers }
+    /// The latest view that all shards use.
+    var adopted: TransferView { publisher.adopted }
     var isInRing: Bool { ownRecord?.effectiveState.isInRing ?? false }
     /// Whether this node has never had all partitions that it owns.
     var isNew: Bool { ownRecord.map { $0.state <= .joining } ?? false }

@@ -22,9 +22,9 @@ import WireFormat
 ///         │                                       │
 ///         ├───────────────────────────────────────┤
 ///         ▼                                       ▼
-///   BackgroundWork   runs the TransferMachines    ListingService, ReapResponder
+///   BackgroundWork   runs the TransferMachines    ListingService
 ///
-///   Commits, Eviction, RollbackRecovery, MemberNotices
+///   ReapResponder, Commits, Eviction, RollbackRecovery, MemberNotices
 /// ```
 /// Use it from one thread at a time.
 public final class ControlPlane: StateMachine {
@@ -219,9 +219,9 @@ public final class ControlPlane: StateMachine {
     /// Changes this node's state from `joining` to `up` if it holds all partitions that it owns.
     private func finishJoinIfComplete(into effects: inout Effects<ControlEffect>) {
         guard cluster.startup.hasStarted, !cluster.startup.awaitsPeers, cluster.ownRecord?.effectiveState == .joining,
-            let record = cluster.durable.pending[cluster.own], record.effectiveState == .joining
+            let record = cluster.merged[cluster.own], record.effectiveState == .joining
         else { return }
-        let owned: PartitionSet = cluster.publisher.latestForTransfers.owned
+        let owned: PartitionSet = cluster.published.owned
         // A node with a small weight may own none. Then no transfer has shown that a member knows it.
         let isComplete: Bool =
             owned.isEmpty ? !cluster.startup.awaitsRecognition : owned.allSatisfy(record.holdings.contains)

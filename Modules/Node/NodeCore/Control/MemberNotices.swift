@@ -84,7 +84,7 @@ final class MemberNotices {
 
     /// Finds the ``awaitedHolders`` of the latest view, and reports them if they have changed.
     private func reportAwaitedHolders(into effects: inout Effects<ControlEffect>) {
-        let view = cluster.publisher.latestForTransfers
+        let view = cluster.published
         var found: Set<NodeID> = []
         if !cluster.reachability.unreachable.isEmpty {
             for partition in view.owned.subtracting(view.held) {

@@ -53,7 +53,7 @@ struct MembershipSync {
     /// Stops waiting although too few peers have answered. The disk may be an old image, and the peers that know may be
     /// among those that did not answer. So the node uses a new actor for its writes.
     private func stopWaitingWithoutMajority(at now: Instant, into effects: inout Effects<ControlEffect>) {
-        if cluster.configuration.peerWaitLimit > .zero, cluster.durable.pending.hasOthers(than: cluster.own) {
+        if cluster.configuration.peerWaitLimit > .zero, cluster.merged.hasOthers(than: cluster.own) {
             cluster.changeActor(into: &effects)
             if cluster.isNew { cluster.startup.requireRecognition() }
         }
@@ -106,7 +106,7 @@ struct MembershipSync {
         guard !theirs.records.isEmpty else { return false }
         merge(theirs, at: now, into: &effects)
         generations.noteGeneration(in: exchange, of: node, at: now, into: &effects)
-        if cluster.startup.received(from: node, cluster.durable.pending, own: cluster.own) {
+        if cluster.startup.received(from: node, cluster.merged, own: cluster.own) {
             startBackgroundWork(at: now, into: &effects)
         }
         if theirs[cluster.own] != nil, theirs[node]?.isEstablished == true {

@@ -18,7 +18,7 @@ final class RollbackRecovery {
 
     /// Handles a peer's copy of this node's record.
     func compareOwnRecord(with copy: Member, at now: Instant, into effects: inout Effects<ControlEffect>) {
-        guard let record = cluster.durable.pending[cluster.own] else { return }
+        guard let record = cluster.merged[cluster.own] else { return }
         switch detector.compare(copy, with: record) {
         case .nothing:
             break
@@ -35,7 +35,7 @@ final class RollbackRecovery {
     /// Publishes this node's own record again if that is due, with a higher version than the one that a peer has. The
     /// node's own fields win, except that its state never goes back.
     func correctOwnRecord(at now: Instant, into effects: inout Effects<ControlEffect>) {
-        guard let record = cluster.durable.pending[cluster.own], let conflicting = detector.nextCorrection(at: now)
+        guard let record = cluster.merged[cluster.own], let conflicting = detector.nextCorrection(at: now)
         else { return }
         cluster.durable.merge(conflicting)
         cluster.amendOwnRecord(into: &effects) { merged in
@@ -55,7 +55,7 @@ final class RollbackRecovery {
         effects.emit(.observe(.rolledBack))
         cluster.changeActor(into: &effects)
         var heldByOthers = PartitionSet.none(of: cluster.configuration.ring.partitions)
-        for record in cluster.durable.pending.records where record.id != cluster.own && record.effectiveState.isInRing {
+        for record in cluster.merged.records where record.id != cluster.own && record.effectiveState.isInRing {
             heldByOthers.formUnion(record.holdings)
         }
         let held = cluster.ownRecord?.holdings ?? heldByOthers

@@ -25,7 +25,7 @@ final class GenerationFollower {
     func noteGeneration(
         in answer: MembershipExchange, of node: NodeID, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
-        guard cluster.durable.pending[node]?.effectiveState.isInRing == true else { return }
+        guard cluster.merged[node]?.effectiveState.isInRing == true else { return }
         // A store that the rounds do not poll must fall behind, or it would never be revalidated.
         guard isPolled(under: answer.membership) || !answer.generation.overlaps(cluster.view.generation) else { return }
         reportedGeneration = max(reportedGeneration, answer.generation)

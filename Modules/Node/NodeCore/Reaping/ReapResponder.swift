@@ -24,12 +24,24 @@ final class ReapResponder {
         firstIncident = generator.next()
     }
 
-    /// Returns the task with which the store answers a request, or `nil` if this node refuses.
-    func task(for request: ReapRequest, under epoch: RingEpoch) -> StorageTask? {
+    /// What a member does for a request, in this order. The store works in order, so a survey shows the generation.
+    struct Work {
+        /// The generation that the store enters, if that is its next one.
+        var generationToEnter: ReapGeneration?
+        /// The task whose result is the answer.
+        let task: StorageTask
+    }
+
+    /// Returns what this node does for a request, or `nil` if it refuses.
+    func work(for request: ReapRequest, under epoch: RingEpoch) -> Work? {
         switch request {
-        case .poll(_, let sequence): mayAnswerPoll(under: epoch) ? .inspect(.survey(since: sequence)) : nil
-        case .confirm(let entries): .reaping(.confirm(entries))
-        case .drop(let entries): .reaping(.drop(entries))
+        case .poll(let generation, let sequence):
+            guard mayAnswerPoll(under: epoch) else { return nil }
+            return Work(generationToEnter: generation, task: .inspect(.survey(since: sequence)))
+        case .confirm(let entries):
+            return Work(task: .reaping(.confirm(entries)))
+        case .drop(let entries):
+            return Work(task: .reaping(.drop(entries)))
         }
     }
 
@@ -37,7 +49,7 @@ final class ReapResponder {
     ///
     /// The start of a node changes its record, so only one of several nodes with copies of a disk can take part.
     private func mayAnswerPoll(under epoch: RingEpoch) -> Bool {
-        let agrees = cluster.membership.epoch == epoch && cluster.durable.pending.epoch == epoch
+        let agrees = cluster.membership.epoch == epoch && cluster.merged.epoch == epoch
         return (agrees || PlantedBug.roundIgnoresMembership.isPlanted) && handover.member == nil
     }
 
@@ -46,7 +58,7 @@ final class ReapResponder {
     func addingNodeState(to survey: StoreSurvey) -> StoreSurvey {
         var survey: StoreSurvey = survey
         survey.incidents &+= firstIncident
-        if cluster.view.hasAtomicOperations { survey.adoptedEpoch = cluster.publisher.adopted.epoch }
+        if cluster.view.hasAtomicOperations { survey.adoptedEpoch = cluster.adopted.epoch }
         return survey
     }
 

@@ -27,8 +27,7 @@ extension ReapingTask {
         switch self {
         case .scanTombstones(let partitions, let from, let limit):
             try reader.scanTombstones(partitions, from: from, limit: limit, in: space)
-        // On the wire, `missing` is `wanted`, and the leader reads it as `confirmed(except:)`.
-        case .confirm(let entries): .missing(try reader.unconfirmedIndices(among: entries))
+        case .confirm(let entries): StorageAnswer(.confirmed(except: try reader.unconfirmedIndices(among: entries)))
         case .scanDoubtful(let generation, let from, let limit):
             try reader.scanDoubtful(under: generation, from: from, limit: limit, in: space)
         case .loadQuarantined(let tokens, let limit): try reader.loadQuarantined(tokens: tokens, limit: limit)

@@ -79,7 +79,7 @@ struct PutWork {
     var asksForUnseen: Bool { put.request.replacesUnseen && !PlantedBug.staleCoordinatorIsTrusted.isPlanted }
 
     /// Sends the object to the replicas and fallbacks of a step, and stores its hints.
-    func send(_ step: PutStep, as slot: SlotID, isTraced: Bool, into effects: inout Effects<ShardEffect>) {
+    func emitMessages(_ step: PutStep, as slot: SlotID, isTraced: Bool, into effects: inout Effects<ShardEffect>) {
         guard !(step.send | step.sendToFallbacks | step.hint).isEmpty, let (object, dot) = local.made else { return }
         let (key, asksForUnseen): (ByteBuffer, Bool) = (put.request.key, asksForUnseen)
         for position in step.send {

@@ -8,28 +8,42 @@ import Storage
 
 /// The steps that ``GetCoordination`` decides on: questions to the replicas, the write-back, the reply and repairs.
 extension RequestShard {
-    /// Performs the actions that ``GetCoordination`` has decided on.
+    /// Performs the actions that ``GetCoordination`` has decided on. The usual read has two steps: the first only asks,
+    /// and the second replies and finishes.
     mutating func applyGetStep(
         _ step: GetStep?, of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         guard let step, !step.isEmpty else { return }
         if handOverIfAtomic(slot, before: step, at: now, into: &effects) { return }
         if !step.ask.isEmpty { gets.change(slot) { $0.ask(step.ask, as: slot, into: &effects) } }
-        // The usual read has two steps: the first only asks, and the second replies and finishes.
-        if !step.isFinished, !step.hasReply, (step.writeBack | step.repair).isEmpty { return }
-        // The last step takes the read out of the table, which saves a copy, unless a write-back needs it there.
-        let isRemovedFirst: Bool = step.isFinished && step.writeBack.isEmpty
-        guard let work = isRemovedFirst ? gets.remove(slot) : gets[slot] else { return }
-        if let result = work.coordination.result, !step.writeBack.isEmpty {
-            writeBack(result, to: step.writeBack, of: slot, work, at: now, into: &effects)
+        if step.isFinished, step.writeBack.isEmpty {
+            if let work = gets.remove(slot) { replyAndRepair(step, work, at: now, into: &effects) }
+        } else if step.hasReply || !(step.writeBack | step.repair).isEmpty {
+            applyWhileWaiting(step, of: slot, at: now, into: &effects)
         }
+    }
+
+    private mutating func replyAndRepair(
+        _ step: GetStep, _ work: GetWork, at now: Instant, into effects: inout Effects<ShardEffect>
+    ) {
         if let outcome = step.reply {
             measure(work, late: 0)
             replyToReader(response(for: outcome, of: work), to: work, at: now, into: &effects)
         }
         if !step.repair.isEmpty { repair(step.repair, after: work, into: &effects) }
+    }
+
+    /// Performs a step for which the read stays in the table: it writes back, or replies before the last replica has.
+    private mutating func applyWhileWaiting(
+        _ step: GetStep, of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
+    ) {
+        guard let work = gets[slot] else { return }
+        if let result = work.coordination.result, !step.writeBack.isEmpty {
+            writeBack(result, to: step.writeBack, of: slot, work, at: now, into: &effects)
+        }
+        replyAndRepair(step, work, at: now, into: &effects)
         if step.isFinished {
-            if !isRemovedFirst { gets.remove(slot) }
+            gets.remove(slot)
         } else if step.hasReply {
             // Wait for the other replicas, to repair them, but not long. Otherwise a slow replica would fill the table
             // with reads whose clients have their replies.
@@ -44,7 +58,7 @@ extension RequestShard {
     private mutating func handOverIfAtomic(
         _ slot: SlotID, before step: GetStep, at now: Instant, into effects: inout Effects<ShardEffect>
     ) -> Bool {
-        guard gets.change(slot, { $0.coordination.merged?.hasRegister == true }) == true, let work = gets[slot] else {
+        guard gets.read(slot, { $0.coordination.merged?.hasRegister == true }) == true, let work = gets[slot] else {
             return false
         }
         return handOverToProposer(slot, work, before: step, at: now, into: &effects)

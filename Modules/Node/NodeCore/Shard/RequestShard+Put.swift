@@ -89,7 +89,7 @@ extension RequestShard {
     mutating func putPrepared(
         _ call: CallID, _ operation: PreparedOperation, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        guard let (own, hasDot) = puts.change(call.slot, { ($0.own, $0.local.hasDot) }), own == call.position else {
+        guard let (own, hasDot) = puts.read(call.slot, { ($0.own, $0.local.hasDot) }), own == call.position else {
             return
         }
         if hasDot { return restartedPutPrepared(call, operation, at: now, into: &effects) }
@@ -117,7 +117,7 @@ extension RequestShard {
     /// would take the place of a silent replica.
     private mutating func renewAlarmIfLate(ofPut slot: SlotID, at now: Instant) {
         let delay: Int64 = configuration.fallbackDelay
-        guard let (began, deadline) = puts.change(slot, { ($0.put.began, $0.put.deadline) }),
+        guard let (began, deadline) = puts.read(slot, { ($0.put.began, $0.put.deadline) }),
             now >= began.advanced(byNanoseconds: delay)
         else { return }
         puts.setAlarm(min(deadline, now.advanced(byNanoseconds: delay)), of: slot)

@@ -10,7 +10,7 @@ extension RequestShard {
     mutating func putCommitted(
         _ call: CallID, _ failure: StorageFailure?, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
-        guard puts.change(call.slot, { $0.own == call.position && $0.local.isInBatch }) == true else { return }
+        guard puts.read(call.slot, { $0.own == call.position && $0.local.isInBatch }) == true else { return }
         puts.change(call.slot) { $0.local.commit(failure) }
         if failure == nil {
             let isDurable = configuration.isDurable

@@ -12,7 +12,7 @@ extension RequestShard {
     ) {
         guard let step, !step.isEmpty else { return }
         let isTraced: Bool = configuration.isTraced
-        puts.change(slot) { $0.send(step, as: slot, isTraced: isTraced, into: &effects) }
+        puts.change(slot) { $0.emitMessages(step, as: slot, isTraced: isTraced, into: &effects) }
         let conclusion: PutConclusion? = step.reply.flatMap { outcome in puts.change(slot) { $0.conclude(outcome) } }
         if step.isFinished { puts.remove(slot) }
         switch conclusion {

@@ -21,10 +21,16 @@ struct WorkTable<Work> {
         return slot
     }
 
-    /// A copy of a request. For frequent steps, prefer ``change(_:_:)``, which copies nothing.
+    /// A copy of a request. For frequent steps, prefer ``read(_:_:)``.
     subscript(slot: SlotID) -> Work? { slots[slot] }
 
     func contains(_ slot: SlotID) -> Bool { slots.contains(slot) }
+
+    /// Returns a part of a request, or `nil` if the request is over. It copies nothing else, for which it needs the
+    /// access of a change.
+    mutating func read<Part>(_ slot: SlotID, _ part: (Work) -> Part) -> Part? {
+        slots.change(slot) { part($0) }
+    }
 
     /// Changes a request, and returns the result of `body`, or `nil` if the request is over.
     @discardableResult

@@ -89,7 +89,7 @@ struct NodeProblems {
             return HealthProblem(
                 .stuck, "\(name) cannot get its partitions without \(names): start or remove what is down")
         }
-        let share = cluster.publisher.latestForTransfers
+        let share = cluster.published
         // A member that only restores its own damage has reported that already.
         if machines.inbound.progress.partitionsDamaged > 0, !share.owned.subtracting(share.held).isEmpty {
             return HealthProblem(

@@ -48,7 +48,7 @@ final class BackgroundWork {
     /// Passes the view that was published last to all machines. They do nothing before their first one, so that call
     /// starts them: a new node then begins to fetch its partitions (`InboundTransfer`).
     func passLatestView(at now: Instant, into effects: inout Effects<ControlEffect>) {
-        notify(.viewChanged(cluster.publisher.latestForTransfers), at: now, into: &effects)
+        notify(.viewChanged(cluster.published), at: now, into: &effects)
     }
 
     /// Passes an event to all machines. Each ignores what does not concern it.
@@ -83,7 +83,7 @@ final class BackgroundWork {
     ) {
         let isPush: Bool = kind == .outbound || kind == .hints && machines.hints.isPushing(ticket)
         if pacing.isStep(answer, of: kind, isPush: isPush) { endStep(at: now, into: &effects) }
-        if kind == .outbound, let task = cluster.publisher.latestForTransfers.preloadOfStrays(in: answer) {
+        if kind == .outbound, let task = cluster.published.preloadOfStrays(in: answer) {
             effects.emit(.storage(task, .transfer(.outbound, .ignored)))
         }
         notify(.stored(ticket, answer), kind, at: now, into: &effects)
@@ -99,10 +99,9 @@ final class BackgroundWork {
     func serve(
         _ request: ReapRequest, under epoch: RingEpoch, at now: Instant, into effects: inout Effects<ControlEffect>
     ) -> StorageTask? {
-        guard let task = reapResponder.task(for: request, under: epoch) else { return nil }
-        // A poll also has the store enter its generation. The store works in order, so the survey shows that.
-        if case .poll(let generation, _) = request { noteGeneration(generation, at: now, into: &effects) }
-        return task
+        guard let work = reapResponder.work(for: request, under: epoch) else { return nil }
+        if let generation = work.generationToEnter { noteGeneration(generation, at: now, into: &effects) }
+        return work.task
     }
 
     func storeHasForgotten(_ count: UInt64, at now: Instant, into effects: inout Effects<ControlEffect>) {
@@ -125,7 +124,7 @@ final class BackgroundWork {
     /// Carries out an operator's command about repair or reaping, and passes it on to the members that can be reached.
     /// Their summaries show whether it has arrived.
     func broadcast(_ command: RepairCommand, at now: Instant, into effects: inout Effects<ControlEffect>) {
-        let view = cluster.publisher.latestForTransfers
+        let view = cluster.published
         for node in view.members
         where node != view.own && view.isReachable(node) && view.supports(.antiEntropy, at: node) {
             effects.emit(.handoff(.direct(command, epoch: view.epoch), to: node, .transfer(.repair, .ignored)))
@@ -181,7 +180,7 @@ final class BackgroundWork {
         if cluster.membership[node]?.supports(.knownEntries) == false {
             pull.known = KnownEntries()
         } else {
-            pull.placement = cluster.publisher.latestForTransfers.placement(of: pull.partitions)
+            pull.placement = cluster.published.placement(of: pull.partitions)
         }
         return .pull(pull)
     }
@@ -194,14 +193,14 @@ final class BackgroundWork {
         switch task {
         case .merge(let entries), .reaping(.replace(_, let entries)):
             effects.emit(.storage(task, ticket))
-            for partition in cluster.publisher.latestForTransfers.unownedPartitions(of: entries) {
+            for partition in cluster.published.unownedPartitions(of: entries) {
                 let requested: [TransferEffect] = machines.receive(
                     .storedWithoutOwning(partition), by: .outbound, at: now)
                 translate(requested, of: .outbound, at: now, into: &effects)
             }
         case .mergeBulk(let entries, let partitions):
             // Partitions that this node no longer owns are left out, so that the batch cannot leave strays.
-            let owned: PartitionSet = partitions.intersection(cluster.publisher.latestForTransfers.owned)
+            let owned: PartitionSet = partitions.intersection(cluster.published.owned)
             effects.emit(.storage(.mergeBulk(entries, of: owned), ticket))
         default:
             effects.emit(.storage(task, ticket))

@@ -5,14 +5,15 @@ import Ring
 import StateMachines
 import Storage
 
-/// Serves the requests of other nodes' background work: checks each against the view, has the store carry it out, and
+/// Serves the requests of other nodes' background work: checks each, has the store carry it out, and
 /// sends the store's answer back.
 ///
 /// | request | from the other node's | checked by |
 /// |---|---|---|
 /// | `bulk`, `pull` | inbound transfer, as in a join | ``TransferSource`` |
 /// | `offer`, `offerDigest`, `deliver` | outbound transfer or hints; `deliver` also from repair | `canConfirm` |
-/// | `inspect`, `direct` | repair, listings, and operator | `canAnswer`, ``ListingService`` |
+/// | `inspect` | repair or listings | `canAnswer`, ``ListingService`` |
+/// | `direct` | operator | nothing |
 /// | `reap` | reaper | ``ReapResponder`` |
 struct PeerResponder {
     let cluster: ClusterState
@@ -35,13 +36,13 @@ struct PeerResponder {
         }
     }
 
-    /// Checks a request against the view that all shards use, and starts its task in the same step. The store carries
-    /// out tasks in order, after all earlier operations.
+    /// Checks a request, and starts its task in the same step. The store carries out tasks in order, after all earlier
+    /// operations.
     private func serveNow(
         _ request: HandoffRequest, from node: NodeID, _ caller: ControlCaller, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
-        let view: TransferView = cluster.publisher.adopted
+        let view: TransferView = cluster.adopted
         // If a check fails, there is no task, and the answer is `differentView`.
         var task: StorageTask?
         switch request {

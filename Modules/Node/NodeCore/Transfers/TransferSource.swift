@@ -16,7 +16,7 @@ struct TransferSource {
     let cluster: ClusterState
     let background: BackgroundWork
 
-    private var view: TransferView { cluster.publisher.adopted }
+    private var view: TransferView { cluster.adopted }
 
     /// Returns the task for a step of a bulk copy, or `nil` if the two nodes have different views.
     func task(for request: BulkRequest, of node: NodeID) -> StorageTask? {

@@ -257,7 +257,7 @@ final class InboundConnection: RPCConnectionDelegate {
             }
         }
         if let passage { return begin(request, id: requestID, by: passage, trace: trace, at: arrival) }
-        if line.hasShare { connection.holdInput() }
+        if line.isFull { connection.holdInput() }
     }
 
     private func begin(

@@ -43,7 +43,7 @@ extension ShardRunner {
     func serve(_ request: Request, via interface: ClientInterface, completion: @escaping @Sendable (Response) -> Void) {
         let context: ServiceContext? = tracing == nil ? nil : ServiceContext.current
         if eventLoop.inEventLoop, takesCallsAtOnce {
-            begin(request, via: interface, in: context, completion: completion)
+            passToShard(request, via: interface, in: context, completion: completion)
             return finishBatchSoon()
         }
         let call = LocalCall(request: request, interface: interface, context: context, completion: completion)
@@ -164,13 +164,13 @@ extension ShardRunner {
     private func serveInbox() {
         inbox.withLock { swap(&$0.calls, &spareCalls) }
         for call in spareCalls {
-            begin(call.request, via: call.interface, in: call.context, completion: call.completion)
+            passToShard(call.request, via: call.interface, in: call.context, completion: call.completion)
         }
         spareCalls.removeAll(keepingCapacity: true)
         finishBatchSoon()
     }
 
-    private func begin(
+    private func passToShard(
         _ request: Request, via interface: ClientInterface, in context: ServiceContext?,
         completion: @escaping @Sendable (Response) -> Void
     ) {

@@ -124,6 +124,17 @@ extension ReapRequest: PeerQuestion {
     }
 }
 
+extension StorageAnswer {
+    /// Creates the result that carries an answer to the leader: the inverse of `ReapRequest.answer(in:)`.
+    package init(_ answer: ReapAnswer) {
+        switch answer {
+        case .surveyed(let survey): self = .inspected(.surveyed(survey))
+        case .confirmed(except: let indices): self = .missing(indices)
+        case .dropped: self = .done
+        }
+    }
+}
+
 // MARK: - Repair and revalidation
 
 extension CopyQuery: PeerQuestion {
