@@ -83,6 +83,8 @@ import Testing
         defer { try? FileManager.default.removeItem(at: folder) }
         try await StoringNode.run { node in
             node.answerBackups { $0.last == .describe ? Self.cluster() : Self.emptySnapshot }
+            // A file of this name alone does not make a data directory.
+            try Data("a key".utf8).write(to: folder.appending(path: "identity"))
             for hasManifest in [false, true] {
                 try AccessFile(in: folder.path(), on: PosixFileSystem()).replace(with: StoredAccess(AccessLedger()))
                 #expect(await node.toystore("backup", folder.path(), "--member", "n1").status == .success)
@@ -96,8 +98,10 @@ import Testing
         let folder = FileManager.default.temporaryDirectory.appending(path: "toystore-test-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: false)
         defer { try? FileManager.default.removeItem(at: folder) }
-        try Data("a log".utf8).write(to: folder.appending(path: isOfNode ? "identity" : "access"))
+        try Data("a log".utf8).write(to: folder.appending(path: "access"))
         if isOfNode {
+            try CheckedFile(path: folder.path() + "/identity", directory: folder.path(), fileSystem: PosixFileSystem())
+                .replace(with: ByteBuffer(string: "of a node"))
             try AccessFile(in: folder.path(), on: PosixFileSystem()).replace(with: StoredAccess(AccessLedger()))
         }
         let before = try Data(contentsOf: folder.appending(path: "access"))
@@ -114,8 +118,8 @@ import Testing
         // No read of a folder succeeds.
         try FileManager.default.createDirectory(at: folder.appending(path: "access"), withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
-        let tokens = BackedUpTokens(in: folder.path(), isReadOnly: false)
-        #expect(throws: StorageFailure.self) { try tokens.earlierLedger() }
+        let tokens = BackedUpTokens(in: folder.path())
+        #expect(throws: CommandFailure.self) { try tokens.earlierLedger() }
         let failure = #expect(throws: CommandFailure.self) { try tokens.read() }
         #expect(failure?.message.hasPrefix("cannot read") == true)
         try FileManager.default.removeItem(at: folder.appending(path: "access"))
@@ -274,6 +278,7 @@ import Testing
                 failure = error
             }
             #expect(failure?.message.contains("What was restored stays") == (isSameCluster ? nil : true))
+            #expect(failure?.status == (isSameCluster ? nil : .usage))
             #expect(node.backupOperations.contains(.quarantine([Self.cart])) == isSameCluster)
         }
     }

@@ -7,22 +7,26 @@ import Storage
 /// The tokens and revocations in the directory of a backup. They only travel over TLS.
 struct BackedUpTokens {
     private let file: AccessFile
+    /// The same file, for which permission to read is enough.
+    private let readable: AccessFile
 
-    init(in directory: String, isReadOnly: Bool) {
-        file = AccessFile(in: directory, on: PosixFileSystem(opensReadOnly: isReadOnly))
+    init(in directory: String) {
+        file = AccessFile(in: directory, on: PosixFileSystem())
+        readable = AccessFile(in: directory, on: PosixFileSystem(opensReadOnly: true))
     }
 
     /// Returns what the backup has, or `nil` if it was made without TLS.
     func read() throws(CommandFailure) -> AccessLedger? {
         do throws(StorageFailure) {
-            return try file.read()?.ledger
+            return try readable.read()?.ledger
         } catch .unsupported {
             throw CommandFailure(
                 .no,
                 "the tokens of the backup, in its file \(StoredAccess.fileName), are damaged or of a later release. The next "
                     + "backup over TLS replaces them, and toystore restore --no-tokens does without them.")
         } catch {
-            throw CommandFailure(.no, "cannot read the tokens of the backup: \(error).")
+            throw CommandFailure(
+                .no, "cannot read the tokens of the backup: \(error). toystore restore --no-tokens does without them.")
         }
     }
 
@@ -34,12 +38,15 @@ struct BackedUpTokens {
     }
 
     /// Returns what the file has, or `nil` if it is missing or damaged. Throws if it may be readable another time.
-    func earlierLedger() throws(StorageFailure) -> AccessLedger? {
+    func earlierLedger() throws(CommandFailure) -> AccessLedger? {
         do {
-            return try file.read()?.ledger
+            return try readable.read()?.ledger
         } catch {
-            guard case .unsupported = error else { throw error }
-            return nil
+            if case .unsupported = error { return nil }
+            throw CommandFailure(
+                .notWritten,
+                "cannot read the tokens of the earlier backup: \(error). Repair the file \(StoredAccess.fileName), or remove it."
+            )
         }
     }
 
@@ -47,7 +54,7 @@ struct BackedUpTokens {
     /// Throws if the file is something else that has this name.
     func discard() throws {
         do throws(StorageFailure) {
-            guard try file.read() != nil else { return }
+            guard try readable.read() != nil else { return }
         } catch .unsupported {
             throw CommandFailure(
                 .usage,

@@ -37,13 +37,15 @@ struct Backup: Verb {
         guard !directory.isEmpty else { throw CommandFailure(.usage, "the name of the directory is empty.") }
         guard !verify else { return try runVerification(on: console) }
         // A node has its tokens in a file with the same name as those of a backup.
-        guard (try? PosixFileSystem(opensReadOnly: true).openFile(directory + "/identity")) == nil else {
+        let identity = CheckedFile(
+            path: directory + "/identity", directory: directory, fileSystem: PosixFileSystem(opensReadOnly: true))
+        guard (try? identity.read()) == nil else {
             throw CommandFailure(.usage, "\(directory) is the data directory of a node. Choose another directory.")
         }
         let report = try await cluster.withMembers(on: console, to: "back up into \(directory)") { links in
             let scope = try member.map { try Self.find($0, in: links.cluster) }
             let opened = try BackupDirectory(at: directory, on: PosixFileSystem(), creating: true)
-            let tokens: BackedUpTokens = BackedUpTokens(in: directory, isReadOnly: false)
+            let tokens: BackedUpTokens = BackedUpTokens(in: directory)
             if let earlier = try opened.manifest() {
                 try earlier.checkReplacement(by: links.cluster, scope: scope)
             } else {
@@ -77,7 +79,7 @@ struct Backup: Verb {
         guard backup.damage.isEmpty else {
             throw CommandFailure(.no, "the backup is damaged. The next backup into the directory replaces these files.")
         }
-        _ = try BackedUpTokens(in: directory, isReadOnly: true).read()
+        _ = try BackedUpTokens(in: directory).read()
     }
 
     private static func find(_ member: String, in cluster: ClusterDescription) throws(CommandFailure) -> NodeID {

@@ -82,7 +82,7 @@ struct Restore: Verb {
     private func restoreCopies(
         _ backup: CheckedBackup, through links: MemberLinks, on console: Console
     ) async throws -> RestoreReport {
-        let tokens = noTokens ? nil : try BackedUpTokens(in: directory, isReadOnly: true).read()
+        let tokens = noTokens ? nil : try BackedUpTokens(in: directory).read()
         var batches = try BackupBatches(of: backup, on: console)
         var run = try await RestoreRun(of: backup, choice: RestorePlan.Choice(revives: revive), through: links)
         if run.plan.needsComparison {
