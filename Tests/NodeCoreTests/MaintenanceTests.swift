@@ -100,6 +100,15 @@ import VirtualDisk
         #expect((isIdle ? 1...1 : 4...9).contains(steps))
     }
 
+    @Test func `a tick syncs although the one before it was late`() throws {
+        var bench = try Bench()
+        for (number, milliseconds) in [1005, 2001].enumerated() {
+            bench.put(UInt64(number))
+            bench.maintenance.tick(at: Self.start.advanced(by: .milliseconds(milliseconds)), into: &bench.observations)
+            #expect(try bench.keysAfterPowerCut() == number + 1)
+        }
+    }
+
     @Test func `a large commit is followed by a large step of the checkpoint, to limit copies of the index`() throws {
         var bench = try Bench()
         for number in 0..<200 as Range<UInt64> { bench.put(number) }

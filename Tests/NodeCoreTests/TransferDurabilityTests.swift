@@ -8,6 +8,7 @@ import Storage
 import Synchronization
 import Testing
 import VirtualDisk
+import WireFormat
 
 /// Another node drops its copy because of these answers, so they must hold after a power cut, whatever the durability
 /// of clients' writes is.
@@ -69,6 +70,10 @@ import VirtualDisk
                 OfferRequest(partition: ring.tokenSpace.partition(of: token), entries: entries, epoch: .zero))
         }
 
+        func failSyncs() {
+            disk.setFaults { $0.operation == .dataSync ? .error(code: FileSystemFault.inputOutputCode) : nil }
+        }
+
         func hasEntryAfterPowerCut(seed: UInt64) throws -> Bool {
             var generator = SeededGenerator(seed: seed)
             disk.crash(using: &generator)
@@ -93,10 +98,27 @@ import VirtualDisk
         #expect(try node.hasEntryAfterPowerCut(seed: seed))
     }
 
-    @Test func `entries are not confirmed if their sync fails`() throws {
+    @Test func `the tasks that promise the disk fail with its sync, and others do not sync`() throws {
+        for index in 0..<6 {
+            let node = try Node(.interval)
+            guard case .compare(let offer) = try node.storeUnsynced() else { throw CancellationError() }
+            let tasks: [(StorageTask, StorageAnswer)] = [
+                (.compare(offer), .failed), (.compareDigest(try #require(OfferDigest(of: offer))), .failed),
+                (.merge([node.entry]), .failed), (.mergeBulk(EncodedEntries([node.entry]), of: .all(of: 32)), .failed),
+                (.reaping(.quarantine([node.entry])), .failed), (.commitOnly, .done),
+            ]
+            node.failSyncs()
+            #expect(node.perform(tasks[index].0) == tasks[index].1, "task \(index)")
+        }
+    }
+
+    @Test func `entries whose sync has failed are not listed as known`() throws {
         let node = try Node(.interval)
-        let comparison = try node.storeUnsynced()
-        node.disk.setFaults { $0.operation == .dataSync ? .error(code: FileSystemFault.inputOutputCode) : nil }
-        #expect(node.perform(comparison) == .failed)
+        _ = try node.storeUnsynced()
+        node.failSyncs()
+        #expect(
+            node.perform(.merge([TransferEntry(key: ByteBuffer(string: "other"), object: node.entry.object)]))
+                == .failed)
+        #expect(node.store.reader.usage(of: 0...UInt64.max).records == 1)
     }
 }

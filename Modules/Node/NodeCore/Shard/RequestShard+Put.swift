@@ -113,8 +113,8 @@ extension RequestShard {
         }
     }
 
-    /// Gives the replicas the whole fallback delay if the own store has used it up. Without a new alarm, no fallback
-    /// would take the place of a silent replica.
+    /// Gives the replicas the whole fallback delay if it has passed before they get the write. Without a new alarm, no
+    /// fallback would take the place of a silent replica.
     private mutating func renewAlarmIfLate(ofPut slot: SlotID, at now: Instant) {
         let delay: Int64 = configuration.fallbackDelay
         guard let (began, deadline) = puts.read(slot, { ($0.put.began, $0.put.deadline) }),

@@ -96,7 +96,8 @@ public struct StoreMaintenance {
     public mutating func tick(at now: Instant, into observations: inout Effects<StoreObservation>) {
         throttle.tick()
         if let interval = policy.syncInterval, syncsAt <= now {
-            syncsAt = now.advanced(by: interval)
+            // Ticks may come once per interval, each with its own delay. One that is a little early must still sync.
+            syncsAt = now.advanced(by: interval / 2)
             do throws(StorageFailure) {
                 try engine.sync()
             } catch {

@@ -119,8 +119,8 @@ public struct StorePass {
                     count += 1
                 }
                 task = writing
-                guard writing.rest.isEmpty else { break }
                 if writing.promisesDisk { store.requestSync() }
+                guard writing.rest.isEmpty else { break }
                 written.append((writing.isDone, writing.completion))
                 task = nil
             } else if let next = work.popFirst() {

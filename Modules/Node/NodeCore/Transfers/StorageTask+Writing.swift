@@ -11,7 +11,9 @@ extension StorageTask {
     /// These entries may be old, so the weaker durability of clients' writes does not apply to them.
     var promisesDisk: Bool {
         switch self {
-        case .merge, .mergeBulk, .compare, .compareDigest, .reaping(.quarantine): true
+        // An empty merge only waits for a commit (`commitOnly`).
+        case .merge(let entries): !entries.isEmpty
+        case .mergeBulk, .compare, .compareDigest, .reaping(.quarantine): true
         default: false
         }
     }

@@ -263,7 +263,9 @@ public final class ObjectStore {
                 reader.shared.hasRegisters.store(true, ordering: .sequentiallyConsistent)
             }
             if !batch.records.isEmpty {
-                let durability: Durability = batch.generation == nil ? configuration.durability : .sync
+                // Synced before it is in the index, where a repeated transfer would find it after a failure.
+                let durability: Durability =
+                    batch.generation != nil || batch.needsSync ? .sync : configuration.durability
                 let first: UInt64 = try engine.append(batch.records, durability: durability)
                 if reader.changes.note(batch.records, first: first, with: record) { onAwaitedChange?() }
             }
