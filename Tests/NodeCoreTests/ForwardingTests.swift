@@ -28,7 +28,10 @@ import Testing
             self.coordinator = coordinator
         }
 
-        static func make(members: UInt64 = 3, precondition: Precondition = .none) throws -> Sender {
+        static func make(
+            members: UInt64 = 3, precondition: Precondition = .none,
+            configuration: ShardConfiguration = ShardConfiguration()
+        ) throws -> Sender {
             let ring = try #require(RingConfiguration(partitions: 32, replicas: 3))
             func makeRing(_ holdings: (NodeID) -> PartitionSet) -> HashRing {
                 let records = (1...members).map { number in
@@ -53,7 +56,7 @@ import Testing
                     return members == 3 ? owners.first != own : !owners.contains(own)
                 })
             return Sender(
-                shard: RequestShard(configuration: ShardConfiguration(), view: view),
+                shard: RequestShard(configuration: configuration, view: view),
                 put: PutRequest(
                     key: key, content: .value(ByteBuffer(string: "1"), contentType: ""), precondition: precondition),
                 coordinator: view.ring.ownerIDs(of: view.ring.partition(of: Token(key: key)))[0])
@@ -95,6 +98,27 @@ import Testing
     private func response(in effects: [ShardEffect]) -> Response? {
         for case .reply(let response, _) in effects { return response }
         return nil
+    }
+
+    @Test(
+        arguments: [
+            (QuorumSize.all, nil, .all), (.one, nil, .one), (.all, .one, .one), (.count(0), nil, .count(1)),
+            (.count(17), nil, .count(16)),
+        ] as [(QuorumSize, QuorumSize?, QuorumSize)])
+    func `a forwarded write has its own W, or else that of the node that has received it`(
+        ofNode: QuorumSize, ofRequest: QuorumSize?, sent: QuorumSize
+    ) throws {
+        var configuration = ShardConfiguration()
+        configuration.write = ofNode
+        var sender = try Sender.make(configuration: configuration)
+        var put = sender.put
+        put.options.write = ofRequest
+        let effects = try sender.reportTime(sender.receive(.request(.put(put), from: .client(1))))
+        guard case .send(.coordinate(let forwarded, _, _), _, _)? = effects.first else {
+            Issue.record("\(effects)")
+            return
+        }
+        #expect(forwarded.options.write == sent)
     }
 
     @Test func `a write is sent once the coordinator has reported its time, and the next one at once`() throws {

@@ -96,7 +96,7 @@ extension DaemonConfiguration {
     }
 
     /// Throws if a quorum is larger than the number of replicas that was given with it. If the cluster determines the
-    /// number of replicas, the node starts, and each request that uses such a quorum fails as `unavailable`.
+    /// number of replicas, the node warns at its start (`NodeLaunch`).
     private func check(_ size: QuorumSize, of key: String, _ given: GivenSettings) throws(ConfigurationFailure) {
         guard case .count(let count) = size, let replicas = server.replicas, Int(count) > replicas else { return }
         throw given.conflict("\(count) is more than the number of replicas, \(replicas)", at: key)

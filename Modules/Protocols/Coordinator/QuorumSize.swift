@@ -20,6 +20,12 @@ public enum QuorumSize: Hashable, Sendable {
         case .one: 1
         }
     }
+
+    /// The nearest size that a message can carry: a number is from 1 to ``limit``.
+    @inlinable
+    package var clamped: QuorumSize {
+        if case .count(let count) = self { .count(min(max(count, 1), UInt8(Self.limit))) } else { self }
+    }
 }
 
 extension QuorumSize: LosslessStringConvertible {

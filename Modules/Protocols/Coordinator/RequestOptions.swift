@@ -1,4 +1,5 @@
-/// The options of a client's request. The node's defaults apply to those that are missing.
+/// The options of a client's request. For those that are missing, the defaults of the node that
+/// receives it apply.
 public struct RequestOptions: Hashable, Sendable {
     /// The number of replicas that must answer a read (R).
     public var read: QuorumSize?

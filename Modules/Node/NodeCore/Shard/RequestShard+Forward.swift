@@ -96,7 +96,8 @@ extension RequestShard {
     }
 
     /// Sends the write to its current coordinator. The timeout is a little less than the remaining time, so that the
-    /// response arrives before the deadline.
+    /// response arrives before the deadline. The write takes this node's default W along, because the coordinator may
+    /// have another.
     ///
     /// - Parameter lateCount: How often this coordinator has rejected the write because its lease had ended. Each time,
     ///   the lease is four times as long.
@@ -104,6 +105,7 @@ extension RequestShard {
         _ slot: SlotID, lateCount: Int = 0, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         let (clocks, leaseDuration, fallbackDelay) = (clocks, configuration.leaseDuration, configuration.fallbackDelay)
+        let defaultWrite: QuorumSize = configuration.write.clamped
         // Changed in place, because copying the entry is expensive.
         let next = forwards.change(slot) { work -> (message: ShardEffect, alarm: Instant) in
             let (node, deadline) = (work.plan.node(at: work.current), work.put.deadline)
@@ -116,6 +118,7 @@ extension RequestShard {
             var request = work.put.request
             let left = now.nanoseconds(to: deadline)
             request.options.timeout = max(left - min(left / 10, 50_000_000), 1_000_000)
+            if request.atomic == nil, request.options.write == nil { request.options.write = defaultWrite }
             return (
                 .send(
                     .coordinate(request, view: work.plan.placement, lease: lease), to: node,

@@ -1,4 +1,5 @@
 import ConnectionAdmission
+import Coordinator
 import Logging
 import NIOCore
 import NIOPosix
@@ -53,6 +54,7 @@ struct NodeLaunch {
                 loopback: LoopbackCheck(bound: bindHost, advertised: address.advertised), inquiries: port.inquiries,
                 responder: port.responder, observers: environment.observers)
             let (home, unconfirmedSeeds): (NodeHome, [Endpoint]) = try await runner.run()
+            warnOfQuorums(above: home.ring.replicas)
 
             let assembly: NodeAssembly = NodeAssembly(
                 environment: environment, home: home, directory: directory, port: port, endpoint: endpoint,
@@ -74,6 +76,18 @@ struct NodeLaunch {
         let start: NodeStart = NodeStart(configuration, directory: configuration.directory, contents: contents)
         if let refusal = start.refusalOfDirectory { throw StartFailure(refusal) }
         return (directory, contents)
+    }
+
+    /// Warns of a default R or W that no request can meet. The node still starts, because requests can set their own.
+    private func warnOfQuorums(above replicas: Int) {
+        for (flag, size) in [("--read", configuration.read), ("--write", configuration.write)]
+        where size.resolved(owners: replicas) > replicas {
+            logger.warning(
+                """
+                \(flag) \(size) is more than the cluster's number of replicas, \(replicas), so each plain request that \
+                does not set its own fails: lower \(flag), and restart the node
+                """)
+        }
     }
 
     private func checkPortNumbers() throws(StartFailure) {
