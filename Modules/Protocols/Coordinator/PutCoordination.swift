@@ -51,9 +51,9 @@ public enum PutOutcome: Hashable, Sendable {
 ///    └─ too few reachable: unavailable        └── too few left or deadline: outcome unknown ────────┘
 /// ```
 /// Rules:
-/// - An owner that cannot be reached is replaced by the next fallback, unless the put is strict. While the client
-///   waits, so is one that rejects the write, or does not answer within the fallback delay. The fallback's
-///   acknowledgement counts in its place, but not towards PW.
+/// - An owner that cannot be reached is replaced by the next fallback, unless the put is strict. So is one
+///   that rejects the write, if fallbacks were offered, and while the client waits, one that does not answer within the
+///   fallback delay. The fallback's acknowledgement counts in its place, but not towards PW.
 /// - When the put finishes, a coordinator that is an owner stores a durable hint for every owner or holder that has not
 ///   acknowledged, even if it was considered reachable. The exception is a replica with a fallback, because a fallback
 ///   sends its copies to all owners itself.

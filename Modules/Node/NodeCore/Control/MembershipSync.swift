@@ -63,7 +63,7 @@ struct MembershipSync {
     /// Ends the wait for the peers (``StartupGuard``), and starts the background work, such as the transfers of a join.
     private func startBackgroundWork(at now: Instant, into effects: inout Effects<ControlEffect>) {
         guard cluster.startup.stopWaiting() else { return }
-        background.passLatestView(at: now, into: &effects)
+        background.start(at: now, into: &effects)
     }
 
     // MARK: - Exchanges with peers

@@ -20,9 +20,7 @@ enum AnswerToPut {
 }
 
 extension ReplicaResponse {
-    /// Returns the response that carries ``AnswerToPut/stored(isDurable:)`` or ``AnswerToPut/storedButUnseen(_:)``.
-    /// A new case would break users' switches, so the unseen dots are sent as `copy`.
-    static func acknowledging(unseen: Object?, isDurable: Bool) -> ReplicaResponse {
-        unseen.map { .copy($0) } ?? .stored(durable: isDurable)
-    }
+    /// Returns the response that carries ``AnswerToPut/storedButUnseen(_:)``. A new case would break users' switches,
+    /// so it is a `copy`, which does not otherwise answer a write.
+    static func storedButUnseen(_ unseen: Object) -> ReplicaResponse { .copy(unseen) }
 }

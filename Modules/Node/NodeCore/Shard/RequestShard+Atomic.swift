@@ -99,7 +99,7 @@ extension RequestShard {
                 put: put, plan: work.plan, current: work.own, tried: work.rejectedBy, refusal: failure)
             coordinateElsewhere(forward, at: now, into: &effects)
         case let response?:
-            load.countRequest(at: now, into: &effects)
+            busyReporter.countRequest(at: now, into: &effects)
             replyToWriter(response, to: put, at: now, into: &effects)
         }
     }

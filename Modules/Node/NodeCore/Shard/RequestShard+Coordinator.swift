@@ -3,9 +3,9 @@ import StateMachines
 
 /// The choice of the node that coordinates a write.
 extension RequestShard {
-    /// Returns the position of the coordinator for a write: the first holder that replies, or else one that does not.
-    /// If no holder is left, it is another owner or, for a sloppy write, a fallback. The plan gets its fallbacks when
-    /// they are needed.
+    /// Returns the position of the coordinator for a write: the first holder that is not marked as silent, or else a
+    /// silent one. If no holder is left, it is another owner or, for a sloppy write, a fallback. The plan gets its
+    /// fallbacks when they are needed.
     ///
     /// This node is not preferred. All nodes choose in the same order, so that concurrent writes of a key usually have
     /// the same coordinator.

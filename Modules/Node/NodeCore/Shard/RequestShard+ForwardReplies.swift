@@ -57,7 +57,7 @@ extension RequestShard {
             coordinatorRejected(call, .storage(what, outcome: .notApplied), at: now, into: &effects)
         case .coordinated(let response, _):
             guard let put = forwards.remove(call.slot)?.put else { return }
-            load.countRequest(at: now, into: &effects)
+            busyReporter.countRequest(at: now, into: &effects)
             replyToWriter(response, to: put, at: now, into: &effects)
         case .differentView:
             guard let put = forwards[call.slot]?.put else { return }

@@ -83,7 +83,7 @@ extension RequestShard {
         _ response: Response, _ caller: Caller, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         if case .failed(let failure) = response { return failClient(failure, caller, into: &effects) }
-        load.countRequest(at: now, into: &effects)
+        busyReporter.countRequest(at: now, into: &effects)
         effects.emit(.reply(response, to: caller))
     }
 

@@ -122,8 +122,10 @@ extension RequestShard {
         _ call: CallID, _ operation: PreparedOperation, at now: Instant, into effects: inout Effects<ShardEffect>
     ) {
         switch PreparedCopy(operation) {
-        case .stored(let unseen):
-            if let unseen { puts.change(call.slot) { $0.reports.note(unseen) } }
+        case .stored:
+            break
+        case .storedButUnseen(let unseen):
+            puts.change(call.slot) { $0.reports.note(unseen) }
         case .refused:
             // The write goes on, because the other replicas may have it already.
             puts.change(call.slot) { $0.local.rejectMerge() }

@@ -20,7 +20,7 @@ extension RequestShard {
             // The first write keeps its entry until its other replicas have answered or got their hints.
             coordinate(second: second, at: now, into: &effects)
         case .respond(let response, let put):
-            load.countRequest(at: now, into: &effects)
+            busyReporter.countRequest(at: now, into: &effects)
             replyToWriter(response, to: put, at: now, into: &effects)
         case nil:
             break

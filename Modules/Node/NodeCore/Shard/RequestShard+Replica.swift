@@ -121,8 +121,10 @@ extension RequestShard {
         _ slot: SlotID, _ operation: PreparedOperation, into effects: inout Effects<ShardEffect>
     ) {
         switch PreparedCopy(operation) {
-        case .stored(let unseen):
-            if let unseen { served.change(slot) { $0.unseen = unseen } }
+        case .stored:
+            break
+        case .storedButUnseen(let unseen):
+            served.change(slot) { $0.unseen = unseen }
         case .refused(let refusal):
             guard let work = served.remove(slot) else { return }
             let response: ReplicaResponse =
@@ -140,8 +142,9 @@ extension RequestShard {
     ) {
         guard let work = served.remove(slot) else { return }
         // A node to which no client is connected must not delay the writes of others either.
-        load.countRequest(at: now, into: &effects)
-        let stored: ReplicaResponse = .acknowledging(unseen: work.unseen, isDurable: configuration.isDurable)
+        busyReporter.countRequest(at: now, into: &effects)
+        let stored: ReplicaResponse =
+            work.unseen.map { .storedButUnseen($0) } ?? .stored(durable: configuration.isDurable)
         effects.emit(.answerPeer(failure == nil ? stored : .failed, to: work.caller))
     }
 

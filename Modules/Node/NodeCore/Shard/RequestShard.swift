@@ -34,7 +34,7 @@ public struct RequestShard: StateMachine {
     var clocks = CoordinatorClocks()
     var hedge: HedgeDelay
     var partner: ReadPartner = ReadPartner()
-    var load = BusyReporter()
+    var busyReporter: BusyReporter = BusyReporter()
     var gets: WorkTable<GetWork>
     var puts: WorkTable<PutWork>
     var forwards: WorkTable<ForwardWork>

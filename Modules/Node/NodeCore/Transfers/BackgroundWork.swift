@@ -45,8 +45,13 @@ final class BackgroundWork {
 
     // MARK: - To the machines
 
-    /// Passes the view that was published last to all machines. They do nothing before their first one, so that call
-    /// starts them: a new node then begins to fetch its partitions (`InboundTransfer`).
+    /// Starts all machines, which do nothing before their first view. A new node then begins to fetch its partitions
+    /// (`InboundTransfer`).
+    func start(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        passLatestView(at: now, into: &effects)
+    }
+
+    /// Passes the view that was published last to all machines.
     func passLatestView(at now: Instant, into effects: inout Effects<ControlEffect>) {
         notify(.viewChanged(cluster.published), at: now, into: &effects)
     }

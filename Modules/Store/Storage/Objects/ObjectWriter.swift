@@ -74,7 +74,7 @@ struct ObjectWriter {
     }
 
     /// Stores the object that the coordinator has made of a write without a context. If the local copy has dots that
-    /// the write has not seen, the result is `written`, with these.
+    /// the write has not seen, the result is `storedButUnseen`.
     mutating func replicate(
         _ write: ClientWrite, as incoming: Object, wall: UInt64, into batch: inout Batch
     ) throws(StorageFailure) -> PreparedOperation {
@@ -86,7 +86,7 @@ struct ObjectWriter {
         guard case .accepted = result, let unseen = copy.object?.unseen(by: incoming),
             let dot = incoming.replacingWrite?.dot
         else { return result }
-        return .written(object: unseen, dot: dot)
+        return .storedButUnseen(unseen, by: dot)
     }
 
     /// Merges another replica's copy into the local one. Does nothing if that has everything already.
@@ -126,6 +126,7 @@ struct ObjectWriter {
         if let refusal = admit(incoming, key: key, replacing: Batch.LocalCopy(), wall: wall, in: &batch) {
             return .refused(refusal)
         }
+        // This node has no dots in the object, and so no epoch to keep for it.
         batch.put(incoming, epoch: 0, token: token, key: key, replacing: sequence)
         return .accepted
     }

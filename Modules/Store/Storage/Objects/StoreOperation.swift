@@ -41,6 +41,12 @@ public enum PreparedOperation: Equatable, Sendable {
     case partitionDirtied(DirtyPartition)
     /// The operation was rejected, and has no effect.
     case refused(StoreRefusal)
+
+    /// Returns a replica's result for a write without a context that has not seen these dots of the local copy. A new
+    /// case would break users' switches, so it is a ``written(object:dot:)``.
+    static func storedButUnseen(_ unseen: Object, by write: Dot) -> PreparedOperation {
+        .written(object: unseen, dot: write)
+    }
 }
 
 /// The reason why the store rejects an operation. Nothing of it was written.
