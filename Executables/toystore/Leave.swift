@@ -65,12 +65,17 @@ struct Leave: Verb {
     }
 
     func run(on console: Console) async throws(CommandFailure) {
-        guard !whenRemoved else { return try await leaveIfRemoved(on: console) }
-        guard stop else {
-            try await commitDepartures(of: member, on: console)
-            return
+        if whenRemoved {
+            try await leaveIfRemoved(on: console)
+        } else if stop {
+            try await leaveAndStop(on: console)
+        } else {
+            try await changing.run(member.map { cancel ? .stay($0) : .leave($0) }, commits: true, on: console)
         }
-        // Members that have left already can still be stopped.
+    }
+
+    /// Has the members leave, and stops them. Those that have left already are only stopped.
+    private func leaveAndStop(on console: Console) async throws(CommandFailure) {
         let status: ClusterStatus = try await changing.cluster.status(on: console)
         let (departed, others): ([MemberStatus], [String]) = sortOut(among: status.members)
         let leaving: [MemberStatus] = try await commitDepartures(of: others, on: console)
@@ -96,14 +101,12 @@ struct Leave: Verb {
         throw last
     }
 
-    /// Commits the departures of the named members, or cancels them. Returns the members that leave now.
-    @discardableResult
+    /// Commits the departures of the named members. Returns the members that leave now.
     private func commitDepartures(
         of names: [String], on console: Console
     ) async throws(CommandFailure) -> [MemberStatus] {
         guard !names.isEmpty else { return [] }
-        let (changes, members) = try await changing.run(
-            names.map { cancel ? .stay($0) : .leave($0) }, commits: true, on: console)
+        let (changes, members) = try await changing.run(names.map { .leave($0) }, commits: true, on: console)
         return members.filter { changes.contains(.leave($0.id)) }
     }
 

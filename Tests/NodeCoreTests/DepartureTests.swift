@@ -54,6 +54,20 @@ import Testing
         #expect(control.background.remains == (isRemoved ? .nothing : .unreadLog))
     }
 
+    @Test(arguments: [false, true])
+    mutating func `readiness advises a stop only if the node would agree to it`(isRemoved: Bool) {
+        membership.apply(isRemoved ? .remove(ids[0]) : .leave(ids[0]))
+        if !isRemoved { membership.amend(ids[0]) { ($0.state, $0.holdings) = (.left, .none(of: 4)) } }
+        let control = ControlPlane(
+            own: ids[0], membership: membership, restoredIncarnation: 1,
+            configuration: ControlConfiguration(cluster: "virtual", ring: configuration), seed: 1)
+        let inventory = StoreInventory(partitions: .none(of: 4), hintRecipients: [], dirtyPartitions: [])
+        var effects = Effects<ControlEffect>()
+        control.receive(.transfer(.inventory(inventory)), at: .zero, into: &effects)
+        let advice = isRemoved ? "then stop it" : "keep it running, because too few members know"
+        #expect("\(control.readiness(acceptsWrites: true, failure: nil))".contains(advice))
+    }
+
     @Test mutating func `a departure that is cancelled ends`() {
         membership.apply(.leave(ids[0]))
         _ = advance()

@@ -11,7 +11,8 @@ public enum MemberState: UInt8, Sendable, CaseIterable {
     case joining
     /// The member owns partitions and serves them.
     case up
-    /// The member no longer owns partitions, but holds them until the new owners do.
+    /// The member no longer owns partitions, but holds them until the new owners do. Only
+    /// ``Member/effectiveState`` has this state: it follows from a directive.
     case leaving
     /// The member has left after handing over everything. The record stays, so that the ID remains known.
     case left

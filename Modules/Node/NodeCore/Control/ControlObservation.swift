@@ -19,7 +19,7 @@ public enum ControlObservation: Sendable {
     case leaving
     /// An operator has cancelled that, or the departure is held back.
     case stays
-    /// This node has left the cluster, because the others have all of its data.
+    /// This node has left the cluster, because the others have all of its copies. It may still have a quarantine.
     case left
     /// This node was removed from the cluster.
     case removed

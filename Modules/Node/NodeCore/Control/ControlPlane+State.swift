@@ -92,7 +92,7 @@ extension ControlPlane {
     }
 
     /// Whether this node has left the cluster and the others have everything that it had, so that its process can be
-    /// stopped for good, and its data directory deleted.
+    /// stopped for good. Its data directory is still needed if it has a quarantine, which only the store knows.
     ///
     /// Other nodes may send copies until they know that it has left. Those are handed over too.
     public var hasLeft: Bool {

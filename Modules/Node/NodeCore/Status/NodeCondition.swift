@@ -50,9 +50,11 @@ struct NodeCondition {
         return .notReady(joiningProgress)
     }
 
-    /// What to do with a node that has left or was removed.
+    /// What to do with a node that has left or was removed. Only the store knows whether it has a quarantine.
     private var afterLeaving: String {
-        guard background.remains == .nothing else { return "keep it running until it has handed over its copies" }
+        if let unfinished = unfinishedDeparture(damagedRecords: 0, quarantinedKeys: 0) {
+            return "keep it running, because \(unfinished)"
+        }
         return "its quarantine may have late writes among deleted values, so look at toystore quarantine first; "
             + "then stop it, or let it join again with an empty data directory"
     }

@@ -100,11 +100,11 @@ struct ObservationLogger: Sendable {
             logger.notice("this node stays in the cluster: its departure was cancelled, or is held back")
         case .left:
             logger.notice(
-                "this node has left the cluster, and the other members have all of its data; it forwards requests until it is stopped"
+                "this node has left the cluster, and has handed over its copies; it forwards requests until it is stopped; look at toystore quarantine before you delete its data directory"
             )
         case .removed:
             logger.warning(
-                "this node was removed from the cluster, by an operator or by --evict-after; it still sends its copies to their owners; then stop it, and do not use its data directory again"
+                "this node was removed from the cluster, by an operator or by --evict-after; it still sends its copies to their owners; then look at toystore quarantine, stop it, and do not use its data directory again"
             )
         case .evicted(let member):
             logger.warning(
