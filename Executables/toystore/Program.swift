@@ -6,11 +6,11 @@ enum ExitStatus: Int32 {
     case success = 0
     /// Not found, several siblings, or a failed precondition.
     case no = 1
-    /// Wrong usage.
+    /// Wrong usage, or a restore that needs a choice to go on.
     case usage = 2
     /// The cluster cannot serve the request, or cannot be reached.
     case cannotServe = 3
-    /// Not all of the output could be written.
+    /// Not all of the output could be written, or the files of a backup could not be used.
     case notWritten = 4
     /// An increment or a write with --atomic may have taken effect.
     case unknown = 5

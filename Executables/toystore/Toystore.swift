@@ -21,9 +21,9 @@ struct Toystore: ParsableCommand {
             EXIT STATUS:
               0  done
               1  not found, several siblings, a failed condition, a refused change, or a watch that cannot continue
-              2  wrong usage
+              2  wrong usage, or a restore that needs --revive or --no-revive to go on
               3  the cluster cannot serve the request, or cannot be reached
-              4  not all of the output could be written
+              4  not all of the output could be written, or the files of a backup could not be used
               5  an increment or a write with --atomic may or may not have taken effect
               6  the login or the request was denied
             SIGINT and SIGTERM end a command; a shell then reports 130 or 143.

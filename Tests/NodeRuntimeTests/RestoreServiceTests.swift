@@ -1,5 +1,6 @@
 import Backup
 import Causality
+import Coordinator
 import NodeCore
 import ReplicaHandoff
 import StateMachines
@@ -33,6 +34,59 @@ import Testing
         #expect(await node.get("large") == nil)
         #expect(await node.get("small") == ["1234"])
         #expect(service.control.storage.reader.quarantinedCount == 1)
+        await cluster.stop()
+    }
+
+    @Test func `the latest of the quarantined values of a key is still the latest once they are restored`() async throws
+    {
+        // The later a value is, the lower is its dot.
+        var object = Object()
+        for number in 1...8 as ClosedRange<UInt64> {
+            object.write(
+                .value(ByteBuffer(string: "\(number)"), contentType: ""),
+                timestamp: HybridTimestamp(milliseconds: number), seeing: .seen(CausalContext()),
+                as: ActorID(node: NodeID(high: 0, low: 9 - number), epoch: 1))
+        }
+        let cluster = try await LocalCluster(1) { $0.eventLoops = 2 }
+        let (server, key) = (cluster.nodes[0].server, ByteBuffer(string: "cart"))
+        let request = BackupRequest(
+            .quarantine([TransferEntry(key: key, object: object)]), to: server.control.publishedView.withLock { $0.own }
+        )
+        await withCheckedContinuation { done in server.backups.serve(request) { _ in done.resume() } }
+        await withCheckedContinuation { done in
+            server.quarantine(QuarantineRequest(action: .restore)) { _ in done.resume() }
+        }
+        let response = await withCheckedContinuation { done in
+            server.serve(.get(GetRequest(key: key))) { done.resume(returning: $0) }
+        }
+        await cluster.stop()
+        guard case .found(let restored) = response else {
+            Issue.record("\(response)")
+            return
+        }
+        let byAge = { (object: Object) in object.siblings.sorted { $0.timestamp < $1.timestamp }.map(\.content) }
+        #expect(byAge(restored) == byAge(object))
+    }
+
+    @Test func `a key stays in the quarantine if one of its values cannot be restored, and gets the later ones`()
+        async throws
+    {
+        var object = Object()
+        for (number, value) in [(1, "too large"), (2, "fits")] as [(UInt64, String)] {
+            object.write(
+                .value(ByteBuffer(string: value), contentType: ""), timestamp: HybridTimestamp(milliseconds: number),
+                seeing: .seen(CausalContext()), as: ActorID(node: NodeID(high: 0, low: number), epoch: 1))
+        }
+        let cluster = try await LocalCluster(1) { $0.valueByteLimit = 4 }
+        let (server, entry) = (cluster.nodes[0].server, TransferEntry(key: ByteBuffer(string: "cart"), object: object))
+        await withCheckedContinuation { done in
+            server.control.storage.submit(.reaping(.quarantine([entry]))) { _ in done.resume() }
+        }
+        let page = await withCheckedContinuation { done in
+            server.quarantine(QuarantineRequest(action: .restore)) { done.resume(returning: $0) }
+        }
+        #expect(page.failure != nil && page.quarantined == 1)
+        #expect(await cluster.nodes[0].get("cart") == ["fits"])
         await cluster.stop()
     }
 }

@@ -17,6 +17,12 @@ import Testing
 @testable import toystore
 
 @Suite(.timeLimit(.minutes(1))) struct BackupVerbTests {
+    private static var silentConsole: Console {
+        Console(
+            environment: [:], isTerminal: false, readAll: { _, _ in ByteBuffer() }, writeBytes: { _ in nil },
+            complain: { _ in }, errorWidth: { nil })
+    }
+
     /// Returns a cluster of one member, which holds the first `count` of four partitions.
     private static func cluster(holding count: UInt32 = 4) -> BackupResponse {
         var holdings = PartitionSet.none(of: 4)
@@ -93,15 +99,17 @@ import Testing
         }
     }
 
-    @Test(arguments: [true, false])
-    func `a first backup refuses a directory whose file access is not its own`(isOfNode: Bool) async throws {
+    @Test(arguments: ["identity", "membership", nil])
+    func `a first backup refuses a directory whose file access is not its own`(fileOfNode: String?) async throws {
         let folder = FileManager.default.temporaryDirectory.appending(path: "toystore-test-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: false)
         defer { try? FileManager.default.removeItem(at: folder) }
         try Data("a log".utf8).write(to: folder.appending(path: "access"))
-        if isOfNode {
-            try CheckedFile(path: folder.path() + "/identity", directory: folder.path(), fileSystem: PosixFileSystem())
-                .replace(with: ByteBuffer(string: "of a node"))
+        if let fileOfNode {
+            try CheckedFile(
+                path: folder.path() + "/" + fileOfNode, directory: folder.path(), fileSystem: PosixFileSystem()
+            )
+            .replace(with: ByteBuffer(string: "of a node"))
             try AccessFile(in: folder.path(), on: PosixFileSystem()).replace(with: StoredAccess(AccessLedger()))
         }
         let before = try Data(contentsOf: folder.appending(path: "access"))
@@ -111,6 +119,13 @@ import Testing
             #expect(output.status == .usage && output.complaint.contains("Choose another directory"))
         }
         #expect((try? Data(contentsOf: folder.appending(path: "access"))) == before)
+    }
+
+    @Test func `a restore that cannot read on says that it has written`() async {
+        let failure = await #expect(throws: CommandFailure.self) {
+            try await Restore.writing(on: Self.silentConsole) { throw BackupFailure.storage(.damaged) }
+        }
+        #expect(failure?.message.hasSuffix("\nWhat was restored stays.") == true)
     }
 
     @Test func `tokens that cannot be read at the moment do not count as damaged`() throws {
@@ -158,10 +173,7 @@ import Testing
                     directory: try BackupDirectory(at: folder.path(), on: PosixFileSystem(), creating: true),
                     scope: nil, isPartial: true, rate: nil)
                 run.renewalInterval = .milliseconds(10)
-                let console = Console(
-                    environment: [:], isTerminal: false, readAll: { _, _ in ByteBuffer() }, writeBytes: { _ in nil },
-                    complain: { _ in }, errorWidth: { nil })
-                let report = try await run.run(on: console)
+                let report = try await run.run(on: Self.silentConsole)
                 await links.close()
                 #expect(report.members.map(\.included) == [true, true])
             }
@@ -272,9 +284,9 @@ import Testing
             let plan = try RestorePlan(for: manifest, into: links.cluster, with: .keys, choice: .open)
             var run = RestoreRun(plan, into: links.cluster, through: links)
             var failure: CommandFailure?
-            do {
-                try await run.restore([Self.cart])
-            } catch let error as CommandFailure {
+            do throws(CommandFailure) {
+                try await Restore.writing(on: Self.silentConsole) { try await run.restore([Self.cart]) }
+            } catch {
                 failure = error
             }
             #expect(failure?.message.contains("What was restored stays") == (isSameCluster ? nil : true))
@@ -298,6 +310,31 @@ import Testing
             try await rewrite.write([Self.cart])
             let restored = try await values(of: client)
             #expect(restored == ["a", "b", "c"] && rewrite.written == 1)
+        }
+    }
+
+    @Test func `a restore as writes that is cancelled finishes the keys that it has begun`() async throws {
+        try await withClient { node, client in
+            // The pause after this failure is where a cancellation would end the key.
+            node.fail(write: 2, with: (.timeout(required: 2, available: 1, outcome: .unknown), false))
+            let task = Task {
+                var rewrite = Rewrite(prefix: ByteBuffer(), client: client, time: 1)
+                try await rewrite.write([Self.cart])
+            }
+            while try await values(of: client).isEmpty {}
+            task.cancel()
+            _ = await task.result
+            let restored = try await values(of: client)
+            #expect(restored == ["a", "b", "c"])
+        }
+    }
+
+    @Test func `a restore as writes says if a key has got only some of its values`() async throws {
+        try await withClient { node, client in
+            node.fail(write: 2, with: (.tooManySiblings(limit: 1), false))
+            var rewrite = Rewrite(prefix: ByteBuffer(), client: client, time: 1)
+            let failure = await #expect(throws: CommandFailure.self) { try await rewrite.write([Self.cart]) }
+            #expect(failure?.message.contains("has only its older values") == true)
         }
     }
 

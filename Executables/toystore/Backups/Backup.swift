@@ -36,10 +36,7 @@ struct Backup: Verb {
     func run(on console: Console) async throws(CommandFailure) {
         guard !directory.isEmpty else { throw CommandFailure(.usage, "the name of the directory is empty.") }
         guard !verify else { return try runVerification(on: console) }
-        // A node has its tokens in a file with the same name as those of a backup.
-        let identity = CheckedFile(
-            path: directory + "/identity", directory: directory, fileSystem: PosixFileSystem(opensReadOnly: true))
-        guard (try? identity.read()) == nil else {
+        guard !isDataDirectory else {
             throw CommandFailure(.usage, "\(directory) is the data directory of a node. Choose another directory.")
         }
         let report = try await cluster.withMembers(on: console, to: "back up into \(directory)") { links in
@@ -61,6 +58,16 @@ struct Backup: Verb {
         }
         try console.write(
             cluster.json ? report.json : report.text(for: console.screen), effect: " The backup is finished.")
+    }
+
+    /// Whether the directory is that of a node, which has its tokens in a file with the same name as those of a backup.
+    /// One of two files is enough, because the other may be damaged.
+    private var isDataDirectory: Bool {
+        ["identity", "membership"].contains { name in
+            let file: CheckedFile = CheckedFile(
+                path: "\(directory)/\(name)", directory: directory, fileSystem: PosixFileSystem(opensReadOnly: true))
+            return (try? file.read()) != nil
+        }
     }
 
     private func runVerification(on console: Console) throws(CommandFailure) {

@@ -11,6 +11,12 @@ struct BackupBatches {
         self.console = console
     }
 
+    /// Passes each batch that is left to `body`, and leaves them to be read again.
+    func lookAhead(_ activity: String, _ body: ([TransferEntry]) async throws -> Void) async throws {
+        var copy: BackupBatches = self
+        try await copy.forEach(activity, at: nil, body)
+    }
+
     /// Passes each batch that is left to `body`.
     mutating func forEach(
         _ activity: String, at rate: ByteRate?, _ body: ([TransferEntry]) async throws -> Void

@@ -52,12 +52,13 @@ struct BackupRun: Sendable {
         while true {
             switch step {
             case .ask(let requests):
-                step = session.handle(await links.ask(all: requests, in: links.cluster) { renewals.note($1, to: $0) })
+                step = session.membersAnswered(
+                    await links.ask(all: requests, in: links.cluster) { renewals.note($1, to: $0) })
                 renewals.keepOnly(thoseOf: session)
                 snapshotTime = ContinuousClock.now - began
             case .copy(let begun):
                 let copies = try await copy(try await checkFiles(of: begun, on: console), on: console)
-                step = session.handle(copies)
+                step = session.copiesEnded(copies)
                 for copy in copies where session.problems[copy.member] == nil {
                     copiedBytes[copy.member] = copy.copiedByteCount
                 }

@@ -47,8 +47,6 @@ struct Restore: Verb {
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
-    private static let adviceIfInterrupted: String = "What was restored stays. Run the command again."
-
     func run(on console: Console) async throws(CommandFailure) {
         guard !directory.isEmpty else { throw CommandFailure(.usage, "the name of the directory is empty.") }
         try ExpectedPath.backup.check(directory)
@@ -86,13 +84,13 @@ struct Restore: Verb {
         var batches = try BackupBatches(of: backup, on: console)
         var run = try await RestoreRun(of: backup, choice: RestorePlan.Choice(revives: revive), through: links)
         if run.plan.needsComparison {
-            var firstReading = batches
-            try await firstReading.forEach("comparing", at: nil) { try await run.compare($0) }
+            try await batches.lookAhead("comparing") { try await run.compare($0) }
             try run.checkComparison()
         }
-        console.ifInterrupted(say: Self.adviceIfInterrupted)
-        try await batches.forEach("restoring", at: rate) { try await run.restore($0) }
-        if let tokens { try await BackedUpTokens.restore(tokens, through: links, on: console) }
+        try await Self.writing(on: console) {
+            try await batches.forEach("restoring", at: rate) { try await run.restore($0) }
+            if let tokens { try await BackedUpTokens.restore(tokens, through: links, on: console) }
+        }
         if backup.manifest.isOf(links.cluster), run.session.tally.merged > 0 {
             console.remark("keys that were deleted since the backup stay deleted: --as-writes brings them back\n")
         }
@@ -105,9 +103,29 @@ struct Restore: Verb {
     ) async throws -> RestoreReport {
         var batches = try BackupBatches(of: backup, on: console)
         var rewrite = Rewrite(prefix: prefix, client: links.contact, time: links.cluster.time)
-        console.ifInterrupted(say: Self.adviceIfInterrupted)
-        try await batches.forEach("restoring", at: rate) { try await rewrite.write($0) }
+        try await Self.writing(on: console) {
+            try await batches.forEach("restoring", at: rate) { batch in
+                // A signal lets the keys that have been begun get all of their values.
+                rewrite = try await console.interruption.delaying { [rewrite] in
+                    var next: Rewrite = rewrite
+                    try await next.write(batch)
+                    return next
+                }
+            }
+        }
         return RestoreReport(backup, read: batches.reader, by: rewrite)
+    }
+
+    /// Runs the part of a restore that writes. Whatever stops it, the operator learns that it has had an effect.
+    static func writing(on console: Console, _ body: () async throws -> Void) async throws(CommandFailure) {
+        let effect: String = "What was restored stays."
+        console.ifInterrupted(say: "\(effect) Run the command again.")
+        do {
+            try await body()
+        } catch {
+            let failure: CommandFailure = CommandFailure(error, to: "go on with the restore")
+            throw CommandFailure(failure.status, "\(failure.message)\n\(effect)")
+        }
     }
 
     /// Raises the limit of open files as far as possible, because all segments of the backup are open at once.

@@ -49,11 +49,11 @@ struct RestoreRun {
             switch step {
             case .ask(let requests):
                 let responses = await links.ask(all: requests, in: session.cluster)
-                step = session.handle(responses, at: Instant.zero.advanced(by: ContinuousClock.now - began))
+                step = session.membersAnswered(responses, at: Instant.zero.advanced(by: ContinuousClock.now - began))
             case .describe(let pause):
                 // Members do not announce that they are back, or have learned the ring.
                 try await Task.sleep(for: pause)
-                step = session.handle(try await describe())
+                step = session.clusterDescribed(try await links.describe())
             case .done: return
             case .lackQuorum(let failing, let isMoving): throw failure(failing, isMoving: isMoving)
             case .stopForReaping: throw Self.hasReaped
@@ -61,21 +61,11 @@ struct RestoreRun {
         }
     }
 
-    private func describe() async throws(CommandFailure) -> ClusterDescription {
-        do {
-            return try await links.describe()
-        } catch {
-            let failure: CommandFailure = CommandFailure(error, to: "go on with the restore")
-            throw CommandFailure(failure.status, failure.message + " What was restored stays.")
-        }
-    }
-
     private static let hasReaped: CommandFailure = CommandFailure(
         .usage,
         """
         the restore has stopped, because the cluster has begun to reap tombstones, so deleted keys could come back. \
-        What was restored stays. Run the command again with --revive to restore the rest too, or with --no-revive to \
-        quarantine it.
+        Run the command again with --revive to restore the rest too, or with --no-revive to quarantine it.
         """)
 
     private func failure(_ failing: [NodeID: String], isMoving: Bool) -> CommandFailure {
@@ -85,7 +75,7 @@ struct RestoreRun {
             .cannotServe,
             """
             the restore has stopped, because it lacks a majority of the replicas of some keys:\(causes)
-            What was restored stays. \(advice), and run the command again.
+            \(advice), and run the command again.
             """)
     }
 }

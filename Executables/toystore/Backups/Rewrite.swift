@@ -33,7 +33,12 @@ struct Rewrite {
             for (index, entry) in wanted.enumerated() {
                 if index >= Self.concurrency, try await group.next() == true { count += 1 }
                 group.addTask { [client, time] in
-                    try await Self.writeIfAbsent(entry, at: time, through: BulkClient(client: client))
+                    try Task.checkCancellation()
+                    // A task that is not cancelled, because the next run would leave a key with its older values alone.
+                    let whole: Task<Bool, any Error> = Task {
+                        try await Self.writeIfAbsent(entry, at: time, through: BulkClient(client: client))
+                    }
+                    return try await whole.value
                 }
             }
             for try await isWritten in group where isWritten { count += 1 }
@@ -65,11 +70,15 @@ struct Rewrite {
         for var put in writes.dropFirst() {
             // The values replace the tombstone, and are siblings of each other as they were before.
             (put.seeing, put.precondition, isSent) = (first.seeing, .none, false)
-            try await bulk.attempt(to: purpose) { (client) async throws(ClientFailure) in
-                // The failed attempt may have been applied, and a second one would duplicate its value.
-                if isSent, try await client.perform(read).contents.contains(put.content) { return }
-                isSent = true
-                _ = try await client.perform(put)
+            do throws(CommandFailure) {
+                try await bulk.attempt(to: purpose) { (client) async throws(ClientFailure) in
+                    // The failed attempt may have been applied, and a second one would duplicate its value.
+                    if isSent, try await client.perform(read).contents.contains(put.content) { return }
+                    isSent = true
+                    _ = try await client.perform(put)
+                }
+            } catch {
+                throw error.adding("The key has only its older values: delete it before you run the command again.")
             }
         }
         return true

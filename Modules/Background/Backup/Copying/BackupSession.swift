@@ -82,7 +82,7 @@ package struct BackupSession: Sendable {
     }
 
     /// Handles the responses to ``Step/ask(_:)``.
-    package mutating func handle(_ responses: [BackupResponse]) -> Step {
+    package mutating func membersAnswered(_ responses: [BackupResponse]) -> Step {
         switch phase {
         case .taking(let members, let attempt):
             for (member, response) in zip(members, responses) {
@@ -111,7 +111,7 @@ package struct BackupSession: Sendable {
     }
 
     /// Handles the copies of ``Step/copy(_:)`` once they have ended.
-    package mutating func handle(_ copies: [SnapshotCopy]) -> Step {
+    package mutating func copiesEnded(_ copies: [SnapshotCopy]) -> Step {
         var members: [BackupManifest.MemberCopy] = []
         for copy in copies {
             if let problem = copy.problem { leaveOut(copy.member, because: problem) }

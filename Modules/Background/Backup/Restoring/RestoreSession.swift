@@ -84,13 +84,13 @@ package struct RestoreSession: Sendable {
     }
 
     /// Handles the description that ``Step/describe(after:)`` has asked for.
-    package mutating func handle(_ description: ClusterDescription) -> Step {
+    package mutating func clusterDescribed(_ description: ClusterDescription) -> Step {
         (cluster, ring, failing) = (description, description.makeRing(), [:])
         return nextStep()
     }
 
     /// Handles the responses to ``Step/ask(_:)``.
-    package mutating func handle(_ responses: [BackupResponse], at now: Instant) -> Step {
+    package mutating func membersAnswered(_ responses: [BackupResponse], at now: Instant) -> Step {
         let replies = RestoreReplies(of: asked, responses)
         failing.merge(replies.filter { $0.value.problem != nil }) { _, latest in latest }
         switch work {

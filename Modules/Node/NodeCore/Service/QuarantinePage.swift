@@ -80,8 +80,10 @@ public struct QuarantineRequest: Hashable, Sendable, Codable {
 extension TransferEntry {
     /// Returns the writes that restore the values of a quarantined object, except those that have expired by a time in
     /// milliseconds since 1970. They get new dots, because a reaped tombstone may have covered the old ones.
+    ///
+    /// The oldest comes first. Send them one after another, so that the latest value stays the latest.
     public func restoringWrites(at time: UInt64) -> [PutRequest] {
-        object.liveSiblings(at: time).map {
+        object.liveSiblings(at: time).sorted { ($0.timestamp, $0.dot) < ($1.timestamp, $1.dot) }.map {
             PutRequest(
                 key: key, content: $0.content, seeing: .seen(CausalContext()),
                 expiry: $0.expiry == 0 ? .never : .at(milliseconds: $0.expiry))

@@ -55,7 +55,7 @@ extension LocalNodeService {
     /// Writes the values again. Passes on the objects of which all were acknowledged, and a failure of any other.
     private func restore(_ objects: [Quarantined], completion: @escaping @Sendable ([Quarantined], String?) -> Void) {
         let failures = Mutex([String?](repeating: nil, count: objects.count))
-        var writes: [(index: Int, put: PutRequest)] = []
+        var writes: [(index: Int, puts: [PutRequest])] = []
         for (index, object) in objects.enumerated() {
             guard case .found(let entry) = object.loaded else {
                 let failure =
@@ -65,17 +65,29 @@ extension LocalNodeService {
                 failures.withLock { $0[index] = failure }
                 continue
             }
-            writes += entry.restoringWrites(at: control.storage.time.milliseconds()).map { (index, $0) }
+            writes.append((index, entry.restoringWrites(at: control.storage.time.milliseconds())))
         }
         let countdown = CountdownLatch(writes.count) {
             let results = failures.withLock { $0 }
             completion(zip(objects, results).filter { $1 == nil }.map(\.0), results.compactMap { $0 }.first)
         }
-        for (index, put) in writes {
-            serve(.put(put)) { response in
-                if case .failed(let failure) = response { failures.withLock { $0[index] = "\(failure)" } }
-                countdown.countDown()
+        for (index, puts) in writes {
+            serveInOrder(puts[...], completion: countdown.countDown) { failure in
+                failures.withLock { $0[index] = "\(failure)" }
             }
+        }
+    }
+
+    /// Sends each put when the one before it is answered. It goes on after a failure, because the last has the latest
+    /// value.
+    private func serveInOrder(
+        _ puts: ArraySlice<PutRequest>, completion: @escaping @Sendable () -> Void,
+        onFailure: @escaping @Sendable (RequestFailure) -> Void
+    ) {
+        guard let put = puts.first else { return completion() }
+        serve(.put(put)) { response in
+            if case .failed(let failure) = response { onFailure(failure) }
+            self.serveInOrder(puts.dropFirst(), completion: completion, onFailure: onFailure)
         }
     }
 }

@@ -31,12 +31,12 @@ final class BackupTerminal {
         while true {
             switch step {
             case .ask(let requests):
-                step = session.handle(try requests.map(ask))
+                step = session.membersAnswered(try requests.map(ask))
             case .copy(var copies):
                 for index in copies.indices {
                     while let request = try copies[index].nextRequest() { try copies[index].handle(ask(request)) }
                 }
-                step = session.handle(copies)
+                step = session.copiesEnded(copies)
             case .commit(let manifest):
                 try directory.commit(manifest)
                 _ = try session.releases.included.map(ask)
@@ -71,11 +71,11 @@ final class BackupTerminal {
         while true {
             switch step {
             case .ask(let requests):
-                step = session.handle(try requests.map(ask), at: world.instant)
+                step = session.membersAnswered(try requests.map(ask), at: world.instant)
             case .describe(let pause):
                 cluster.run(for: Int64(pause / .milliseconds(1)))
                 guard let description = try describe() else { return false }
-                step = session.handle(description)
+                step = session.clusterDescribed(description)
             case .done: return true
             case .lackQuorum, .stopForReaping: return false
             }
