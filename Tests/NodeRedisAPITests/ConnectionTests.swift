@@ -152,7 +152,9 @@ import Testing
         node.put("large", String(repeating: "x", count: 5000))
         node.put("small", "x")
         #expect(connection.send("GETDEL large").hasPrefix("-TRYAGAIN "))
+        #expect(connection.send("GET large").hasPrefix("-TRYAGAIN "))
         #expect(connection.send("GET small") == "$1|x|" && node.siblings(of: "large").count == 1)
+        #expect(connection.send("DEL large") == ":1|")
     }
 
     @Test func `input beyond the shared limit ends the connection and is released`() throws {

@@ -22,6 +22,7 @@ struct Pipeline {
         var request: Request { command.operations[index].request }
         var key: ByteBuffer { request.key }
         var caller: Requester? { command.caller }
+        var mayReturnValue: Bool { command.operations[index].mayReturnValue }
 
         static func == (left: Step, right: Step) -> Bool { left.command === right.command && left.index == right.index }
 

@@ -11,7 +11,7 @@ import StateMachines
 
 extension RedisConnection {
     /// The size up to which a value is returned even if the budget for unread replies is used up, in bytes. So clients
-    /// that leave large replies unread do not make the reads of all others fail.
+    /// that leave large replies unread do not make the reads of all other Redis clients fail.
     private static let smallValueBytes = 4 << 10
 
     /// A request that the node is serving.
@@ -109,7 +109,7 @@ extension RedisConnection {
     private func receive(_ response: Response, to call: Call) {
         guard let context else { return }
         noteRefusal(in: response)
-        let fits = hasRoom(for: response)
+        let fits = hasRoom(for: response) || !call.step.mayReturnValue
         if fits, call.isProbe { return passToGate(call.step, isProbe: false, on: context.eventLoop) }
         let response = fits ? response : .failed(.busy(retryAfterMilliseconds: 1000))
         if let next = pipeline.receive(response, for: call.step, sentAt: call.sent, now: api.wallClock) {

@@ -73,6 +73,11 @@ struct KeyOperation {
         stage = .program(origin)
     }
 
+    /// Whether the result can contain what the node finds. That of `DEL` or `EXPIRE` does not.
+    var mayReturnValue: Bool {
+        if case .atomic(let update) = stage { update.operation.returned == .oldValue } else { true }
+    }
+
     /// Handles the response to ``request``. Returns the result, or `nil` if there is another request.
     ///
     /// - Parameters:

@@ -30,7 +30,8 @@ struct KeyRouter {
         isStrict || isWatching ? RequestOptions(read: .quorum, sloppy: false) : RequestOptions()
     }
 
-    /// What `DEL` does with a key.
+    /// What `DEL` does with a key. Usually the node answers this atomic delete like a get, and the ``KeyOperation``
+    /// then puts a tombstone. It stays atomic only if the key has had an atomic write, or the node is strict.
     var deletion: Update { Update(.delete, returning: .integer, givesWay: isStrict ? .never : .withoutVote) }
 
     /// The maximum size of a program, in bytes. It has room for a value and the one that it is compared with.
@@ -48,8 +49,8 @@ struct KeyRouter {
         case .exists, .touch: try read(.command(command, Array(arguments[...1])), ofEach: arguments, as: .sum)
 
         case .set: try set(arguments)
-        case .setex: try set(arguments, as: command.name, expiring: .ex)
-        case .psetex: try set(arguments, as: command.name, expiring: .px)
+        case .setex: try setExpiring(arguments, as: command.name, .ex)
+        case .psetex: try setExpiring(arguments, as: command.name, .px)
         case .mset: try setSeveral(arguments)
 
         case .del, .unlink: try each(of: arguments, as: .sum) { [deletion] in KeyOperation(applying: deletion, to: $0) }
@@ -109,12 +110,12 @@ struct KeyRouter {
 
     /// `SET key value [option …]`
     private func set(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
-        guard arguments.count > 3 else { return try set(arguments[1], to: arguments[2], expiry: .never) }
+        guard arguments.count > 3 else { return try overwrite(arguments[1], with: arguments[2], expiry: .never) }
         let options = try SetOptions(arguments.dropFirst(3))
         let keepsExpiry = options.expiry.hasAlternative
         let expiry = try options.expiry.expiry(of: "set", at: wallClock()) ?? .never
         let isPlain = !keepsExpiry && options.condition == .always && !options.returnsOldValue
-        if isPlain { return try set(arguments[1], to: arguments[2], expiry: expiry) }
+        if isPlain { return try overwrite(arguments[1], with: arguments[2], expiry: expiry) }
         let change = AtomicOperation.Change.set(try value(arguments[2]), contentType: "", keepsExpiry ? nil : expiry)
         // A plain write cannot stand in for one with a condition.
         guard options.condition == .always else { return try program(arguments) }
@@ -122,14 +123,14 @@ struct KeyRouter {
     }
 
     /// `SETEX key seconds value`, `PSETEX key milliseconds value`
-    private func set(_ arguments: [ByteBuffer], as name: String, expiring format: ExpiryFormat) throws(CommandError)
+    private func setExpiring(_ arguments: [ByteBuffer], as name: String, _ format: ExpiryFormat) throws(CommandError)
         -> Command
     {
         let expiry = try format.expiry(arguments[2], of: name, at: wallClock())
-        return try set(arguments[1], to: arguments[3], expiry: expiry)
+        return try overwrite(arguments[1], with: arguments[3], expiry: expiry)
     }
 
-    private func set(_ name: ByteBuffer, to bytes: ByteBuffer, expiry: Expiry) throws(CommandError) -> Command {
+    private func overwrite(_ name: ByteBuffer, with bytes: ByteBuffer, expiry: Expiry) throws(CommandError) -> Command {
         .keys([try write(bytes, to: name, expiry: expiry)], .any)
     }
 
