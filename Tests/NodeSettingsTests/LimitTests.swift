@@ -46,7 +46,7 @@ import Testing
         Limit("partitions", accepted: ["1", "2", "65536"], rejected: ["0", "3", "1000", "131072", "-2", ""]),
         Limit("replicas", accepted: ["1", "16"], rejected: ["0", "17", "three"]),
         Limit("hash", accepted: ["murmur3", "md5"], rejected: ["sha1", "MD5"]),
-        Limit("evict-after", accepted: ["5s", "365d"], rejected: ["4999ms", "366d", "60"]),
+        Limit("evict-after", accepted: ["5s", "365d", "never"], rejected: ["4999ms", "366d", "60"]),
         Limit(
             "data-dir", accepted: ["a b", "/", "ü"],
             rejected: ["", "a\u{0}b", "a\n", String(repeating: "p", count: 4_097)]),
@@ -57,7 +57,7 @@ import Testing
             rejected: ["0", "4194303", "1025GiB", "5%", "off", ""]),
         Limit("accept-loss", accepted: ["on", "off"], rejected: words + ["true", "yes"]),
         Limit("hint-limit", accepted: ["0", "100000000"], rejected: ["100000001", "-1", "1k"]),
-        Limit("transfer-rate", accepted: ["64KiB", "1024GiB"], rejected: ["0", "65535", "1025GiB"]),
+        Limit("transfer-rate", accepted: ["64KiB", "1024GiB", "unlimited"], rejected: ["0", "65535", "1025GiB"]),
         Limit("transfer-floor", accepted: ["1MiB", "64MiB"], rejected: ["0", "1023KiB", "65MiB"]),
         Limit("compare-every", accepted: ["1s", "365d"], rejected: ["999ms", "366d", "5"]),
         Limit("scrub-every", accepted: ["1s", "365d"], rejected: ["999ms", "366d", "5"]),

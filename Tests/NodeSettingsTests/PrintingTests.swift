@@ -26,14 +26,14 @@ import Testing
                 # partitions: 1024, or as in the cluster that the node joins
                 # replicas: 3, or as in the cluster that the node joins
                 # hash: murmur3, or as in the cluster that the node joins
-                # evict-after: never
+                evict-after: never
                 data-dir: toystore-data/127.0.0.1-7400
                 engine: log
                 durability: sync
                 # disk-reserve: 1/32 of the disk, from 4MiB to 256MiB
                 accept-loss: "off"
                 hint-limit: 1000000
-                # transfer-rate: unlimited
+                transfer-rate: unlimited
                 transfer-floor: "2MiB"
                 compare-every: "1m"
                 scrub-every: "7d"

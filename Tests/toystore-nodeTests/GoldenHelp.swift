@@ -61,7 +61,7 @@ let goldenHelp = """
       --hash <murmur3|md5>    The hash function that maps keys to partitions in a new cluster. It
                               cannot be changed later. (default: murmur3, or as in the cluster that the
                               node joins)
-      --evict-after <duration>
+      --evict-after <duration|never>
                               Removes a member for good that has been down for this long, if enough
                               copies and zones remain. (default: never)
 
@@ -79,7 +79,8 @@ let goldenHelp = """
                               then count as absent. (default: off)
       --hint-limit <number>   The number of hints for single keys. Beyond it, a hint stands for a whole
                               partition. (default: 1000000)
-      --transfer-rate <size>  The maximum bytes per second for each of these: pulling partitions,
+      --transfer-rate <size|unlimited>
+                              The maximum bytes per second for each of these: pulling partitions,
                               handing them off, hints, repairs. (default: unlimited)
       --transfer-floor <size> The minimum bytes per second for transfers from a busy node. Above it,
                               they get a quarter of the time. (default: 2MiB)
@@ -133,7 +134,8 @@ let goldenHelp = """
                               signed. (default: none)
 
     OPTIONS:
-      --config <file>         A YAML file of settings. Its keys are the options without the dashes.
+      --config <file>         A YAML file of settings. Its keys are the options without the leading
+                              dashes.
       --event-loops <number>  The number of threads that serve requests. (default: one fewer than the
                               usable cores)
       --memory-limit <size>   The memory that the node may use. Near it, new keys are refused.

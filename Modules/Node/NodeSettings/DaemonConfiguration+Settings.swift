@@ -77,8 +77,8 @@ extension DaemonConfiguration: Configurable {
                 default: "\(RingConfiguration.standard.hash), or as in the cluster that the node joins",
                 "The hash function that maps keys to partitions in a new cluster. It cannot be changed later."),
             Setting(
-                "evict-after", \.server.evictAfter, .duration(in: .seconds(5) ... .seconds(365 * 86_400)),
-                default: "never",
+                "evict-after", \.server.evictAfter,
+                .word("never", or: .duration(in: .seconds(5) ... .seconds(365 * 86_400))),
                 "Removes a member for good that has been down for this long, if enough copies and zones remain."),
         ]
     }
@@ -113,7 +113,7 @@ extension DaemonConfiguration: Configurable {
                 "hint-limit", \.server.hintLimit, .number(in: 0...100_000_000),
                 "The number of hints for single keys. Beyond it, a hint stands for a whole partition."),
             Setting(
-                "transfer-rate", \.server.transferRate, .byteCount(in: 64 << 10...1 << 40), default: "unlimited",
+                "transfer-rate", \.server.transferRate, .word("unlimited", or: .byteCount(in: 64 << 10...1 << 40)),
                 "The maximum bytes per second for each of these: pulling partitions, handing them off, hints, repairs."),
             Setting(
                 "transfer-floor", \.server.transferFloor, .byteCount(in: 1 << 20...64 << 20),
@@ -132,7 +132,8 @@ extension DaemonConfiguration: Configurable {
                 "feed-history", \.server.feedHistory, .duration(in: .seconds(1) ... .seconds(365 * 86_400)),
                 "How long a feed may pause. While feeds are read, the space of deleted keys is freed that much later."),
             Setting(
-                "trust-disk-after", \.server.trustDiskAfter, .durationOrNever(in: .seconds(1) ... .seconds(86_400)),
+                "trust-disk-after", \.server.trustDiskAfter,
+                .word("never", or: .duration(in: .seconds(1) ... .seconds(86_400))),
                 "How long a node that has started waits for a member that is down, before it votes in atomic operations."
             ),
         ]
@@ -179,7 +180,7 @@ extension DaemonConfiguration: Configurable {
     package enum ProcessSettings: SettingSection {
         package static let title = ""
         package static let settings: [Setting<DaemonConfiguration>] = [
-            Setting(file: "config", "A YAML file of settings. Its keys are the options without the dashes."),
+            Setting(file: "config", "A YAML file of settings. Its keys are the options without the leading dashes."),
             Setting(
                 "event-loops", \.server.eventLoops, .number(in: 1...ServerConfiguration.eventLoopLimit),
                 default: "one fewer than the usable cores", "The number of threads that serve requests."),

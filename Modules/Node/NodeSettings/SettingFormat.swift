@@ -86,14 +86,14 @@ extension SettingFormat<Duration> {
     }
 }
 
-extension SettingFormat<Duration?> {
-    /// A duration within limits, or `never`.
-    static func durationOrNever(in limits: ClosedRange<Duration>) -> SettingFormat {
-        let duration = SettingFormat<Duration>.duration(in: limits)
-        return SettingFormat(
-            valueName: "duration|never", allowed: "never, or \(duration.allowed)", completion: .words(["never"]),
-            parse: { $0 == "never" ? .some(nil) : duration.parse($0).map { .some($0) } },
-            print: { $0.map(duration.print) ?? "never" })
+extension SettingFormat {
+    /// A word for the absence of a value, such as `never`, or a value of another format.
+    static func word<Present>(_ word: String, or format: SettingFormat<Present>) -> SettingFormat
+    where Value == Present? {
+        SettingFormat(
+            valueName: "\(format.valueName)|\(word)", allowed: "\(word), or \(format.allowed)",
+            completion: .words([word]), parse: { $0 == word ? .some(nil) : format.parse($0).map { .some($0) } },
+            print: { $0.map(format.print) ?? word })
     }
 }
 
