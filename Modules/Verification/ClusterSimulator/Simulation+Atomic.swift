@@ -137,7 +137,7 @@ extension Simulation {
         }
         checker.endOfPlainWrites = min(checker.endOfPlainWrites, losses.firstLoss, losses.firstLapse)
         if injector.options[.clock] > 0 { (checker.tolerance, checker.endOfPlainWrites) = (nil, 0) }
-        if world.options.earlierReleases > 0 { checker.endOfPlainWrites = 0 }
+        if !rules.hasOneRelease { checker.endOfPlainWrites = 0 }
     }
 
     /// Sometimes restarts a node of an earlier release, because all atomic operations are refused until none is left.
@@ -209,7 +209,7 @@ extension Simulation {
         guard let atomic else { return }
         // A store with a short queue refuses requests in a burst, and short generations interrupt them.
         atomic.checker.isHealthy =
-            injector.options.kinds.isEmpty && world.options.earlierReleases == 0 && world.options.storeLimits == nil
+            injector.options.kinds.isEmpty && rules.hasOneRelease && world.options.storeLimits == nil
             && (!options.isReaping || world.options.hasLongGenerations)
         for key in atomic.workload.keys {
             try endRun(

@@ -59,16 +59,8 @@ extension Simulation {
     /// Checks that each register with one writer was linearizable. This is a rule if majorities read and write it,
     /// until a node forgets writes. Otherwise, violations are only counted.
     func checkLinearity() -> Violation? {
-        let replicas = workload.replicas
-        let strict = RequestOptions(
-            read: workload.options.strictRead, write: workload.options.strictWrite,
-            sloppy: workload.options.strictCountsFallbacks)
-        let isRule = strict.isAtomicRead(of: replicas) && strict.isMajorityWrite(of: replicas)
-        if isRule {
-            world.marks.count(.linearizableRun)
-        } else {
-            skippedRules.append("not checked, because strict requests do not use majorities: linearizable")
-        }
+        let isRule: Bool = rules.usesMajorities
+        if isRule { world.marks.count(.linearizableRun) }
         for key in workload.history.keys where key.model == .singleWriter {
             guard LinearityChecker.check(key, workload.history.operations, workload.options) != nil else { continue }
             world.marks.count(.notLinearizable)
@@ -95,7 +87,7 @@ extension Simulation {
         guard let ring = world.mergedRing else { return nil }
         if let violation = ClusterChecker(world: world).checkMembership()
             ?? world.evidence.changes.check(
-                world.hosts, hasSafeguards: world.options.earlierReleases == 0, hasLostDisk: injector.hasLostDisk)
+                world.hosts, hasSafeguards: rules.hasOneRelease, hasLostDisk: injector.hasLostDisk)
         {
             return violation
         }
@@ -150,28 +142,23 @@ extension Simulation {
 
     /// Checks that enough requests succeeded from 10 to 20 seconds after the faults ended.
     func checkGoodput() -> Violation? {
-        var (all, done) = (0, 0)
-        for operation in workload.history.operations {
-            let since = operation.began - faultsEnded
-            guard since >= 10 * FaultInjector.second, since < Self.recoveryTime else { continue }
+        let counted: [Operation] = workload.history.operations.filter { operation in
+            switch operation.failure {
             // The client has to read the siblings first, so this is not a failure of the cluster.
-            if case .tooManySiblings = operation.failure { continue }
-            if case .preconditionFailed = operation.failure { continue }
-            all += 1
-            done += operation.outcome == .done ? 1 : 0
+            case .tooManySiblings, .preconditionFailed: false
+            default: (10 * FaultInjector.second..<Self.recoveryTime).contains(operation.began - faultsEnded)
+            }
         }
-        guard all >= 20 else {
-            skippedRules.append("not checked, because too few requests followed the faults: goodput")
-            return nil
-        }
-        guard done * 100 < all * 95 else { return nil }
-        var violation = Violation(
-            .goodput, "\(done) of \(all) requests succeeded from 10 to 20 seconds after the faults ended")
-        violation.story = ["the faults ended at \(Instant(nanoseconds: faultsEnded))"]
-        for operation in workload.history.operations
-        where operation.began - faultsEnded >= 10 * FaultInjector.second && operation.outcome != .done {
-            violation.story.append(Story.line(of: operation, workload.history))
-        }
+        let failed: [Operation] = counted.filter { $0.outcome != .done }
+        hasTooFewRequestsForGoodput = counted.count < 20
+        guard !hasTooFewRequestsForGoodput, failed.count * 100 > counted.count * 5 else { return nil }
+        var violation: Violation = Violation(
+            .goodput,
+            "\(counted.count - failed.count) of \(counted.count) requests succeeded from 10 to 20 seconds after the "
+                + "faults ended")
+        violation.story =
+            ["the faults ended at \(Instant(nanoseconds: faultsEnded))"]
+            + failed.map { Story.line(of: $0, workload.history) }
         return violation
     }
 }

@@ -40,6 +40,7 @@ extension Simulation {
     static func describe(_ cluster: WorldOptions, _ load: WorkloadOptions) -> String {
         "partitions \(cluster.ring.partitions), zones \(cluster.zones), shards \(cluster.shards), "
             + "bulk copies \(cluster.bulkBatches > 0 ? "on" : "off"), earlier releases \(cluster.earlierReleases), "
+            + "durability \(cluster.durability == .sync ? "sync" : "interval (kills in place of power cuts)"), "
             + "clients \(load.clients), R \(load.read), W \(load.write)"
     }
 

@@ -67,7 +67,7 @@ extension Simulation {
 
     /// Checks that keys could be listed after the faults. Earlier releases and damaged stores may prevent that.
     func checkListingGoodput() -> Violation? {
-        guard options.isListing, world.options.earlierReleases == 0, rules.allCopiesCount,
+        guard options.isListing, rules.hasOneRelease, rules.allCopiesCount,
             listing.lastSuccess < faultsEnded
         else { return nil }
         return Violation(.goodput, "no page of keys was listed after the faults")

@@ -82,6 +82,7 @@ extension Simulation {
         let isBlocked = world.hosts.contains { host in
             host.node.map { host.isEarlierRelease || !$0.reader.isComplete || $0.reader.damagedRecords > 0 } ?? false
         }
+        isReapingBlocked = options.isReaping && isBlocked
         if options.isReaping, !isBlocked {
             furtherChecks.append("reaping")
             tellAll(.resumeReaping)

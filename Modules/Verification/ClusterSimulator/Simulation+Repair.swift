@@ -45,7 +45,8 @@ extension Simulation {
         furtherChecks.append("anti-entropy")
         try direct(.pause)
         let merged = diverge(ring)
-        try run(for: Self.restLimit) { $0.world.hosts.allSatisfy { $0.node?.hasUncommitted != true } }
+        guard try run(for: Self.restLimit, until: { $0.world.hosts.allSatisfy { $0.node?.hasUncommitted != true } })
+        else { throw Violation(.comesToRest, "a store does not commit the copies that were made to differ") }
         try direct(.compare)
         try endRun(if: RepairChecker(world: world).checkGauge(ring))
         try checkGaugeUnderLoad()
@@ -76,7 +77,9 @@ extension Simulation {
         let reported = RepairChecker(world: world).status.divergentKeys
         workload.isStopped = true
         try run(for: workload.options.timeout + FaultInjector.second)
-        try run(for: Self.restLimit, until: isAtRest)
+        guard try run(for: Self.restLimit, until: isAtRest) else {
+            throw Violation(.comesToRest, "the cluster does not come to rest after the count under load")
+        }
         world.marks.count(.gaugedUnderLoad)
         guard abs(reported - actual) * 100 <= actual else {
             throw Violation(

@@ -10,14 +10,7 @@ import WireFormat
 
 /// A simulated run: a cluster starts, clients use it while faults happen, the faults end, and the result is checked.
 ///
-/// ```
-///   start ─► faults and load ─► load alone, 20 s ─► rest ─► read every key from all owners ─► rest ─► final checks
-/// ```
-///
-/// With anti-entropy, the owners must agree before the keys are read, and again after copies were made to differ.
-/// Last, all tombstones must be reaped. A run with `rot` or `unreadable` is followed by a ``DamageDrill``, which
-/// damages several disks. One that draws its own faults is followed by a ``SecurityDrill``, one in four by a
-/// ``BackupDrill``, and one in seven by a ``LoadDrill``. A run without reaping has no drills.
+/// ``run()`` has its steps in order, and the page of the module describes them.
 ///
 /// A run is deterministic: the same options give the same result and trace hash, in every build and process.
 public final class Simulation {
@@ -48,8 +41,9 @@ public final class Simulation {
     var auditedKeys: [Bool] = []
     /// See ``RunOutcome/furtherChecks``.
     var furtherChecks: [String] = []
-    /// The lines of the report about rules that the run has left out for another reason than its faults.
-    var skippedRules: [String] = []
+    /// What the last steps have found that switches a rule off (``RulesInForce``).
+    var hasTooFewRequestsForGoodput: Bool = false
+    var isReapingBlocked: Bool = false
 
     /// The maximum time for the start of the cluster, and for coming to rest, in nanoseconds.
     private static let startLimit: Int64 = 300 * FaultInjector.second
@@ -64,8 +58,8 @@ public final class Simulation {
     /// Creates a run whose clients differ from those that the seed draws.
     ///
     /// The seed determines everything: the cluster, its clients, the classes of faults and their rates
-    /// (`FaultOptions`), and the seeds of the world, the workload and the fault injector. The order of these draws
-    /// gives each seed its meaning, so it must stay the same.
+    /// (`FaultOptions`), and the seeds of the world, the workload and the fault injector. Another order of these draws
+    /// gives each seed another run, as does any change of a protocol.
     init(_ options: RunOptions, adjust: (inout WorkloadOptions) -> Void) {
         self.options = options
         listing = ListingClient(seed: options.seed)
@@ -88,8 +82,8 @@ public final class Simulation {
             seed: generator.next())
         // Each node that cannot reach the others accepts up to the limit, and two nodes may join.
         answers.siblingLimit = min(answers.siblingLimit, cluster.siblingLimit * (nodes + 2))
-        answers.plainWritesReplace = cluster.earlierReleases == 0
         sampler = generator.split()
+        answers.plainWritesReplace = rules.hasOneRelease
         world.trace.printer = options.tracer
     }
 
@@ -127,7 +121,7 @@ public final class Simulation {
             parts: injector.parts + workload.activeClients.map { (.client($0), workload.turns(of: $0)) }
                 + (atomic?.parts ?? []),
             marks: marks, failedDrill: drill?.name, furtherChecks: furtherChecks,
-            exceptions: skippedRules + rules.exceptions,
+            exceptions: rules.exceptions,
             drawn: Self.describe(world.options, workload.options))
     }
 

@@ -1,4 +1,7 @@
-/// The conditions under which rules are checked, as far as they depend on the faults of a run (<doc:RulesAndFaults>).
+import Coordinator
+import Histories
+
+/// The conditions under which a run checks its rules (<doc:RulesAndFaults>), and the lines of its report about them.
 struct RulesInForce {
     private let run: Simulation
 
@@ -26,28 +29,59 @@ struct RulesInForce {
     /// lose a partition and regain it, and declare itself a holder in between (see the page of `ReplicaHandoff`).
     var newHoldersHaveAll: Bool { allCopiesCount && lacks(FaultKind.returningPartitions) }
 
-    /// For each kind of fault of the run because of which some rules are not checked, a line that names them.
+    /// Whether all nodes run this release from the start. Release 0.1 has no leases, no second writes and no
+    /// safeguards of departures.
+    var hasOneRelease: Bool { run.world.options.earlierReleases == 0 }
+
+    /// Whether the strict requests of the clients use majorities, so that a register with one writer is linearizable.
+    var usesMajorities: Bool {
+        let (options, replicas): (WorkloadOptions, Int) = (run.workload.options, run.workload.replicas)
+        let strict: RequestOptions = RequestOptions(
+            read: options.strictRead, write: options.strictWrite, sloppy: options.strictCountsFallbacks)
+        return strict.isAtomicRead(of: replicas) && strict.isMajorityWrite(of: replicas)
+    }
+
+    /// For each of the main causes because of which the run has not checked some rules to its end, a line that names
+    /// them. <doc:RulesAndFaults> has further exceptions of single rules.
     var exceptions: [String] {
-        let all: [(cause: String, applies: Bool, rules: String)] = [
+        let all: [(cause: String, applies: Bool, rules: [Invariant])] = [
+            ("strict requests without majorities", !usesMajorities, [.linearizable]),
+            ("too few requests after the faults", run.hasTooFewRequestsForGoodput, [.goodput]),
+            (
+                "nodes of an earlier release", !hasOneRelease,
+                [.plainWritesReplace, .answeredWritesAreOver, .departuresAreSafe]
+            ),
             (
                 "a lost disk", !allCopiesCount,
-                "holdersMeet, newHoldersHaveAll, handoversAreComplete, hintsAreConfirmed, ownersAreTold, "
-                    + "incarnationsGrow, listingsAreComplete"
+                [
+                    .holdersMeet, .newHoldersHaveAll, .handoversAreComplete, .hintsAreConfirmed, .ownersAreTold,
+                    .incarnationsGrow, .listingsAreComplete,
+                ]
             ),
             (
                 "copies that were lost unnoticed", !readsAreRegular,
-                "readsRegular, plainWritesReplace, listingsAreComplete"
+                [.readsRegular, .plainWritesReplace, .listingsAreComplete]
             ),
             (
                 "a node that forgot synced writes", !sessionsHold,
-                "the guarantees of sessions, linearizable, plainWritesReplace, listingsAreComplete"
+                [
+                    .monotonicReads, .readYourWrites, .writesFollowReads, .monotonicWrites, .linearizable,
+                    .plainWritesReplace, .listingsAreComplete,
+                ]
             ),
             (
+                "a clone, a removed running member or a second lost disk", run.atomic?.checker.end ?? .max < .max,
+                [.atomicsAreLinearizable, .votesAreUnique, .ballotsOutliveReaping]
+            ),
+            ("a damaged store or an earlier release at the end", run.isReapingBlocked, [.tombstonesAreReaped]),
+            (
                 "faults that move partitions", !lacks(FaultKind.movingPartitions),
-                lacks(FaultKind.returningPartitions) ? "ownersAreTold" : "ownersAreTold, newHoldersHaveAll"
+                lacks(FaultKind.returningPartitions) ? [.ownersAreTold] : [.ownersAreTold, .newHoldersHaveAll]
             ),
         ]
-        return all.filter(\.applies).map { "not checked to the end, because of \($0.cause): \($0.rules)" }
+        return all.filter(\.applies).map {
+            "not checked to the end, because of \($0.cause): \($0.rules.map(\.name).joined(separator: ", "))"
+        }
     }
 
     private func lacks(_ kinds: [FaultKind]) -> Bool {
