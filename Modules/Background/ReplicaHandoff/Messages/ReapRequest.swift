@@ -89,7 +89,8 @@ public enum ReapingTask: Equatable, Sendable {
 
 /// What reaping and revalidation report, for logs and statistics.
 public enum ReapingObservation: Hashable, Sendable {
-    /// A round that this node has led has removed the tombstones of this number of keys.
+    /// A round that this node has led has had the owners drop the tombstones of this number of keys. A store may
+    /// keep some.
     case reaped(keys: Int)
     /// The store has copies that other nodes have to vouch for: it has missed generations, or else has lost records.
     case revalidating(hasMissedGenerations: Bool)
