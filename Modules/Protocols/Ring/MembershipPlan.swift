@@ -8,7 +8,8 @@ public import StateMachines
 public struct MembershipPlan: Hashable, Sendable {
     /// Partitions that a member has to fetch from another because of the changes.
     public struct Move: Hashable, Sendable {
-        /// The sender: the member that gives the partitions away if it can still be asked, or else another holder.
+        /// The member that gives the partitions away if it can still be asked, or else another holder. The recipient
+        /// may copy them from any holder.
         public let from: NodeID
         /// The recipient.
         public let to: NodeID

@@ -73,7 +73,7 @@ struct KeyOperation {
         stage = .program(origin)
     }
 
-    /// Whether the result can contain what the node finds. That of `DEL` or `EXPIRE` does not.
+    /// Whether the result can contain the value, if the node answers with an object. That of `DEL` does not.
     var mayReturnValue: Bool {
         if case .atomic(let update) = stage { update.operation.returned == .oldValue } else { true }
     }
