@@ -48,7 +48,7 @@ struct StateFingerprint {
         // Names that are known only within the node; what they stand for is added by ``addWaiting(_:_:)``.
         "served",
         // Only for handoff.
-        "load",
+        "busyReporter",
     ]
 
     /// Properties of `ObjectStore` that do not count.
