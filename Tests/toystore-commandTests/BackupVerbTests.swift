@@ -125,7 +125,7 @@ import Testing
         let failure = await #expect(throws: CommandFailure.self) {
             try await Restore.writing(on: Self.silentConsole) { throw BackupFailure.storage(.damaged) }
         }
-        #expect(failure?.message.hasSuffix("\nWhat was restored stays.") == true)
+        #expect(failure?.message.hasSuffix(" What was restored stays.") == true)
     }
 
     @Test func `tokens that cannot be read at the moment do not count as damaged`() throws {

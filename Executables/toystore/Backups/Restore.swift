@@ -123,8 +123,7 @@ struct Restore: Verb {
         do {
             try await body()
         } catch {
-            let failure: CommandFailure = CommandFailure(error, to: "go on with the restore")
-            throw CommandFailure(failure.status, "\(failure.message)\n\(effect)")
+            throw CommandFailure(error, to: "go on with the restore").adding(effect)
         }
     }
 
