@@ -25,6 +25,11 @@ has_values() {
         fail "$subject has other values (>) than were written (<)" "$folder/difference"
     run get value-5
     [[ $(<"$folder/out") == "value 5" ]] || fail "$subject has a wrong value" "$folder/out"
+    [[ $release == */0.3 ]] && return
+    replies=$(resp 7402 'GET counter' 'SET lock other NX' 'HGETALL hash' 'SMEMBERS set' 'ZSCORE sorted member' \
+        'LRANGE list 0 -1' 'SELECT 1' 'GET elsewhere')
+    [[ $replies == '3 $-1 field value member 1.5 first second +OK value' ]] ||
+        fail "$subject has other values at the Redis port: $replies"
 }
 # The value that has expired counts as deleted once compaction has dropped its bytes.
 has_deletes() { counts tombstones '3|4' || fail "$subject has lost deletes" "$folder/out"; }

@@ -1,16 +1,18 @@
 #!/usr/bin/env bash
 # runs: release
-# Three nodes of the last release are upgraded one after another, while clients put, delete and get at all of them. No
+# Three nodes of release 0.3 are upgraded one after another, while clients put, delete and get at all of them. No
 # acknowledged write is lost, nothing that was replaced comes back, and each release's command line works with the
 # other's nodes. Atomic operations begin with the last upgrade, and from then on keep the old release out.
 #
 # The release is built from the history of the repository, which takes minutes. OLD_PROGRAMS can name a folder that
-# already has its toystore-node and toystore.
+# already has its toystore-node and toystore. With RELEASE=0.4, the nodes are of that release.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 source "$root/tools/lib/install.sh"
 require_packages python3 curl || exit 1
-release=81936e34
+declare -A commits=([0.3]=81936e34 [0.4]=5f7d9cbd)
+version=${RELEASE:-0.3}
+release=${commits[$version]}
 new=$(dirname "$node_program")
 old=${OLD_PROGRAMS:-$folder/release/.build/debug}
 
@@ -74,7 +76,15 @@ for index in 1 2 3; do
     for programs in "$old" "$new"; do
         for port in "${ports[@]}"; do eventually "$programs/toystore" status --check --node "127.0.0.1:$port"; done
     done
-    ((index == 3)) || refuses 'n3 runs? .* upgrade (it|them) first' "$new/toystore" increment counter
+    if [[ $version == 0.3 ]]; then
+        ((index == 3)) || refuses 'n3 runs? .* upgrade (it|them) first' "$new/toystore" increment counter
+        continue
+    fi
+    # Each key has another coordinator, so programs run at nodes of both releases.
+    for port in "${ports[@]}"; do resp $((port + 2)) "HINCRBY hash"{1..8}" field 1" >"$folder/out"; done
+    [[ $(<"$folder/out") =~ ^(:$((3 * index)) ?){8}$ ]] || fail "the releases disagree about a hash" "$folder/out"
+    "$new/toystore" status --node "127.0.0.1:${ports[1]}" >"$folder/out"
+    (($(grep -c " $version\.0" "$folder/out") == 3 - index)) || fail "the status has wrong releases" "$folder/out"
 done
 
 kill -TERM "$load"
@@ -82,6 +92,7 @@ ends "$load" 300
 ((status == 0)) || fail "a client has seen a wrong result" "$folder/load.log"
 eventually "$new/toystore" repair --now --check
 echo "a rolling upgrade from $release: $(tail -n 1 "$folder/load.log")"
+[[ $version == 0.3 ]] || exit 0
 
 # Without registers, the old release still joins, and reads the new one's backups.
 eventually "$new/toystore" backup "$folder/backup"

@@ -34,6 +34,11 @@ import Testing
         #expect(Capabilities(announcedIn: "0.3.0" + metadata) == released)
     }
 
+    @Test func `the two releases that report the same version are told apart by their capabilities`() {
+        let releases = ["0.3.0", "0.3.0+caps800", "0.3.0+caps7800", "0.5.0+caps7800"].map { member(1, $0).release }
+        #expect(releases == ["0.3.0", "0.3.0", "0.4.0", "0.5.0"])
+    }
+
     @Test func `all capabilities fit into a record`() throws {
         try member(1, Capabilities(rawValue: .max).announcement(by: Release.version)).check()
     }

@@ -4,7 +4,7 @@ import StateMachines
 ///
 /// A member announces its capabilities in ``Member/softwareVersion``. The release implies those that it had when it was
 /// published. Further ones follow as build metadata of Semantic Versioning, with their bits in hexadecimal:
-/// `0.3.0+caps800`. The module's page says why they are there.
+/// `0.5.0+caps800`. The module's page says why they are there.
 package struct Capabilities: OptionSet, Hashable, Sendable {
     package let rawValue: UInt64
 
@@ -104,8 +104,12 @@ extension Member {
     /// What the member can do.
     package var capabilities: Capabilities { Capabilities(announcedIn: softwareVersion) }
 
-    /// The member's software version without its capabilities, as operators see it.
-    package var release: String { String(softwareVersion.prefix { $0 != "+" }) }
+    /// The member's release, as operators see it. Release 0.4 reports the version of 0.3, with further capabilities.
+    package var release: String {
+        let reported: String = String(softwareVersion.prefix { $0 != "+" })
+        return reported == "0.3.0" && supports([.atomicOperations, .programs, .keyQueries, .channels])
+            ? "0.4.0" : reported
+    }
 
     /// Returns whether the member has all of some capabilities.
     package func supports(_ needed: Capabilities) -> Bool {

@@ -131,3 +131,12 @@ kill_now() {
         for each in "$@"; do wait "$each"; done
     } 2>/dev/null
 }
+
+# resp PORT COMMAND…: sends inline commands to a Redis port, and prints the lines of the replies that are not lengths.
+resp() {
+    local socket
+    exec {socket}<>"/dev/tcp/127.0.0.1/$1" || return
+    printf '%s\r\n' "${@:2}" QUIT >&"$socket"
+    tr -d '\r' <&"$socket" | sed '$d' | grep -vE '^[$*][0-9]' | paste -sd ' '
+    exec {socket}>&-
+}
