@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # The steps of the container file give a node that runs without privileges, with the settings of the Kubernetes example.
 # It needs a secret unless it is told otherwise, and follows a rotation as Kubernetes delivers it.
 #

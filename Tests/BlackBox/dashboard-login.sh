@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # Chromium verifies the certificate of a node with a secret, and logs in to its dashboard with tokens. A revocation ends
 # the login, and a page of another origin cannot use it. Arguments select the checks whose names contain one of them.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Uses the dashboard in headless Chromium as an operator would: with a real cluster, and with 100 made-up members.
 #
 #   dashboard.sh                 runs the checks

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # Three nodes run under Debian's supervisor with tools/supervisord.conf. Nodes that are killed with -9 come back with
 # their data, and none remains when supervisord ends. The file names its ports, so the test has a network of its own.
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)

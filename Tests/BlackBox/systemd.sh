@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # systemd accepts the units of a release, and rates their protections well. A node says when it serves and when it
 # stops, and uses no system call that the units forbid, with TLS and a rotation of its secret. A node that waits does
 # not hold up the boot.

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Runs and soaks are ended with SIGINT while a node is paused: in the sandbox, and on loopback addresses. They end in
 # order and soon, and leave no process, interface, mount, namespace or file.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # The network of Teardown, with real sockets in a sandbox: packets pass, and each rule works and can be taken back. Then
 # a program with a network is killed with -9: none of its processes, interfaces, mounts or namespaces is left. A SIGTERM
 # reaches the program inside.

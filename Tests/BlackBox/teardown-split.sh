@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # Five nodes are split 2 | 3 in the network of Teardown, and all ask for the same locks. Only the side with most of a
 # key's owners gets its lock. The other side says at once that nothing was applied, and still takes plain puts.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # A run against three real nodes breaks no rule, and its record is judged in the same way. If the nodes end by
 # themselves, both say so, and a soak keeps the seed.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

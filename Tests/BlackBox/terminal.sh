@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # The command line in a real terminal: tables fit and have colours, and top gives the terminal back. The manual pages of
 # a release are well formed, and its completions work.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

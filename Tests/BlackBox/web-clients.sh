@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # What stands between a user and the HTTP API neither changes data nor hides it: Chromium with its cache, its editor and
 # a wrong clock, nginx with its defaults and as the operator's guide configures it, and a client generated from
 # openapi.json. Arguments select the checks whose names contain one of them.
