@@ -9,9 +9,9 @@ struct Wait: Verb {
         abstract: "Wait until all members are up, and have their data.",
         usage: "toystore wait [--at-most <duration>] [<options>]",
         discussion: """
-            If a member is down, this waits until it is back or removed. The standard error shows the progress, and \
-            for whom it waits. With --at-most, it also waits for a node that has yet to start, and ends with 3 if it \
-            takes too long.
+            If a member is down, this waits until it is removed, or is back and has fetched what it has missed. The \
+            standard error shows the progress, and for whom it waits. With --at-most, it also waits for a node that \
+            has yet to start, and ends with 3 if it takes too long.
             """)
 
     @Option(
@@ -53,7 +53,7 @@ extension ConnectionOptions {
                 if let unfinished = watch.unfinishedWork {
                     work = unfinished
                     display.show(watch.table, line: watch.line, at: .now)
-                } else if needsAllMembers, let absent = status.absentMembers {
+                } else if needsAllMembers, let absent = status.absentMembers ?? status.unreadyMember {
                     work = absent
                     display.show("waiting: \(absent)", line: "waiting: \(absent)", at: .now)
                 } else {

@@ -38,6 +38,7 @@ for size in 64 100; do
     new_port
     http=$((port + 1))
     open 'it is new'
+    resp $((port + 2)) 'RPUSH list a b c' 'HSET hash a 1 b 2' 'SET counter 1' 'INCR counter' >/dev/null
 
     each PUT 1 600 --data-binary "@$folder/value"
     stored=$(count 204)
@@ -49,6 +50,15 @@ for size in 64 100; do
     # A load balancer must keep the node, because it still serves reads and deletes.
     readiness=$(curl -s -w ' %{http_code}' "http://127.0.0.1:$http/readyz")
     [[ $readiness == *'"writable":false'*' 200' ]] || fail "/readyz says $readiness" "$folder/small.log"
+
+    # Refused atomic writes leave nothing behind, and those that make room work.
+    for _ in {1..40}; do
+        replies=$(resp $((port + 2)) "SADD new$((++batch))-"{1..100}" $(printf '%04000d' 0)")
+        [[ $replies == *:1* ]] || break
+    done
+    [[ $replies == *'the disk is full'* ]] || fail "a full disk takes new sets"
+    replies=$(resp $((port + 2)) 'LTRIM list 0 1' 'HDEL hash a' 'HLEN hash' 'EXPIRE hash 600' 'DEL counter')
+    [[ $replies == '+OK :1 :1 :1 :1' ]] || fail "a full disk refuses writes that make room: $replies"
 
     # Neither a stop nor a start needs the space that is reserved for deletes.
     kill -TERM "$pid"

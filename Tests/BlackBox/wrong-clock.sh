@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # runs: beside
 # One of three nodes has a clock that is an hour behind, then correct, then a day ahead. Values with a time to live
-# expire on time at every node, whichever node took them, and the log and the status report the wrong clock.
+# expire on time at every node, whichever node took them, and the log and the status report the wrong clock. A lock
+# holds if that node starts while another is down.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 command -v curl >/dev/null || fail "curl is missing: install it"
 require_packages faketime || exit 1
@@ -60,3 +61,15 @@ echo "+86400" >"$clock"
 lives_as_long_as_it_should ahead
 says n1 "the clock of n3 is 86[0-9]{3}\.[0-9] s ahead" 10
 (($(grep -c "the clock of n3 is" "$folder/n1.log") == 3)) || fail "the log repeats itself" "$folder/n1.log"
+
+# All are killed. n2 stays down, so nothing outvotes the clock of n3.
+[[ $(resp $((ports[0] + 1)) 'SET lock first NX EX 600') == +OK ]] || fail "the lock is not granted" "$folder/n1.log"
+kill_now "${started[@]}"
+export TOYSTORE_TRUST_DISK_AFTER=1s
+start n1 --port $((ports[0] - 1)) --data-dir "$folder/n1-data"
+FAKETIME_TIMESTAMP_FILE=$clock FAKETIME_NO_CACHE=1 FAKETIME_DONT_FAKE_MONOTONIC=1 DONT_FAKE_MONOTONIC=1 \
+    LD_PRELOAD=$library start n3 --port $((ports[2] - 1)) --data-dir "$folder/n3-data"
+for name in n1 n3; do says "$name" "cannot tell the time, because the clock of n3 is .* ahead of that of n1" 60; done
+is_held() { [[ $(resp $(($1 + 1)) 'GET lock' 'SET lock second NX EX 600' 'TTL lock') =~ ^first\ \$-1\ :[45][0-9]{2}$ ]]; }
+for index in 2 0; do eventually is_held "${ports[index]}"; done
+resp $((ports[0] + 1)) 'SET other first NX EX 600' | grep -q "clocks disagree" || fail "an expiry is set by a wrong clock"

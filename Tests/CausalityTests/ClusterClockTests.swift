@@ -43,6 +43,38 @@ import Testing
         #expect(clock(Self.hour, [0]).time(at: instant(0)) == UInt64(Self.wall))
     }
 
+    /// Returns the clock of a node that starts with these offsets of its own and the others that are up.
+    private func start(_ own: Int64, _ others: [Int64], members: Int) -> ClusterClock {
+        var clock = ClusterClock(own: nodes[0])
+        clock.set(wall: UInt64(Self.wall + own), at: instant(0))
+        clock.expect(others: members - 1)
+        for (node, offset) in zip(nodes.dropFirst(), others) {
+            clock.observe(UInt64(Self.wall + offset - 1), of: node, sent: instant(-2), received: instant(0))
+        }
+        return clock
+    }
+
+    @Test(arguments: [hour, -hour], [2, 3, 4, 5])
+    func `two clocks that disagree at a start give both nodes the same bounds`(skew: Int64, members: Int) {
+        let bounds = CommonTime(UInt64(Self.wall + min(skew, 0)), .disputed(by: UInt64(Self.hour)))
+        for clock in [start(skew, [0], members: members), start(0, [skew], members: members)] {
+            #expect(clock.commonTime(at: instant(0)) == bounds && !clock.hasMajority)
+        }
+        #expect(start(skew, [], members: members).agreement == .unchecked)
+    }
+
+    @Test(arguments: [hour, -hour], [2, 3])
+    func `a time on which most clocks have agreed outlasts the jump of one`(skew: Int64, members: Int) {
+        var clock = start(0, [0], members: members)
+        clock.set(wall: UInt64(Self.wall + skew), at: instant(0))
+        #expect(clock.commonTime(at: instant(0)) == CommonTime(UInt64(Self.wall)) && clock.hasMajority)
+    }
+
+    @Test func `two of five clocks that agree are trusted, but not passed on`() {
+        let clock = start(0, [0], members: 5)
+        #expect(clock.agreement == .vouched && !clock.hasMajority)
+    }
+
     @Test func `a single node uses its own clock, whatever that shows`() {
         var clock = clock(0, [])
         clock.set(wall: UInt64(Self.wall - Self.hour), at: instant(10))

@@ -122,7 +122,7 @@ import Testing
     @Test func `any operation may apply while the store runs the batch, and then those that have written`() {
         let batch = replicas.batch(.none, .increment(1), at: 0).prepare(reaching: 1)
         var refused = batch.coordination
-        _ = refused.propose([], in: Round(map: Replicas.map, own: 0))
+        _ = refused.propose(.entries([]), in: Round(map: Replicas.map, own: 0))
         #expect(refused.mayHaveApplied(1))
         refused.abandon()
         #expect(!refused.mayHaveApplied(1))

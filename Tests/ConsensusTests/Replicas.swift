@@ -96,14 +96,15 @@ final class Batch {
 
     @discardableResult
     func propose(reaching peers: Int...) -> Batch {
-        run(coordination.propose(entries, in: round), reaching: peers)
+        run(coordination.propose(.entries(entries), in: round), reaching: peers)
     }
 
     @discardableResult
     func follow(_ earlier: Batch, reaching peers: Int...) -> Batch {
         guard let lead = earlier.decision?.position else { return self }
         return run(
-            coordination.propose(entries, after: lead, in: round, generation: replicas.generation), reaching: peers)
+            coordination.propose(.entries(entries), after: lead, in: round, generation: replicas.generation),
+            reaching: peers)
     }
 
     private func run(_ first: RegisterStep, reaching peers: [Int]) -> Batch {

@@ -93,6 +93,24 @@ extension [KeyState] {
         #expect(pages.allSatisfy { $0.changes.count <= 3 })
     }
 
+    @Test func `a search finds a change whose record an operation without a write has replaced since it began`() throws
+    {
+        var request = ChangesRequest(prefix: prefix, limit: 3)
+        request.cursor = try cluster.changes(request).cursor
+        let keys = (0..<20).map { "a/\($0)" }
+        for key in keys { try put(key) }
+        cluster.run(.seconds(120))
+        var pages = [try cluster.changes(request)]
+        for key in keys {
+            _ = try cluster.ask(.put(PutRequest(key: ByteBuffer(string: key), atomic: AtomicOperation(.none))), of: 0)
+        }
+        while pages.last?.hasMore == true, pages.count < 30 {
+            request.cursor = pages.last?.cursor
+            pages.append(try cluster.changes(request))
+        }
+        #expect(Set(pages.flatMap(\.changes).lines) == Set(keys.map { $0 + "=1" }))
+    }
+
     @Test func `a replica that reports a delivered state later causes no repeat`() throws {
         let start = try cluster.changes(ChangesRequest()).cursor
         cluster.crash(2)

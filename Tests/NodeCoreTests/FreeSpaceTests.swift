@@ -31,6 +31,36 @@ import VirtualDisk
         #expect(maintenance.failing == nil)
     }
 
+    @Test func `a full store takes a smaller value in place of a larger one, from a client or a replica`() throws {
+        var log = LogEngine.Configuration()
+        log.segmentByteCount = 32 << 10
+        log.reservedByteCount = 256 << 10
+        let node = try StoreFixture(on: VirtualFileSystem(capacity: 1 << 20), log: log)
+        func value(_ byteCount: Int) -> Sibling.Content {
+            .value(ByteBuffer(repeating: 1, count: byteCount), contentType: "")
+        }
+        func isStored(_ operation: StoreOperation) throws -> Bool {
+            let result = node.store.prepare(operation, wall: 1)
+            try node.store.commit()
+            return result != .refused(.storage(.full))
+        }
+        func write(_ key: UInt64, _ byteCount: Int) throws -> Bool {
+            try isStored(
+                .write(
+                    ClientWrite(
+                        token: key, key: ByteBuffer(integer: key), content: value(byteCount), seeing: .everythingHere)))
+        }
+        func copy(_ key: UInt64, _ byteCount: Int) throws -> Bool {
+            var object = try node.store.reader.read(token: key, key: ByteBuffer(integer: key)) ?? Object()
+            object.write(
+                value(byteCount), timestamp: .zero, seeing: .everythingHere, as: ActorID(node: .zero, epoch: 1))
+            return try isStored(.merge(token: key, key: ByteBuffer(integer: key), object: object))
+        }
+        for key in 0..<1000 as Range<UInt64> where try !copy(key, 10_000) { break }
+        #expect(try !write(0, 10_000) && !copy(1, 10_000))
+        #expect(try write(0, 9_990) && copy(1, 9_990))
+    }
+
     @Test func `short of memory, a store refuses clients' new keys first, and then those of replicas`() throws {
         let node = try StoreFixture(on: VirtualFileSystem())
         func isStored(_ operation: StoreOperation) -> Bool {

@@ -75,6 +75,9 @@ package struct CatchUp: Sendable {
     /// The holders that have failed for longer than ``standardPatience``, and are still waited for.
     package var overdue: [NodeID] { holders.filter { $0.isOverdue && !$0.wanted.isEmpty }.map(\.node) }
 
+    /// The holders whose copies are still to come, apart from those that are ``overdue``.
+    package var expected: [NodeID] { holders.filter { !$0.wanted.isEmpty && !$0.isOverdue }.map(\.node) }
+
     /// The partitions for which the votes of this node count without any holder having been left out.
     package var complete: PartitionSet {
         view?.held.subtracting(doubted).subtracting(trusted) ?? .none(of: doubted.capacity)

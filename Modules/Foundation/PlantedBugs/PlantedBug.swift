@@ -141,6 +141,10 @@
     case ownClockDecidesExpiry
     /// Each node uses its own wall clock to decide whether the bytes of an expired value can be removed.
     case ownClockDecidesWhatShrinks
+    /// A node that starts takes its own clock for that of a majority, until it has read one.
+    case startVouchesForOwnClock
+    /// Of two clocks that disagree, the earlier one counts as right, although a third member is down.
+    case disputedTimeIsTrusted
 
     /// A member has left before the others have its data.
     case leavesBeforeHandover
@@ -283,6 +287,14 @@
     case viewOmitsBoots
     /// An operation gives way to plain writes although its key has a vote.
     case fallbackOverlooksVote
+    /// The result of programs is voted for, although the key has changed since they ran.
+    case staleRunIsCast
+    /// A node reports that it is ready while it catches up.
+    case nonVoterIsReady
+    /// A node reports a quorum that includes a member which does not vote.
+    case quorumCountsNonVoters
+    /// The promises of refused writes fill the part of a disk that is kept for deletes.
+    case promiseUsesRoomForDeletes
 
     // MARK: Security
 
@@ -332,6 +344,8 @@
     case listingTakesCursorLate
     /// A waiting consumer is not woken if a member's journal has overflowed, or the member has come back.
     case gapWakesNobody
+    /// An atomic operation that writes nothing is a change in the feed.
+    case promiseIsAChange
 
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between

@@ -111,6 +111,12 @@ extension ClusterStatus {
         Wording.unreachable(members.filter { $0.isPresent && !$0.reachable }.map(\.name))
     }
 
+    /// Why a member does not take its part in all requests yet, although it has its partitions; `nil` if all do.
+    package var unreadyMember: String? {
+        let kinds: [String] = [HealthProblem.Kind.unready, .catchup].map(\.rawValue)
+        return members.lazy.flatMap { $0.problems ?? [] }.first { kinds.contains($0.kind) }?.message
+    }
+
     /// The admitted members that cannot be reached, or else those that have not answered; `nil` if there are none.
     /// A member that has just failed still counts as reachable for a moment.
     package var absentMembers: String? {

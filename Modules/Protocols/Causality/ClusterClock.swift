@@ -8,6 +8,9 @@ public import StateMachines
 /// the same. If a majority of the clocks are right, all nodes agree on the right time; if a majority are wrong, they
 /// agree on a wrong one.
 ///
+/// While members are down, the clocks that were read may be too few to outvote a wrong one. Then the node keeps to the
+/// last time that it could vouch for. If it has none, it uses the earliest that may be right (``CommonTime``).
+///
 /// The clocks of other nodes are read from timestamps on messages that are exchanged anyway. The error of a reading is
 /// half of the round-trip time (Cristian, "Probabilistic clock synchronization", 1989).
 public struct ClusterClock: Sendable {
@@ -40,8 +43,10 @@ public struct ClusterClock: Sendable {
     private var readings: [Reading]
     /// The common time's difference from the local monotonic clock, in milliseconds.
     public private(set) var distance: Int64 = 0
-    /// ``distance`` when a majority of the clocks was last compared, by this node or another.
-    private var majorityDistance: Int64?
+    /// ``distance`` when enough clocks last agreed, at this node or another.
+    private var vouchedDistance: Int64?
+    /// How far this node can vouch for the common time.
+    package private(set) var agreement: CommonTime.Agreement = .unchecked
     private var others = 0
     /// Whether ``others`` has been set.
     private var isExpecting = false
@@ -56,6 +61,17 @@ public struct ClusterClock: Sendable {
     /// Returns the common wall-clock time in milliseconds since 1970.
     public func time(at now: Instant) -> UInt64 {
         UInt64(max(Self.milliseconds(now) + distance, 0))
+    }
+
+    package func commonTime(at now: Instant) -> CommonTime { CommonTime(time(at: now), agreement) }
+
+    /// Whether a majority of the clocks has agreed, so that other nodes may adopt the common time.
+    package var hasMajority: Bool { vouchedDistance != nil }
+
+    /// The nodes with the earliest and the latest clock.
+    package var extremes: (earliest: NodeID, latest: NodeID) {
+        let sorted: [Reading] = readings.sorted { ($0.distance, $0.node) < ($1.distance, $1.node) }
+        return (sorted[0].node, sorted[sorted.count - 1].node)
     }
 
     /// Returns this node's own wall-clock time in milliseconds since 1970, to be sent to other nodes.
@@ -90,17 +106,16 @@ public struct ClusterClock: Sendable {
 
     /// Sets the number of other members.
     public mutating func expect(others count: Int) {
-        isExpecting = true
-        guard count != others else { return }
-        others = count
+        guard count != others || !isExpecting else { return }
+        (others, isExpecting) = (count, true)
         update()
     }
 
-    /// Adopts the common time of another node, until this node has compared a majority of the clocks itself.
+    /// Adopts the common time of another node, until a majority of the clocks that this node has read agree.
     public mutating func adopt(_ time: UInt64, sent: Instant, received: Instant) {
         let error = sent.nanoseconds(to: received) / 2_000_000
         guard time > 0, (0...Self.errorLimit).contains(error) else { return }
-        majorityDistance = Self.distance(of: time, at: received) + error
+        vouchedDistance = Self.distance(of: time, at: received) + error
         update()
     }
 
@@ -159,16 +174,28 @@ public struct ClusterClock: Sendable {
     /// with the same readings choose the same one.
     private mutating func update() {
         if PlantedBug.ownClockDecidesExpiry.isPlanted {
-            distance = readings[0].distance
-            return
-        }
-        if !isCompared, let majorityDistance {
-            distance = majorityDistance
+            (distance, agreement) = (readings[0].distance, .vouched)
             return
         }
         let sorted = readings.map(\.distance).sorted()
-        distance = sorted[(sorted.count - 1) / 2]
-        if isCompared { majorityDistance = distance }
+        let median: Int64 = sorted[(sorted.count - 1) / 2]
+        // Any minority of the clocks may be wrong, and either of two. So the right time is within these bounds.
+        let minority: Int = max(others / 2, min(others, 1))
+        let suspects: Int = min(minority, sorted.count - 1)
+        let (earliest, latest): (Int64, Int64) = (sorted[sorted.count - 1 - suspects], sorted[suspects])
+        let agree: Bool = latest - earliest <= Self.tolerance
+        if agree, suspects == minority, isExpecting || PlantedBug.startVouchesForOwnClock.isPlanted {
+            vouchedDistance = median
+        }
+        if let vouchedDistance {
+            (distance, agreement) = (vouchedDistance, .vouched)
+        } else if agree {
+            (distance, agreement) = (median, sorted.count > 1 ? .vouched : .unchecked)
+        } else if PlantedBug.disputedTimeIsTrusted.isPlanted {
+            (distance, agreement) = (earliest, .vouched)
+        } else {
+            (distance, agreement) = (earliest, .disputed(by: UInt64(latest - earliest)))
+        }
     }
 
     private static func milliseconds(_ now: Instant) -> Int64 { now.nanoseconds / 1_000_000 }

@@ -61,6 +61,12 @@ extension Object {
     /// The object as clients see it, without a register.
     package var visible: Object { register == nil ? self : Object(context: context, siblings: siblings) }
 
+    /// Returns whether clients see the same writes in both copies, whatever their registers have.
+    package func looksLike(_ other: Object) -> Bool {
+        context == other.context
+            && siblings.elementsEqual(other.siblings) { $0.dot == $1.dot && $0.expiry == $1.expiry }
+    }
+
     /// Whether the vote hides a value, which another vote could uncover.
     package var hidesValue: Bool {
         register.map { register in

@@ -28,7 +28,8 @@ package struct AtomicCoordination: Sendable {
         case propose
         /// Begin again with ``prepare(in:bootID:attempt:generation:)``: at once, or after a random time.
         case retry(atOnce: Bool)
-        /// The vote is chosen, and each operation has this response; `nil` if it was too late, and has not run.
+        /// The vote is chosen, and the first operations have these responses; `nil` if one was too late, and has not
+        /// run. Further operations have not run either.
         case chosen([Response?], Decision)
         /// The outcome of those operations that ``mayHaveApplied(_:)`` names is unknown.
         case giveUp
@@ -70,7 +71,14 @@ package struct AtomicCoordination: Sendable {
     /// Returns whether the operation at an index of the batch may take effect, whatever the proposer does from now on.
     package func mayHaveApplied(_ index: Int) -> Bool {
         if case .proposing = phase { return true }
-        return attempts.contains { if case .written = $0.responses[index] { true } else { false } }
+        return attempts.contains { attempt in
+            if index < attempt.responses.count, case .written = attempt.responses[index] { true } else { false }
+        }
+    }
+
+    /// What the first round has found, and the least timestamp of a write; `nil` except after ``Step/propose``.
+    package var prepared: (answers: Object, floor: HybridTimestamp)? {
+        if case .prepared(_, let answers, let floor) = phase { (answers, floor) } else { nil }
     }
 
     // MARK: - The beginning of a round
@@ -84,32 +92,32 @@ package struct AtomicCoordination: Sendable {
     }
 
     /// Begins the second round, after ``Step/propose``.
-    package mutating func propose(_ entries: [Proposal.Entry], in round: Round) -> RegisterStep {
+    package mutating func propose(_ work: Proposal.Work, in round: Round) -> RegisterStep {
         guard case .prepared(let ballot, let answers, let floor) = phase else {
             preconditionFailure("a proposal in the phase \(phase)")
         }
-        return propose(entries, at: Vote.Position(ballot), answers: answers, floor: floor, in: round)
+        return propose(work, at: Vote.Position(ballot), answers: answers, floor: floor, in: round)
     }
 
     /// Begins an attempt without a first round, because this proposer has just got a vote chosen.
     package mutating func propose(
-        _ entries: [Proposal.Entry], after lead: Vote.Position, in round: Round, generation: ReapGeneration
+        _ work: Proposal.Work, after lead: Vote.Position, in round: Round, generation: ReapGeneration
     ) -> RegisterStep {
         self.generation = generation
         let position = Vote.Position(lead.ballot, step: lead.step + 1)
         // A higher timestamp could hide a plain write that this proposer has missed.
-        return propose(entries, at: position, answers: Object(), floor: .zero, in: round)
+        return propose(work, at: position, answers: Object(), floor: .zero, in: round)
     }
 
     private mutating func propose(
-        _ entries: [Proposal.Entry], at position: Vote.Position, answers: Object, floor: HybridTimestamp,
+        _ work: Proposal.Work, at position: Vote.Position, answers: Object, floor: HybridTimestamp,
         in round: Round
     ) -> RegisterStep {
         (self.round, phase) = (round, .proposing(position))
         if attempts.isEmpty { firstGeneration = generation }
         return .propose(
             Proposal(
-                position: position, answers: answers, floor: floor, entries: entries, attempts: attempts,
+                position: position, answers: answers, floor: floor, work: work, attempts: attempts,
                 firstGeneration: firstGeneration))
     }
 

@@ -11,24 +11,31 @@ struct Evaluation {
     private(set) var object: Object
     /// Whether anything was written.
     private(set) var hasWritten = false
+    /// The size of the programs' outputs so far.
+    private(set) var outputByteCount: Int = 0
     private let actor: ActorID
     private let timestamp: HybridTimestamp
     private let wall: UInt64
+    private let agreement: CommonTime.Agreement
     private let limits: SiblingLimits
+    private let refusalOfGrowth: RequestFailure?
     private let interpreter: ProgramInterpreter?
     /// What the programs have cost so far.
     private var work = 0
 
     /// Begins with a copy, at a time in milliseconds since 1970. All writes get `timestamp`.
     init(
-        of copy: Object, as actor: ActorID, timestamp: HybridTimestamp, wall: UInt64, limits: SiblingLimits,
+        of copy: Object, as actor: ActorID, timestamp: HybridTimestamp, wall: UInt64,
+        agreement: CommonTime.Agreement = .vouched, limits: SiblingLimits, refusalOfGrowth: RequestFailure? = nil,
         interpreter: ProgramInterpreter? = nil
     ) {
         object = copy.visible
         self.actor = actor
         self.timestamp = timestamp
         self.wall = wall
+        self.agreement = agreement
         self.limits = limits
+        self.refusalOfGrowth = refusalOfGrowth
         self.interpreter = interpreter
     }
 
@@ -38,8 +45,18 @@ struct Evaluation {
         if object.hasOnlyExpiredValues(at: max(wall, readerTime)) { _ = write(.tombstone, expiry: 0) }
     }
 
+    /// Returns whether the time is known well enough to tell if the value has expired. A reader's time counts only if
+    /// it may be right: what is buried does not come back.
+    private func canJudgeExpiry(readerTime: UInt64) -> Bool {
+        guard object.siblings.contains(where: { $0.expiry != 0 && $0.content != .tombstone }) else { return true }
+        guard let latest = CommonTime(wall, agreement).latest else { return false }
+        let bound: UInt64 = latest + 2 * UInt64(ClusterClock.tolerance)
+        return object.isDeleted(at: min(readerTime, bound)) == object.isDeleted(at: readerTime)
+    }
+
     /// Applies an operation, and returns its response.
     mutating func apply(_ operation: AtomicOperation) -> Response {
+        guard canJudgeExpiry(readerTime: operation.readerTime) else { return .failed(Self.clocksAreUnread) }
         if !PlantedBug.expiryIsNotVoted.isPlanted { buryExpiredValues(readerTime: operation.readerTime) }
         let values = operation.siblings == .all ? object.liveSiblings(at: wall) : lastValue
         do throws(RequestFailure) {
@@ -53,7 +70,7 @@ struct Evaluation {
                 guard operation.returned == .oldValue else { throw .preconditionFailed }
                 return old.map { .found(returning($0.content, of: $0.dot)) } ?? .absent
             }
-            try checkLimits(of: result.content)
+            try check(result.content, expiry: result.expiry, replacing: old)
             let dot = write(result.content, expiry: result.expiry)
             let returned =
                 switch operation.returned {
@@ -75,17 +92,21 @@ struct Evaluation {
         var state = ProgramState(value, wall: wall, valueByteLimit: limits.valueBytes, work: work)
         defer { work = state.work }
         let output = Sibling.Content.value(try interpreter(program, &state), contentType: "")
+        outputByteCount += output.byteCount
         guard state.isWritten, state.value != nil || !object.isDeleted(at: wall) else {
             return .found(returning(output, of: Dot(actor: actor, counter: 1)))
         }
         let content = state.value.map { Sibling.Content.value($0.bytes, contentType: $0.contentType) } ?? .tombstone
-        try checkLimits(of: content)
+        try check(content, expiry: state.value?.expiry ?? 0, replacing: old)
         let dot = write(content, expiry: state.value?.expiry ?? 0)
         return .written(dot: dot, object: returning(output, of: dot))
     }
 
     private static let hasSiblings = RequestFailure.invalid(
         "the key has concurrent values: read them, and write one with the context of the read")
+
+    /// A node reads the others' clocks within moments of reaching them.
+    private static let clocksAreUnread: RequestFailure = .busy(retryAfterMilliseconds: 100)
 
     private var lastValue: [Sibling] { object.latest(at: wall).map { [$0] } ?? [] }
 
@@ -126,7 +147,16 @@ struct Evaluation {
         }
     }
 
-    private func checkLimits(of content: Sibling.Content) throws(RequestFailure) {
+    /// Throws unless a value may be written.
+    private func check(_ content: Sibling.Content, expiry: UInt64, replacing old: Sibling?) throws(RequestFailure) {
+        if expiry != 0, expiry != old?.expiry {
+            switch agreement {
+            case .vouched: break
+            case .disputed: if expiry > wall { throw .timeIsDisputed }
+            case .unchecked: throw Self.clocksAreUnread
+            }
+        }
+        if let refusalOfGrowth, Growth(from: object, to: content) == .grows { throw refusalOfGrowth }
         switch limits.refusal(of: content, on: object, seeing: .everythingHere) {
         case .valueTooLarge(let limit), .contentTypeTooLong(let limit), .objectTooLarge(let limit),
             .tooManySiblings(let limit), .contextTooLarge(let limit):

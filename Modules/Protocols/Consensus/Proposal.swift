@@ -6,6 +6,14 @@ import StateMachines
 /// What a proposer needs to turn a batch into a vote. Its store does that in one operation, so that no plain write of
 /// this node comes in between.
 package struct Proposal: Sendable {
+    /// The batch of a proposal.
+    package enum Work: Sendable {
+        /// Operations that the store runs.
+        case entries([Entry], refusalOfGrowth: RequestFailure? = nil)
+        /// What another thread has made of them.
+        case result(BatchRun.Result)
+    }
+
     /// An operation of the batch.
     package struct Entry: Sendable {
         let operation: AtomicOperation
@@ -22,7 +30,8 @@ package struct Proposal: Sendable {
     package enum Outcome: Sendable {
         /// The copy has the vote.
         case cast(Attempt)
-        /// The copy has a higher promise, or has changed since the proposer's last vote. Nothing was done.
+        /// The copy has a higher promise, or has changed since the proposer's last vote or since the batch has run.
+        /// Nothing was done.
         case outdated
         /// An earlier attempt may or may not have taken effect, so the batch must not run again.
         case untraceable
@@ -33,7 +42,7 @@ package struct Proposal: Sendable {
     package let answers: Object
     /// The least timestamp of a write.
     let floor: HybridTimestamp
-    let entries: [Entry]
+    let work: Work
     /// The earlier attempts of this batch that have written.
     let attempts: [Attempt]
     /// The generation in which the first of them has begun.
@@ -58,20 +67,27 @@ package struct Proposal: Sendable {
             attempt = earlier
             attempt.isPrepared = true
         case .none:
-            var evaluation = Evaluation(
-                of: copy, as: store.actor, timestamp: timestamp(after: copy, wall: store.wall), wall: store.wall,
-                limits: store.limits, interpreter: store.interpreter)
-            let responses = entries.map { entry in
-                entry.latest.flatMap { store.now <= $0 ? evaluation.apply(entry.operation) : nil }
-            }
-            if evaluation.hasWritten { vote.advance(to: evaluation.object) }
+            guard let result = result(on: copy, store) else { return .outdated }
+            if result.hasWritten { vote.advance(to: result.object) }
             attempt = Attempt(
-                responses: responses, dot: evaluation.hasWritten ? vote.sibling?.dot : nil,
-                seen: evaluation.object.context, actor: store.actor, isPrepared: isPrepared)
+                responses: result.responses, dot: result.hasWritten ? vote.sibling?.dot : nil,
+                seen: result.object.context, actor: store.actor, isPrepared: isPrepared)
         }
         vote.position = position
         copy.cast(vote)
         return .cast(attempt)
+    }
+
+    /// Returns what the batch makes of the copy, or `nil` if it has run on another one.
+    private func result(on copy: Object, _ store: StoreContext) -> BatchRun.Result? {
+        switch work {
+        case .entries(let entries, let refusal):
+            let basis: BatchRun.Basis = BatchRun.Basis(copy, actor: store.actor, limits: store.limits)
+            return BatchRun(entries, on: basis, floor: floor, refusalOfGrowth: refusal)
+                .perform(at: store.time, interpreter: store.interpreter) { store.now }
+        case .result(let result):
+            return result.holds(for: copy, store) ? result : nil
+        }
     }
 
     private enum Trace {
@@ -92,17 +108,11 @@ package struct Proposal: Sendable {
         }
         return attempts.contains { $0.dot.map(copy.context.contains) == true } ? .unclear : .none
     }
-
-    /// A write sits directly behind the one that it was computed from, so that it hides no concurrent plain write.
-    private func timestamp(after copy: Object, wall: UInt64) -> HybridTimestamp {
-        if PlantedBug.atomicWriteIsStampedAnew.isPlanted { return HybridTimestamp(milliseconds: wall, counter: .max) }
-        return copy.siblings.reduce(floor) { max($0, $1.timestamp) }
-    }
 }
 
 /// What a proposer remembers of a vote that it has cast.
 package struct Attempt: Sendable {
-    /// The response to each operation if the vote is chosen; `nil` for those that were too late.
+    /// The responses to the first operations if the vote is chosen; `nil` for those that were too late.
     let responses: [Response?]
     /// The last write of the batch, if it has written.
     let dot: Dot?

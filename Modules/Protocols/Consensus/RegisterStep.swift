@@ -9,19 +9,18 @@ package struct StoreContext: Sendable {
     let actor: ActorID
     let generation: ReapGeneration
     let limits: SiblingLimits
-    /// The cluster's time, in milliseconds since 1970.
-    let wall: UInt64
+    let time: CommonTime
     let now: Instant
     let interpreter: ProgramInterpreter?
 
     package init(
-        actor: ActorID, generation: ReapGeneration, limits: SiblingLimits, wall: UInt64, now: Instant,
-        interpreter: ProgramInterpreter? = nil
+        actor: ActorID, generation: ReapGeneration, limits: SiblingLimits, wall: UInt64,
+        agreement: CommonTime.Agreement = .vouched, now: Instant, interpreter: ProgramInterpreter? = nil
     ) {
         self.actor = actor
         self.generation = generation
         self.limits = limits
-        self.wall = wall
+        time = CommonTime(wall, agreement)
         self.now = now
         self.interpreter = interpreter
     }
@@ -37,6 +36,8 @@ package enum RegisterStep: Sendable {
     case propose(Proposal)
     /// A proposer removes what a vote hides, if the copy still has this one, which is chosen.
     case fold(Vote.Position)
+    /// A proposer reads its copy, as the basis of a ``BatchRun``. Nothing is synced.
+    case read
 
     /// What a step tells the proposer, beside the copy.
     package enum Outcome: Sendable {
@@ -51,14 +52,14 @@ package enum RegisterStep: Sendable {
         switch self {
         case .exchange(let object): object
         case .propose(let proposal): proposal.answers
-        case .promise, .fold: Object()
+        case .promise, .fold, .read: Object()
         }
     }
 
     /// Whether the store has to accept clients' writes for it.
     package var isOfClient: Bool {
         switch self {
-        case .promise, .propose: true
+        case .promise, .propose, .read: true
         case .exchange, .fold: false
         }
     }
@@ -66,13 +67,13 @@ package enum RegisterStep: Sendable {
     /// Changes a copy into which ``incoming`` is merged.
     package func perform(on copy: inout Object, _ store: StoreContext) -> Outcome {
         switch self {
-        case .exchange:
+        case .exchange, .read:
             return .done
         case .promise(let highest, let bootID, let attempt, let generation):
             let generation = PlantedBug.ballotIgnoresGeneration.isPlanted ? .first : generation
             copy.merge(
                 Object(promising: max(highest, copy.promise).next(in: generation, bootID: bootID, attempt: attempt)))
-            return .promised(wall: store.wall)
+            return .promised(wall: store.time.wall)
         case .propose(let proposal):
             return .proposed(proposal.cast(in: &copy, store))
         case .fold(let position):

@@ -29,12 +29,20 @@ public enum Request: Equatable, Sendable {
     ///
     /// - Parameter wall: The time when the node received the request, in milliseconds since 1970.
     public func withFixedExpiry(receivedAt wall: @autoclosure () -> UInt64) -> Request {
+        withFixedExpiry(at: CommonTime(wall()))
+    }
+
+    /// Does the same with a time that may be wrong. A value lives at least as long as it should. A node that has
+    /// read only its own clock leaves the time to live to the coordinator, and takes every atomic write that expires
+    /// to its proposer.
+    package func withFixedExpiry(at time: @autoclosure () -> CommonTime) -> Request {
         if case .get(var get) = self, get.followsRegisters {
-            get.arrival = wall()
+            let time: CommonTime = time()
+            get.arrival = time.agreement == .unchecked ? HybridTimestamp.millisecondLimit : time.wall
             return .get(get)
         }
-        guard hasTimeToLive, case .put(var put) = self else { return self }
-        put.expiry = .at(milliseconds: put.expiry.time(from: wall()))
+        guard hasTimeToLive, case .put(var put) = self, let latest = time().latest else { return self }
+        put.expiry = .at(milliseconds: put.expiry.time(from: latest))
         return .put(put)
     }
 

@@ -55,6 +55,11 @@ public enum RequestFailure: Error, Hashable, Sendable {
 extension RequestFailure {
     private static let denialPrefix: String = "denied: "
 
+    /// The failure of an atomic operation that would set an expiry while the time is disputed.
+    package static let timeIsDisputed: RequestFailure = .invalid(
+        "no expiry can be set, because the members' clocks disagree and too few can be compared: correct the wrong "
+            + "clock, or start the members that are down (toystore status names them)")
+
     /// Returns the failure of a request that its caller may not make.
     package static func denied(_ reason: String) -> RequestFailure { .invalid(denialPrefix + reason) }
 

@@ -38,6 +38,8 @@ package enum AtomicEvent: Sendable {
     case performed(CallID, RegisterTask.Result)
     /// The store has committed the batch with a task that it has not rejected, or the commit has failed.
     case committed(CallID, StorageFailure?)
+    /// An ``AtomicEffect/run(_:call:)`` has ended.
+    case ran(CallID, BatchRun.Result)
 
     /// Decodes the exchange in a frame.
     package init(question frame: Frame, over connection: UInt32) throws(DecodingFailure) {
@@ -71,6 +73,8 @@ package enum AtomicEffect: Sendable {
     case answer(ExchangeAnswer, to: Caller)
     /// Pass a task to the store, after the operations of earlier effects.
     case store(RegisterTask)
+    /// Perform a run, on a thread that neither requests nor the store wait for.
+    case run(BatchRun, call: CallID)
     /// Call ``ControlPlane/storeHasForgotten(_:at:into:)``.
     case storeHasForgotten(UInt64)
     /// Count an attempt to get a batch chosen.

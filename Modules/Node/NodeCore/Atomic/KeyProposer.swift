@@ -5,12 +5,13 @@ import StateMachines
 
 /// The operations of one key at its proposer: one batch runs, and those that arrive meanwhile form the next.
 final class KeyProposer {
-    /// The largest batch. One operation of the store runs all of it.
+    /// The largest batch. A run of programs may end earlier.
     private static let batchLimit = 1024
 
     let key: ByteBuffer
     let token: Token
     var coordination = AtomicCoordination()
+    var runner: KeyRunner = KeyRunner()
     /// The round in progress, by which its answers find it, and its replicas.
     var round: (slot: SlotID, plan: ReplicaPlan)?
     /// What the own copy answers once it is committed.
@@ -35,9 +36,16 @@ final class KeyProposer {
     /// Whether an operation of the batch waits for its response.
     var hasBatch: Bool { batch.contains { $0 != nil } }
 
-    /// The batch as the store runs it.
-    var entries: [Proposal.Entry] {
-        batch.map { Proposal.Entry($0?.operation ?? Self.nothing, latest: $0?.latest) }
+    var hasPrograms: Bool { batch.contains { $0?.operation.isProgram == true } }
+
+    /// Returns the batch as it runs. Operations that cannot take effect after `start` are too late.
+    func entries(after start: Instant? = nil) -> [Proposal.Entry] {
+        batch.map { submission in
+            guard let submission, case let latest = min(submission.latest, submission.deadline),
+                start.map({ $0 < latest }) ?? true
+            else { return Proposal.Entry(Self.nothing, latest: nil) }
+            return Proposal.Entry(submission.operation, latest: latest)
+        }
     }
 
     private static let nothing = AtomicOperation(.none)
@@ -52,15 +60,27 @@ final class KeyProposer {
         batch = waiting.prefix(Self.batchLimit).map { $0 }
         waiting.removeFirst(batch.count)
         (coordination, failures) = (AtomicCoordination(), 0)
+        runner.beginBatch()
         return !batch.isEmpty
     }
 
-    /// Gives each operation of the batch the response at its index.
+    /// Gives each operation of the batch the response at its index. Those beyond the responses begin the next batch.
     func respond(with responses: [Response?], into effects: inout [AtomicEffect]) {
         for (submission, response) in zip(batch, responses) {
             if let submission { effects.append(.respond(response, to: submission.origin)) }
         }
+        waiting.insert(contentsOf: batch.dropFirst(responses.count).compactMap(\.self), at: 0)
         batch = []
+    }
+
+    /// Fails the operations that a trial has refused because they would make the value larger.
+    func refuseGrowth(after trial: BatchRun.Result, into effects: inout [AtomicEffect]) {
+        guard let failure = runner.refusalOfGrowth else { return }
+        for (index, response) in trial.responses.enumerated() where response == .failed(failure) {
+            guard let submission = batch[index], outcome(of: submission, at: index) == .notApplied else { continue }
+            effects.append(.respond(response, to: submission.origin))
+            batch[index] = nil
+        }
     }
 
     /// Ends the batch. An operation that cannot have been applied runs with the next one if `failure` returns `nil`.

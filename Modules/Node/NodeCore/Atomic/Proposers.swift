@@ -28,7 +28,7 @@ struct Proposers {
     private var proposers: WorkTable<KeyProposer>
     /// Only looked up, never iterated.
     private var slots: [ByteBuffer: SlotID] = [:]
-    /// The proposer of each round in progress. The answers to other rounds match no slot.
+    /// The proposer of each round or run in progress. The answers to others match no slot.
     private var rounds: SlotTable<SlotID>
     private var leads = Leads()
     private var attemptCount: UInt64 = 0
@@ -61,11 +61,13 @@ struct Proposers {
     }
 
     mutating func performed(_ call: CallID, _ result: RegisterTask.Result, _ context: inout Context) {
-        guard let slot = rounds[call.slot], let proposer = proposers[slot], let plan = proposer.round?.plan else {
-            return
-        }
+        guard let slot = rounds[call.slot], let proposer = proposers[slot] else { return }
         switch result {
         case .success(let change):
+            proposer.runner.performed(
+                change.outcome, leaving: BatchRun.Basis(change.copy, actor: change.actor, limits: change.limits))
+            if let purpose = proposer.runner.pending?.purpose { return run(for: purpose, proposer, slot, &context) }
+            guard let plan = proposer.round?.plan else { return }
             let counts = plan.view.standing.vouches(for: change, in: plan.partition, into: &context.effects)
             proposer.ownAnswer = counts ? .same : .abstains
             let step = proposer.coordination.performed(change.outcome, copy: change.copy)
@@ -83,13 +85,33 @@ struct Proposers {
             proposer.coordination.abandon()
             guard refusal != .otherGeneration else { return apply(.retry(atOnce: false), proposer, slot, &context) }
             let failure = RequestShard.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)
+            if refusal == .storage(.full), proposer.runner.lacksRoom(failure) {
+                return run(for: .trial, proposer, slot, &context)
+            }
             proposer.fail(into: &context.effects) { $0 == .notApplied ? failure : .storage("\(failure)", outcome: $0) }
             beginBatch(proposer, slot, &context)
         }
     }
 
+    mutating func ran(_ call: CallID, _ result: BatchRun.Result, _ context: inout Context) {
+        guard let slot = rounds[call.slot], let proposer = proposers[slot],
+            let purpose = proposer.runner.pending?.purpose
+        else { return }
+        proposer.runner.ran(result, at: context.now)
+        proposer.expire(at: context.now, into: &context.effects)
+        if case .trial = purpose { proposer.refuseGrowth(after: result, into: &context.effects) }
+        guard proposer.hasBatch else { return beginBatch(proposer, slot, &context) }
+        switch purpose {
+        case .trial: prepare(proposer, slot, &context)
+        case _ where result.latest <= context.now: run(for: purpose, proposer, slot, &context)
+        case .prepared: vote(for: .result(result), after: nil, proposer, slot, &context)
+        case .lead(let lead): vote(for: .result(result), after: lead, proposer, slot, &context)
+        }
+    }
+
     mutating func committed(_ call: CallID, _ failure: StorageFailure?, _ context: inout Context) {
-        guard let slot = rounds[call.slot], let proposer = proposers[slot], let own = proposer.coordination.round?.own
+        guard let slot = rounds[call.slot], let proposer = proposers[slot], proposer.round != nil,
+            let own = proposer.coordination.round?.own
         else { return }
         receive(failure == nil ? proposer.ownAnswer : .abstains, from: own, by: proposer, slot, &context)
     }
@@ -157,10 +179,11 @@ struct Proposers {
             proposer.retryTime = context.now.advanced(byNanoseconds: patience)
             arm(proposer, slot)
         case .propose:
-            beginRound(proposer, slot, &context) { proposer.coordination.propose(proposer.entries, in: $0) }
+            propose(after: nil, proposer, slot, &context)
         case .retry(atOnce: true):
             prepare(proposer, slot, &context)
         case .retry(atOnce: false):
+            if proposer.runner.pending != nil { endRound(of: proposer) }
             let longest = min(Self.pauses.lowerBound << min(proposer.failures, 8), Self.pauses.upperBound)
             proposer.retryTime = context.now.advanced(byNanoseconds: 1 + Int64(generator.below(UInt64(longest))))
             arm(proposer, slot)
@@ -184,7 +207,7 @@ struct Proposers {
     /// Begins the next batch, or forgets the key if there is none.
     private mutating func beginBatch(_ proposer: KeyProposer, _ slot: SlotID, _ context: inout Context) {
         guard proposer.beginBatch() else {
-            if let round = proposer.round { rounds.remove(round.slot) }
+            endRound(of: proposer)
             slots[proposer.key] = nil
             proposers.remove(slot)
             return
@@ -194,10 +217,62 @@ struct Proposers {
         }
         proposer.leadEnd = lead.end
         context.effects.append(.countAttempt(isRetry: false))
+        propose(after: lead.position, proposer, slot, &context)
+    }
+
+    /// Has the batch run and voted for: after a first round, or after the proposer's last vote.
+    private mutating func propose(
+        after lead: Vote.Position?, _ proposer: KeyProposer, _ slot: SlotID, _ context: inout Context
+    ) {
+        guard let count = proposer.hasPrograms ? proposer.runner.countForStore : .max else {
+            return run(for: lead.map { .lead($0) } ?? .prepared, proposer, slot, &context)
+        }
+        var entries: [Proposal.Entry] = proposer.entries()
+        entries.removeLast(max(entries.count - count, 0))
+        vote(
+            for: .entries(entries, refusalOfGrowth: proposer.runner.refusalOfGrowth), after: lead, proposer, slot,
+            &context)
+    }
+
+    private mutating func vote(
+        for work: Proposal.Work, after lead: Vote.Position?, _ proposer: KeyProposer, _ slot: SlotID,
+        _ context: inout Context
+    ) {
         let generation = context.view.generation
         beginRound(proposer, slot, &context) { round in
-            proposer.coordination.propose(proposer.entries, after: lead.position, in: round, generation: generation)
+            guard let lead else { return proposer.coordination.propose(work, in: round) }
+            return proposer.coordination.propose(work, after: lead, in: round, generation: generation)
         }
+    }
+
+    /// Has another thread run the batch. Reads the own copy first, unless an earlier step has returned it.
+    private mutating func run(
+        for purpose: KeyRunner.Purpose, _ proposer: KeyProposer, _ slot: SlotID, _ context: inout Context
+    ) {
+        endRound(of: proposer)
+        guard let runSlot = rounds.insert(slot) else { return apply(.retry(atOnce: false), proposer, slot, &context) }
+        proposer.runner.pending = (runSlot, purpose, context.now)
+        arm(proposer, slot)
+        let call: CallID = CallID(.puts, runSlot)
+        guard var basis = proposer.runner.basis else {
+            let task: RegisterTask = RegisterTask(
+                call: call, token: proposer.token.value, key: proposer.key, step: .read,
+                generation: context.view.generation)
+            return context.effects.append(.store(task))
+        }
+        let prepared: (answers: Object, floor: HybridTimestamp)? = proposer.coordination.prepared
+        if let prepared { basis.copy = prepared.answers }
+        let run: BatchRun = BatchRun(
+            proposer.entries(after: context.now.advanced(byNanoseconds: proposer.runner.margin)), on: basis,
+            floor: prepared?.floor ?? .zero, refusalOfGrowth: proposer.runner.refusalOfGrowth)
+        context.effects.append(.run(run, call: call))
+    }
+
+    /// Stops listening to the round or the run in progress.
+    private mutating func endRound(of proposer: KeyProposer) {
+        if let round = proposer.round.take() { rounds.remove(round.slot) }
+        if let run = proposer.runner.pending.take() { rounds.remove(run.slot) }
+        proposer.retryTime = nil
     }
 
     private mutating func prepare(_ proposer: KeyProposer, _ slot: SlotID, _ context: inout Context) {
@@ -216,8 +291,7 @@ struct Proposers {
     private mutating func beginRound(
         _ proposer: KeyProposer, _ slot: SlotID, _ context: inout Context, _ begin: (Round) -> RegisterStep
     ) {
-        if let round = proposer.round.take() { rounds.remove(round.slot) }
-        proposer.retryTime = nil
+        endRound(of: proposer)
         let plan = ReplicaPlan(view: context.view, token: proposer.token, down: context.down)
         let round = Round(map: plan.map, own: plan.ownPosition)
         // A node that has left may be stopped at any time, and takes its copies with it.
@@ -238,9 +312,12 @@ struct Proposers {
     }
 
     private func store(_ step: RegisterStep, of proposer: KeyProposer, call: CallID, _ context: inout Context) {
+        // A promise is for whatever the batch may write, and a vote without a write needs no further space.
+        let intent: Growth =
+            if case .promise = step { proposer.runner.intent } else { min(proposer.runner.intent, .stays) }
         let task = RegisterTask(
             call: call, token: proposer.token.value, key: proposer.key, step: step,
-            generation: proposer.coordination.generation)
+            generation: proposer.coordination.generation, intent: intent)
         context.effects.append(.store(task))
         context.stored.append(proposer.token)
     }

@@ -14,21 +14,25 @@ package struct RegisterTask: Sendable {
     let step: RegisterStep
     /// The generation under which the copies in the step were read.
     let generation: ReapGeneration
+    /// The part of a full disk that the step may use if it writes no value.
+    var intent: Growth = .stays
 
     /// The approximate size of the task in memory, in bytes.
     var byteCount: Int { 128 + key.readableBytes + step.incoming.encodedByteLimit }
 
     /// Adds the step to the store's batch.
-    func perform(on store: ObjectStore, wall: UInt64, now: Instant, interpreter: ProgramInterpreter?) -> Result {
+    func perform(on store: ObjectStore, time: CommonTime, now: Instant, interpreter: ProgramInterpreter?) -> Result {
         let (current, limits) = (store.reader.generation, store.limits)
+        let isRead: Bool = if case .read = step { true } else { false }
         return store.changeRegister(
             token: token, key: key, merging: step.incoming, generation: generation, isOfClient: step.isOfClient,
-            wall: wall
+            intent: intent, isRead: isRead, wall: time.wall
         ) { copy, actor in
             step.perform(
                 on: &copy,
                 StoreContext(
-                    actor: actor, generation: current, limits: limits, wall: wall, now: now, interpreter: interpreter))
+                    actor: actor, generation: current, limits: limits, wall: time.wall, agreement: time.agreement,
+                    now: now, interpreter: interpreter))
         }
     }
 }

@@ -23,6 +23,7 @@ final class ClusterState {
     var startup = StartupGuard()
     var exchanges = ExchangeTable()
     var splitWatch = SplitWatch()
+    var voters: VoterWatch = VoterWatch()
     private var generator: SeededGenerator
 
     /// The maximum number of members to contact at once because there has been no connection to them.
@@ -57,9 +58,12 @@ final class ClusterState {
     /// Whether this node has never had all partitions that it owns.
     var isNew: Bool { ownRecord.map { $0.state <= .joining } ?? false }
 
+    /// Whether this node reaches a majority of the replicas of every partition, and enough of them vote.
+    var hasQuorum: Bool { view.hasQuorum && !voters.lacksVoters(in: view) }
+
     var nextDeadline: Instant? {
         gossip.nextDeadline.orEarlier(durable.nextDeadline).orEarlier(startup.nextDeadline)
-            .orEarlier(reachability.nextDeadline).orEarlier(splitWatch.nextDeadline)
+            .orEarlier(reachability.nextDeadline).orEarlier(splitWatch.nextDeadline).orEarlier(voters.nextDeadline)
     }
 
     /// Returns the sorted names of those of some nodes whose records are known.

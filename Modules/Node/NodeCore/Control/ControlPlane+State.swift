@@ -74,7 +74,7 @@ extension ControlPlane {
     }
 
     /// Whether this node serves requests: it has finished joining and has not left, and its store accepts writes and is
-    /// not being revalidated.
+    /// not being revalidated. After its start, it has also caught up with the holders that it can reach.
     ///
     /// - Parameter acceptsWrites: Whether this node has asked the others for its record since it started, so that the
     ///   store accepts writes.
@@ -126,11 +126,14 @@ extension ControlPlane {
         nodeProblems.all(of: reader, acceptsWrites: acceptsWrites, failure: failure, isDiskHanging: isDiskHanging)
     }
 
-    /// The one of these problems that no observation reports: a holder keeps this node from catching up.
+    /// One of these problems that no observation reports: a holder keeps this node from catching up.
     package var catchUpProblem: HealthProblem? { nodeProblems.catchUp }
 
+    /// The other one: the clocks disagree, and too few are known to outvote one.
+    package var clockProblem: HealthProblem? { nodeProblems.clock }
+
     /// The number of partitions in which this node does not vote, because it is catching up.
-    package var catchingUpCount: Int { view.hasAtomicOperations ? background.machines.catchUp.doubted.count : 0 }
+    package var catchingUpCount: Int { condition.catchingUpCount }
 
     /// Returns the cluster as this node sees it, with the statistics of the members that have answered.
     ///

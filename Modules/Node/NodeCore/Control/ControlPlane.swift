@@ -1,3 +1,4 @@
+import AntiEntropy
 import Causality
 import Coordinator
 import Gossip
@@ -211,6 +212,7 @@ public final class ControlPlane: StateMachine {
         }
         finishJoinIfComplete(into: &effects)
         acceptWritesIfSafe(into: &effects)
+        if !cluster.startup.hasCaughtUp, background.machines.catchUp.expected.isEmpty { cluster.startup.caughtUp() }
         advanceDeparture(into: &effects)
         nextDeadline = cluster.nextDeadline.orEarlier(background.machines.nextDeadline).orEarlier(rollback.nextDeadline)
             .orEarlier(eviction.watch.nextDeadline).orEarlier(pauseEnd).orEarlier(listing.nextDeadline)

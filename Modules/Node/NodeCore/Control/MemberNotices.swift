@@ -46,9 +46,9 @@ final class MemberNotices {
     }
 
     /// Reports once when a member's clock has become wrong, and once when it is right again. Does nothing until most
-    /// clocks were compared, because it is not known earlier which of them are wrong.
+    /// clocks have agreed, because it is not known earlier which of them are wrong.
     func reportClocks(into effects: inout Effects<ControlEffect>) {
-        guard cluster.clocks.clock.isCompared else { return }
+        guard cluster.clocks.clock.hasMajority else { return }
         for change in cluster.clocks.clock.takeChanges() {
             effects.emit(.observe(.clockChanged(change, name: cluster.membership[change.node]?.name ?? "")))
         }

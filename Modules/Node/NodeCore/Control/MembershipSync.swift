@@ -1,3 +1,4 @@
+import AntiEntropy
 import Causality
 import Gossip
 import Ring
@@ -48,6 +49,9 @@ struct MembershipSync {
             stopWaitingWithoutMajority(at: now, into: &effects)
         }
         rollback.correctOwnRecord(at: now, into: &effects)
+        for node in cluster.voters.expire(in: cluster.view, at: now) {
+            cluster.exchange(with: node, at: now, into: &effects)
+        }
     }
 
     /// Stops waiting although too few peers have answered. The disk may be an old image, and the peers that know may be
@@ -78,10 +82,11 @@ struct MembershipSync {
             merge(exchange.membership, at: now, into: &effects)
         }
         let clock = cluster.clocks.clock
-        let answer = MembershipExchange(
+        var answer = MembershipExchange(
             configuration: cluster.configuration.ring, clock: clock.ownTime(at: now),
-            commonTime: clock.isCompared ? clock.time(at: now) : 0, generation: generations.storedGeneration,
+            commonTime: clock.hasMajority ? clock.time(at: now) : 0, generation: generations.storedGeneration,
             membership: cluster.membership)
+        answer.isCatchingUp = cluster.view.hasAtomicOperations && !background.machines.catchUp.doubted.isEmpty
         effects.emit(.answerExchange(answer, caller))
     }
 
@@ -105,6 +110,7 @@ struct MembershipSync {
         liveness.answered(node, as: theirs[node], at: now, into: &effects)
         guard !theirs.records.isEmpty else { return false }
         merge(theirs, at: now, into: &effects)
+        cluster.voters.heard(from: node, isCatchingUp: exchange.isCatchingUp, at: now)
         generations.noteGeneration(in: exchange, of: node, at: now, into: &effects)
         if cluster.startup.received(from: node, cluster.merged, own: cluster.own) {
             startBackgroundWork(at: now, into: &effects)

@@ -58,6 +58,7 @@ struct Publication {
         effects.emit(.observe(.ringChanged(epoch: ring.epoch, members: ring.members.count)))
         cluster.clocks.clock.forget { ring.index(of: $0) == nil }
         cluster.reachability.keep { membership[$0] != nil }
+        cluster.voters.follow(ring, after: earlier, own: cluster.own, at: now)
         cluster.splitWatch.update(from: membership, own: cluster.own, at: now)
         for member in ring.members where member.id != cluster.own {
             _ = cluster.reachability.review(member.id, status: cluster.gossip.status(of: member.id), at: now)

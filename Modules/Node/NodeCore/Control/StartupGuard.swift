@@ -27,6 +27,14 @@ struct StartupGuard {
     private var isKnown = false
     private var mustBeKnown = false
 
+    /// Whether the node has caught up with the other holders since its start, or has waited long enough. Before, it
+    /// does not vote, and the stop of another member would stop atomic operations.
+    private(set) var hasCaughtUp: Bool = false
+
+    mutating func caughtUp() {
+        if case .done = phase { hasCaughtUp = true }
+    }
+
     /// Whether writes wait until a peer shows that it knows this node.
     var awaitsRecognition: Bool { mustBeKnown && !isKnown }
 

@@ -1,3 +1,4 @@
+import Causality
 import Coordinator
 public import StateMachines
 public import WireFormat
@@ -17,11 +18,19 @@ extension ShardEvent {
     public init(
         question frame: Frame, over connection: UInt32, time: @autoclosure () -> UInt64, trace: inout TraceCarrier?
     ) throws(DecodingFailure) {
+        try self.init(question: frame, over: connection, at: CommonTime(time()), trace: &trace)
+    }
+
+    /// Decodes a request at a time that may be wrong.
+    package init(
+        question frame: Frame, over connection: UInt32, at time: @autoclosure () -> CommonTime,
+        trace: inout TraceCarrier?
+    ) throws(DecodingFailure) {
         var payload = frame.payload
         let caller = Caller.connection(connection, requestID: frame.requestID)
         if frame.kind == .request {
             let request = try Request(decoding: &payload, trace: &trace)
-            self = .request(request.withFixedExpiry(receivedAt: time()), from: caller)
+            self = .request(request.withFixedExpiry(at: time()), from: caller)
         } else {
             self = .replicaRequest(try ReplicaRequest(decoding: &payload, trace: &trace), from: caller)
         }

@@ -115,15 +115,18 @@ extension ClusterView {
     /// Whether a majority of the owners and a majority of the holders can be reached, for every partition.
     /// O(partitions).
     public var hasQuorum: Bool {
-        ring.partitions.allSatisfy { partition in
-            let replicas = ring.replicas(of: partition)
-            var (owners, holders) = (0, 0)
-            for position in replicas.indices where isReachable(replicas[position]) {
-                owners += position < replicas.ownerCount ? 1 : 0
-                holders += replicas.holds(at: position) ? 1 : 0
-            }
-            return 2 * owners > replicas.ownerCount && 2 * holders > replicas.holderCount
+        ring.partitions.allSatisfy { hasMajority(of: $0) { isReachable($0) } }
+    }
+
+    /// Returns whether a majority of a partition's owners and a majority of its holders count.
+    func hasMajority(of partition: PartitionID, where counts: (MemberIndex) -> Bool) -> Bool {
+        let replicas = ring.replicas(of: partition)
+        var (owners, holders) = (0, 0)
+        for position in replicas.indices where counts(replicas[position]) {
+            owners += position < replicas.ownerCount ? 1 : 0
+            holders += replicas.holds(at: position) ? 1 : 0
         }
+        return 2 * owners > replicas.ownerCount && 2 * holders > replicas.holderCount
     }
 }
 

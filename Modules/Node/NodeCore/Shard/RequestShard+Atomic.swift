@@ -36,6 +36,8 @@ extension RequestShard {
             propose(at: now, into: &effects) { $0.answered(call, answer, &$1) }
         case .performed(let call, let result):
             propose(at: now, into: &effects) { $0.performed(call, result, &$1) }
+        case .ran(let call, let result):
+            propose(at: now, into: &effects) { $0.ran(call, result, &$1) }
         case .committed(let call, let failure):
             propose(at: now, into: &effects) { $0.committed(call, failure, &$1) }
         }

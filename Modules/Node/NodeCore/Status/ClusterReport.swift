@@ -92,7 +92,7 @@ struct ClusterReport {
     }
 
     func clockOffset(of node: NodeID) -> Int64? {
-        cluster.clocks.clock.isCompared ? cluster.clocks.clock.offset(of: node) : nil
+        cluster.clocks.clock.hasMajority ? cluster.clocks.clock.offset(of: node) : nil
     }
 
     private var redundancy: String? {

@@ -1,4 +1,5 @@
 import AntiEntropy
+import PlantedBugs
 import Reaping
 import ReplicaHandoff
 import Ring
@@ -18,18 +19,35 @@ struct NodeCondition {
     private var machines: TransferMachines { background.machines }
 
     func isServing(acceptsWrites: Bool) -> Bool {
+        hasData(acceptsWrites: acceptsWrites) && !expectedHolders.contains { cluster.view.isReachable($0) }
+    }
+
+    /// The holders whose copies this node needs before its first vote.
+    private var expectedHolders: [NodeID] {
+        cluster.startup.hasCaughtUp || PlantedBug.nonVoterIsReady.isPlanted ? [] : machines.catchUp.expected
+    }
+
+    /// Returns whether the node serves, apart from its votes.
+    func hasData(acceptsWrites: Bool) -> Bool {
         acceptsWrites && cluster.isInRing && !cluster.isNew && !machines.generations.isRevalidating
     }
 
+    /// The number of partitions in which this node does not vote.
+    var catchingUpCount: Int { cluster.view.hasAtomicOperations ? machines.catchUp.doubted.count : 0 }
+
     func readiness(acceptsWrites: Bool, failure: StorageFailure?) -> Readiness {
-        let isServing = isServing(acceptsWrites: acceptsWrites)
+        let isServing = hasData(acceptsWrites: acceptsWrites)
         let writeFailure = failure.map { "this node cannot accept writes: \($0); \($0.advice)" }
         // With a full disk or memory, a node that has its data still serves reads and deletes.
         if let writeFailure, failure != .full && failure != .outOfMemory || !isServing {
             return .notReady(writeFailure)
         }
+        if isServing, !expectedHolders.isEmpty {
+            let names: String = cluster.names(of: expectedHolders).prefix(8).joined(separator: ", ")
+            return .notReady("this node does not vote in atomic operations until it has the copies of \(names)")
+        }
         if isServing {
-            return .ready(hasQuorum: cluster.view.hasQuorum, writeFailure: writeFailure)
+            return .ready(hasQuorum: cluster.hasQuorum, writeFailure: writeFailure)
         }
         switch cluster.ownRecord?.effectiveState {
         case .left: return .notReady("this node has left the cluster; \(afterLeaving)")

@@ -1,4 +1,5 @@
 import AntiEntropy
+import Causality
 import Reaping
 import ReplicaHandoff
 import Ring
@@ -25,7 +26,8 @@ struct NodeProblems {
         if cluster.isInRing {
             problems += [
                 storage(of: name, failure, isHanging: isDiskHanging), damage(at: name, reader), reach(of: name),
-                service(of: name, acceptsWrites: acceptsWrites), catchUp, reaping(at: name, reader),
+                service(of: name, acceptsWrites: acceptsWrites), catchUp ?? abstention(of: name), clock,
+                reaping(at: name, reader),
             ]
         }
         return problems.compactMap(\.self)
@@ -41,6 +43,25 @@ struct NodeProblems {
                 + "votes in atomic operations nor sends their partitions to new owners: start or remove what is down")
     }
 
+    private func abstention(of name: String) -> HealthProblem? {
+        guard condition.catchingUpCount > 0 else { return nil }
+        return HealthProblem(
+            .catchup,
+            "\(name) is fetching what it may have missed, and does not vote in atomic operations yet: "
+                + "run toystore wait before you stop another member")
+    }
+
+    var clock: HealthProblem? {
+        guard case .disputed(let milliseconds) = cluster.clocks.clock.agreement, let name = cluster.ownRecord?.name
+        else { return nil }
+        let (earliest, latest): (NodeID, NodeID) = cluster.clocks.clock.extremes
+        return HealthProblem(
+            .clock,
+            "\(name) cannot tell the time, because the clock of \(names(of: [latest])) is at least "
+                + "\(milliseconds / 1000) s ahead of that of \(names(of: [earliest])), so values expire late and "
+                + "atomic operations set no expiry: correct the wrong clock, or start the members that are down")
+    }
+
     private var split: HealthProblem? {
         let estranged = cluster.splitWatch.estranged
         guard !estranged.isEmpty else { return nil }
@@ -53,7 +74,13 @@ struct NodeProblems {
     }
 
     private func quorum(at name: String) -> HealthProblem? {
-        guard !cluster.view.hasQuorum else { return nil }
+        guard !cluster.hasQuorum else { return nil }
+        guard !cluster.view.hasQuorum else {
+            return HealthProblem(
+                .quorum,
+                "\(name) cannot serve atomic operations in some partitions, because a member is down and another waits "
+                    + "for its copies: start the members that are down, or wait for --trust-disk-after")
+        }
         return HealthProblem(
             .quorum,
             "\(name) cannot reach a majority of the replicas of some partitions, so requests may fail or miss recent "
@@ -97,7 +124,7 @@ struct NodeProblems {
                 "\(name) cannot get partitions that are damaged at their holders: write the damaged keys again, "
                     + "restore a backup, or start the damaged node with --accept-loss on")
         }
-        guard !cluster.isNew,
+        guard !cluster.isNew, !condition.hasData(acceptsWrites: acceptsWrites),
             case .notReady(let reason) = condition.readiness(acceptsWrites: acceptsWrites, failure: nil)
         else { return nil }
         return HealthProblem(.unready, "\(name) is not ready: \(reason)")

@@ -89,6 +89,14 @@ public struct StorePass {
     public mutating func prepare(
         on store: ObjectStore, _ identity: IdentityFile, wall: UInt64, clock: () -> Instant, limits: Limits = Limits()
     ) -> Bool {
+        prepare(on: store, identity, time: CommonTime(wall), clock: clock, limits: limits)
+    }
+
+    /// Prepares the next batch at a time that may be wrong.
+    package mutating func prepare(
+        on store: ObjectStore, _ identity: IdentityFile, time: CommonTime, clock: () -> Instant,
+        limits: Limits = Limits()
+    ) -> Bool {
         guard !isLast else { return false }
         let rejected = rejectedHints.sorted {
             ($0.key.recipient, $0.key.partition) < ($1.key.recipient, $1.key.partition)
@@ -104,18 +112,20 @@ public struct StorePass {
         while !isFull(count) {
             if let (rest, shard) = operations {
                 let left: ArraySlice<StoreQueue.Operation> = prepare(
-                    rest, of: shard, on: store, wall: wall, clock: clock, isFull: isFull)
+                    rest, of: shard, on: store, time: time, clock: clock, isFull: isFull)
                 operations = left.isEmpty ? nil : (left, shard)
             } else if let (rest, shard) = registers {
                 let left: ArraySlice<RegisterTask> = perform(
-                    rest, of: shard, on: store, wall: wall, clock: clock, isFull: isFull)
+                    rest, of: shard, on: store, time: time, clock: clock, isFull: isFull)
                 registers = left.isEmpty ? nil : (left, shard)
             } else if var writing = task {
                 while !isFull(count), !writing.rest.isEmpty {
                     if let tokens = writing.rest.indices.prefetchGroup({ writing.rest[$0].objectToken }) {
                         store.prefetch(tokens)
                     }
-                    if case .refused = store.prepare(writing.rest.removeFirst(), wall: wall) { writing.isDone = false }
+                    if case .refused = store.prepare(writing.rest.removeFirst(), wall: time.wall) {
+                        writing.isDone = false
+                    }
                     count += 1
                 }
                 task = writing
@@ -154,7 +164,7 @@ public struct StorePass {
 
     private mutating func prepare(
         _ operations: ArraySlice<StoreQueue.Operation>, of shard: any StoreClient, on store: ObjectStore,
-        wall: UInt64, clock: () -> Instant,
+        time: CommonTime, clock: () -> Instant,
         isFull: (Int) -> Bool
     ) -> ArraySlice<StoreQueue.Operation> {
         var next: Int = operations.startIndex
@@ -169,7 +179,7 @@ public struct StorePass {
             let result: PreparedOperation =
                 isLate(for: operations[next].latest, clock)
                 ? .refused(.tooLate)
-                : store.prepare(operations[next].operation, wall: wall)
+                : store.prepare(operations[next].operation.withFixedExpiry(at: time), wall: time.wall)
             if !result.isAccepted {
                 prepared.reserveCapacity(operations.count)
                 prepared.append((call, result))
@@ -189,12 +199,12 @@ public struct StorePass {
     }
 
     private mutating func perform(
-        _ tasks: ArraySlice<RegisterTask>, of shard: any RegisterClient, on store: ObjectStore, wall: UInt64,
+        _ tasks: ArraySlice<RegisterTask>, of shard: any RegisterClient, on store: ObjectStore, time: CommonTime,
         clock: () -> Instant, isFull: (Int) -> Bool
     ) -> ArraySlice<RegisterTask> {
         var (rest, events, calls) = (tasks, [AtomicEvent](), [CallID]())
         while !isFull(count), let task = rest.popFirst() {
-            let result = task.perform(on: store, wall: wall, now: clock(), interpreter: interpreter)
+            let result = task.perform(on: store, time: time, now: clock(), interpreter: interpreter)
             events.append(.performed(task.call, result))
             if case .success = result { calls.append(task.call) }
             count += 1
@@ -249,6 +259,18 @@ public struct StorePass {
             admitted = (0, 0)
         }
         return reads
+    }
+}
+
+extension StoreOperation {
+    /// Returns the operation with a time to live that counts from the latest time that may be right.
+    @inline(__always)
+    fileprivate func withFixedExpiry(at time: CommonTime) -> StoreOperation {
+        guard case .disputed(let milliseconds) = time.agreement, case .write(var write) = self,
+            case .after = write.expiry
+        else { return self }
+        write.expiry = .at(milliseconds: write.expiry.time(from: time.wall + milliseconds))
+        return .write(write)
     }
 }
 

@@ -1,8 +1,9 @@
+import Consensus
 import Ring
 import StateMachines
 
-/// An internal task that takes time in production: a write of the node's own files, a read that waits for the disk, or
-/// the switch of a shard to a new view.
+/// An internal task that takes time in production: a write of the node's own files, a read that waits for the disk, the
+/// run of a batch with programs, or the switch of a shard to a new view.
 ///
 /// With ``NodeConfiguration/isAsynchronous``, the driver gets the task as ``NodeEffect/begin(_:)``, and returns it as
 /// ``NodeEvent/finish(_:)`` when it is to be performed. If the node crashes before, the task has no effect.
@@ -15,6 +16,7 @@ public struct NodeTask: Sendable {
         case forgetLoss
         case adopt(ClusterView, shard: Int, publication: UInt64)
         case load(CallID, shard: Int, token: UInt64, key: ByteBuffer)
+        case run(BatchRun, CallID, shard: Int)
     }
 
     /// The kinds of threads that perform tasks.
@@ -23,7 +25,7 @@ public struct NodeTask: Sendable {
         case disk
         /// The event loop of a shard. It performs one task at a time, in order.
         case shard(Int)
-        /// One of several threads that read. They perform tasks in any order.
+        /// One of several threads that read, or run programs. They perform tasks in any order.
         case reader
     }
 
@@ -34,7 +36,7 @@ public struct NodeTask: Sendable {
         switch work {
         case .persistIncarnation, .persistMembership, .adoptActor, .acceptWrites, .forgetLoss: .disk
         case .adopt(_, let shard, _): .shard(shard)
-        case .load: .reader
+        case .load, .run: .reader
         }
     }
 }

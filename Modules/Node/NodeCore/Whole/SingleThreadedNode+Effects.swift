@@ -31,6 +31,8 @@ extension SingleThreadedNode {
             break
         case .store(let task):
             store(task, ofShard: index)
+        case .run(let run, let call):
+            begin(.run(run, call, shard: index), at: now, into: &effects)
         case .storeHasForgotten(let count):
             inbox.emit(.storeHasForgotten(count))
         }
@@ -162,6 +164,7 @@ extension SingleThreadedNode {
             store.take(actor: actor)
         case .acceptWrites:
             store.acceptWrites()
+            acceptsWrites = true
         case .forgetLoss:
             // If this fails, the next start recovers all lost records again.
             _ = write(into: &effects) { () throws(StorageFailure) in try store.forgetLoss() }
@@ -172,6 +175,8 @@ extension SingleThreadedNode {
             if left == 1 { inbox.emit(.control(.viewAdopted(view.ring.epoch))) }
         case .load(let call, let shard, let token, let key):
             inbox.emit(.shard(shard, .loaded(call, load(token: token, key: key))))
+        case .run(let run, let call, let shard):
+            inbox.emit(.atomic(shard, .ran(call, run.perform(at: commonTime, interpreter: interpreter) { now })))
         }
     }
 

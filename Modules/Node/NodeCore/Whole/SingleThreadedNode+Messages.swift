@@ -32,7 +32,8 @@ extension SingleThreadedNode {
             case .shard where frame.kind == .consensus:
                 inbox.emit(.atomic(Int(connection) % shards.count, try AtomicEvent(question: frame, over: connection)))
             case .shard:
-                let event = try ShardEvent(question: frame, over: connection, time: time)
+                var trace: TraceCarrier?
+                let event = try ShardEvent(question: frame, over: connection, at: commonTime, trace: &trace)
                 deliver(toShard: Int(connection) % shards.count, event, at: now, into: &effects)
             case .control:
                 switch try calls.read(question: frame, of: node, over: connection, knowing: control.membership) {

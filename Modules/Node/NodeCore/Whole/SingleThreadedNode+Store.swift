@@ -141,7 +141,7 @@ extension SingleThreadedNode {
     }
 
     private func prepare(_ pass: inout StorePass) -> Bool {
-        pass.prepare(on: store, identity, wall: time, clock: { now }, limits: configuration.commitLimits)
+        pass.prepare(on: store, identity, time: commonTime, clock: { now }, limits: configuration.commitLimits)
     }
 
     private func readMailbox() {

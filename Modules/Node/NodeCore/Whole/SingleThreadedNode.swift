@@ -36,7 +36,9 @@ public final class SingleThreadedNode: StateMachine {
     /// The time of the node's own wall clock, in milliseconds since 1970. The driver sets it before each event.
     public var wall: UInt64 = 0
     /// The cluster's time at the last event, in milliseconds since 1970. Timestamps and expiry use it.
-    public private(set) var time: UInt64 = 0
+    public var time: UInt64 { commonTime.wall }
+    /// The same, and how far the node can vouch for it.
+    package private(set) var commonTime: CommonTime = CommonTime(0, .unchecked)
     /// The time of the last event.
     private(set) var now = Instant.zero
 
@@ -67,6 +69,7 @@ public final class SingleThreadedNode: StateMachine {
     let mailbox = StoreMailbox()
     let ports: [StoreMailbox.Port]
     var calls = ControlCalls()
+    var acceptsWrites: Bool = false
     /// For each view that some shards do not use yet, the number of these shards.
     var adoptions: [UInt64: Int] = [:]
     var lastPublication: UInt64 = 0
@@ -170,6 +173,9 @@ public final class SingleThreadedNode: StateMachine {
     /// The number of partitions in which the node does not vote yet.
     package var catchingUpCount: Int { control.catchingUpCount }
 
+    /// Returns whether the node is ready for requests, as a load balancer would be told.
+    package var readiness: Readiness { control.readiness(acceptsWrites: acceptsWrites, failure: store.failing) }
+
     /// The statistics of the storage engine.
     public var storageStatistics: StorageStatistics { engine.statistics }
 
@@ -230,7 +236,7 @@ public final class SingleThreadedNode: StateMachine {
 
     func readClock(at now: Instant) {
         control.set(wall: wall, at: now)
-        time = control.clock.time(at: now)
+        commonTime = control.clock.commonTime(at: now)
         self.now = now
         if !mailbox.coordinated.isEmpty { mailbox.coordinated.removeAll(keepingCapacity: true) }
     }
@@ -246,7 +252,7 @@ public final class SingleThreadedNode: StateMachine {
             executeControlEffects(at: now, into: &effects)
         case .request(let request, let client):
             let index = Int(client % UInt64(shards.count))
-            let taken = request.withFixedExpiry(receivedAt: time)
+            let taken = request.withFixedExpiry(at: commonTime)
             deliver(toShard: index, .request(taken, from: .client(client)), at: now, into: &effects)
         case .list(let request, let client):
             inbox.emit(.control(.list(request, request: client)))

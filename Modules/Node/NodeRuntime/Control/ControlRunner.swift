@@ -51,6 +51,7 @@ final class ControlRunner: @unchecked Sendable {
     private var servingCallbacks: [@Sendable () -> Void] = []
     private var isStopped = false
     private var loggedCatchUpProblem: HealthProblem?
+    private var isTimeDisputed: Bool = false
     /// Whether the store coordinates writes. This is set only after the store was told to.
     var acceptsWrites = false
 
@@ -212,6 +213,9 @@ final class ControlRunner: @unchecked Sendable {
         let problem = machine.catchUpProblem
         if problem != loggedCatchUpProblem { observers.log?.note(catchUp: problem) }
         loggedCatchUpProblem = problem
+        let clockProblem: HealthProblem? = machine.clockProblem
+        if (clockProblem != nil) != isTimeDisputed { observers.log?.note(clock: clockProblem) }
+        isTimeDisputed = clockProblem != nil
         peers?.flush()
         guard !isStopped else { return }
         let deadline = machine.nextDeadline.orEarlier(calls.nextDeadline).orEarlier(queries.nextDeadline).orEarlier(

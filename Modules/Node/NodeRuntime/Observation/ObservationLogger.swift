@@ -27,6 +27,12 @@ struct ObservationLogger: Sendable {
         logger.warning("\(problem.message)")
     }
 
+    /// Logs that the node cannot tell whose clock is right, or that it can again.
+    func note(clock problem: HealthProblem?) {
+        guard let problem else { return logger.notice("enough clocks agree again") }
+        logger.warning("\(problem.message)")
+    }
+
     private func note(_ observation: NodeObservation) {
         switch observation {
         case .shard: break

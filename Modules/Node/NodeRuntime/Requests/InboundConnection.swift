@@ -210,7 +210,7 @@ final class InboundConnection: RPCConnectionDelegate {
             // This precedes the time by which a read judges expiry, so the response removes no value that the read has
             // found alive.
             let arrival = Clock.now()
-            let event = try ShardEvent(question: frame, over: id, time: shard.commonTime, trace: &trace)
+            let event = try ShardEvent(question: frame, over: id, at: shard.commonTime, trace: &trace)
             if case .request(let request, _) = event {
                 guard admit(ClientOperation(request), of: frame) else { return }
                 return enter(request, id: frame.requestID, trace: trace, at: arrival)
@@ -251,7 +251,7 @@ final class InboundConnection: RPCConnectionDelegate {
         let passage: WaitingLine.Passage<WaitingLine.Pass>? = line.enter(request, in: client) {
             { [bound = NIOLoopBound(self, eventLoop: connection.eventLoop), shard] passage, request in
                 let arrival: Instant = Clock.now()
-                let request: Request = request.withFixedExpiry(receivedAt: shard.commonTime)
+                let request: Request = request.withFixedExpiry(at: shard.commonTime)
                 bound.value.begin(request, id: requestID, by: passage, trace: trace, at: arrival)
                 bound.value.readOn()
             }

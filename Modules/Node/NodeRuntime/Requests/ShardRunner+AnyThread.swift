@@ -178,7 +178,7 @@ extension ShardRunner {
             return completion(.failed(.busy(retryAfterMilliseconds: 100)))
         }
         if let context { tracing?.begin(request, from: .client(slot.rawValue), in: context) }
-        handle(.request(request.withFixedExpiry(receivedAt: commonTime), from: .client(slot.rawValue)), via: interface)
+        handle(.request(request.withFixedExpiry(at: commonTime), from: .client(slot.rawValue)), via: interface)
     }
 }
 

@@ -75,6 +75,8 @@ extension ShardRunner: RegisterClient {
                 }
             case .store(let task):
                 atomics.tasks.append(task)
+            case .run(let run, let call):
+                storage.programs.perform(run) { self.handle([.ran(call, $0)]) }
             case .storeHasForgotten(let count):
                 atomics.control?.storeHasForgotten(count)
             case .countAttempt(let isRetry):

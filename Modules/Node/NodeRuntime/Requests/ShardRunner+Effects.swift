@@ -84,7 +84,7 @@ extension ShardRunner {
         let request = pendingRequests.finish(caller, with: response, at: end)
         if let request {
             observers.observe(.request(request))
-            if let read = SiblingRead(response, at: commonTime) { observers.observe(.siblings(read)) }
+            if let read = SiblingRead(response, at: commonTime.wall) { observers.observe(.siblings(read)) }
         }
         switch caller {
         case .client(let slot):

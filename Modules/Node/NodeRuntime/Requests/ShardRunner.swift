@@ -1,3 +1,4 @@
+import Causality
 import Coordinator
 import LoadControl
 import NIOCore
@@ -108,8 +109,8 @@ final class ShardRunner: @unchecked Sendable {
         inbound[id] = nil
     }
 
-    /// The common time of the members, in milliseconds since 1970.
-    var commonTime: UInt64 { storage.time.milliseconds() }
+    /// The common time of the members.
+    var commonTime: CommonTime { storage.time.read() }
 
     /// Whether a caller on the event loop needs no inbox. A call from inside a completion does need it.
     var takesCallsAtOnce: Bool { !isCarryingOut && !isStopped }

@@ -39,6 +39,7 @@ final class StorageRunner: Sendable {
     let reader: ObjectReader
     /// The time by which writes are stamped and values expire.
     let time = ClusterTime()
+    let programs: ProgramThreads
     /// The admission of clients' requests, which follows how busy the threads are.
     let traffic: Traffic?
     private let queue: Mutex<Queue>
@@ -62,6 +63,7 @@ final class StorageRunner: Sendable {
     ) {
         self.traffic = traffic
         reader = store.reader
+        programs = ProgramThreads(time: time)
         self.engine = engine
         ring = home.ring
         var work = StoreQueue(ring: home.ring)
@@ -233,6 +235,7 @@ final class StorageRunner: Sendable {
                 done.resume()
             }
         }
+        await programs.stop()
         try? await readThreads.shutdownGracefully()
         try? await taskThreads.shutdownGracefully()
         try? await writeThread.shutdownGracefully()
@@ -269,7 +272,7 @@ final class StorageRunner: Sendable {
                 return
             }
             while case let began = Clock.now(),
-                pass.prepare(on: writer.store, writer.identity, wall: time.milliseconds(), clock: Clock.now)
+                pass.prepare(on: writer.store, writer.identity, time: time.read(), clock: Clock.now)
             {
                 let (prepared, byteCount): (Instant, Int) = (Clock.now(), writer.store.batchByteCount)
                 traffic?.end(.store, lasting: began.nanoseconds(to: prepared))

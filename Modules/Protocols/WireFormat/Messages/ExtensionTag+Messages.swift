@@ -49,4 +49,6 @@ extension ExtensionTag {
     static let registers = ExtensionTag(rawValue: 23)
     /// In a pull: the fingerprint of the owners and holders of its partitions, 8 bytes.
     static let placement = ExtensionTag(rawValue: 24)
+    /// In a ``MembershipExchange``, without content: the sender is catching up.
+    static let catchingUp: ExtensionTag = ExtensionTag(rawValue: 25)
 }

@@ -14,11 +14,13 @@ public struct MembershipExchange: Hashable, Sendable {
     /// The sender's wall clock when it replied, in milliseconds since 1970; 0 in a request, and from a node
     /// before version 0.2.
     public var clock: UInt64
-    /// The members' common time when the sender replied, in milliseconds since 1970; 0 if the sender has not compared
-    /// its clock with those of a majority.
+    /// The members' common time when the sender replied, in milliseconds since 1970; 0 if it has not found a majority
+    /// of the clocks to agree.
     public var commonTime: UInt64
     /// The generation of the store of the node that replies; the first one in a request.
     public var generation: ReapGeneration
+    /// Whether the node that replies does not vote in some of its partitions yet.
+    package var isCatchingUp: Bool = false
     /// All member records that the sender knows.
     public var membership: Membership
 
@@ -42,6 +44,7 @@ public struct MembershipExchange: Hashable, Sendable {
             buffer.writeExtension(.clocks) { $0.writeMultipleIntegers(clock, commonTime) }
         }
         if isExtended { generation.encodeField(into: &buffer) }
+        if isExtended, isCatchingUp { buffer.writeExtension(.catchingUp) { _ in } }
     }
 
     /// Decodes an exchange that fills the buffer.
@@ -57,6 +60,7 @@ public struct MembershipExchange: Hashable, Sendable {
         (clock, commonTime, generation) = (0, 0, .first)
         try buffer.decodeExtensions("membership") { (tag, field) throws(DecodingFailure) in
             if tag == .generation { generation = try ReapGeneration(decoding: &field) }
+            if tag == .catchingUp { isCatchingUp = true }
             guard tag == .clocks else { return }
             clock = try field.decodeInteger("clock")
             commonTime = try field.decodeInteger("common time")

@@ -16,7 +16,7 @@ package struct ChangeJournal: Sendable {
         var cost: Int { bytes.capacity + 128 }
     }
 
-    /// The sequence number after which the journal has every write.
+    /// The sequence number after which the journal has every write that clients can see.
     package private(set) var start: UInt64
     /// The sequence number up to which it has them.
     package private(set) var end: UInt64
@@ -34,6 +34,7 @@ package struct ChangeJournal: Sendable {
         var bytes: ByteBuffer = ByteBuffer(capacity: 64)
         for index in batch.operations.indices where batch.operations[index].isObject {
             end = first + UInt64(index)
+            guard batch.operations[index].isChange else { continue }
             bytes.writeMultipleIntegers(end, batch.operations[index].hash)
             bytes.writePrefixed(batch.operations[index].key)
         }

@@ -1,3 +1,6 @@
+import Causality
+import PlantedBugs
+
 /// What bytes are written for, in the order in which a disk that fills up rejects them.
 ///
 /// A part of the disk is reserved (``LogEngine/Configuration/reservedByteCount``), so that a full store can always be
@@ -6,12 +9,31 @@ public enum SpaceUse: Sendable {
     /// New values of clients. They leave the whole reserve free.
     case write
     /// Copies from other replicas, and hints. They leave three quarters free, because the sender may have the only
-    /// other copy.
+    /// other copy. So do atomic operations that leave a value as large as it is.
     case copy
-    /// Deletes. They leave half of it free.
+    /// Deletes, and writes that make a value smaller or expire earlier. They leave half of it free.
     case delete
     /// Compaction, and the store's records about itself. They may use all of it.
     case maintenance
+}
+
+extension SpaceUse {
+    /// Returns what a step of an atomic operation is written for.
+    ///
+    /// - Parameter intent: What the step of a client announces; `nil` for that of a replica.
+    init(ofRegisterStepFrom before: Object, to after: Object, intent: Growth?) {
+        let growth: Growth
+        if after.context != before.context {
+            growth = Growth(from: before, to: after)
+        } else if PlantedBug.promiseUsesRoomForDeletes.isPlanted {
+            growth = .shrinks
+        } else {
+            // A replica does not know what a promise is for. If the key has a value, it may be for its delete.
+            let hasValue: Bool = before.hidesValue || before.siblings.contains { $0.content != .tombstone }
+            growth = intent ?? (hasValue ? .shrinks : .stays)
+        }
+        self = growth == .shrinks ? .delete : growth == .grows && intent != nil ? .write : .copy
+    }
 }
 
 /// The part of a disk that new values leave free.

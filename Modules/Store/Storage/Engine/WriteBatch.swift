@@ -23,6 +23,8 @@ public struct WriteBatch: Sendable {
         var mayRepeat: Bool
         /// Whether the writer has just found that this object has no record. The engine can then skip a search.
         var isNew = false
+        /// Whether clients may see a difference from the record that it replaces.
+        var isChange: Bool = true
         /// Where the value is in the shared buffer, until it is attached.
         var place: Range<Int>?
 

@@ -145,6 +145,12 @@ struct Batch {
         return hash
     }
 
+    /// Keeps the object that was added last out of the feeds, if only its register differs from the earlier copy.
+    mutating func noteIfUnchanged(_ object: Object, since copy: LocalCopy) {
+        guard copy.isKnown, !PlantedBug.promiseIsAChange.isPlanted else { return }
+        records.operations[records.count - 1].isChange = !object.looksLike(copy.object ?? Object())
+    }
+
     /// Drops an object.
     mutating func drop(token: UInt64, key: ByteBuffer, replacing sequence: UInt64?) {
         records.drop(.objects, token: token, key: key, replacing: sequence)

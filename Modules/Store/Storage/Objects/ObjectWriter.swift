@@ -33,7 +33,7 @@ struct ObjectWriter {
         let byteCount = write.key.readableBytes + write.content.byteCount + (isDelete ? 0 : object.encodedByteLimit)
         let hasRoom = batch.hasRoom(for: byteCount, isDelete ? .delete : .write)
         if !isDelete { writeGate.checkedRoom(for: byteCount, found: hasRoom) }
-        guard hasRoom else { return .refused(.storage(.full)) }
+        guard hasRoom || hasRoomToShrink(object, by: write, in: &batch) else { return .refused(.storage(.full)) }
         func grownByteCount() -> Int {
             guard case .seen(let seen) = write.seeing, !seen.descends(from: object.context) else {
                 return write.content.byteCount
@@ -73,6 +73,13 @@ struct ObjectWriter {
         return .written(object: object, dot: dot)
     }
 
+    /// Returns whether a write replaces all values by a smaller one, and fits into the part of the reserve for deletes.
+    private func hasRoomToShrink(_ object: Object, by write: ClientWrite, in batch: inout Batch) -> Bool {
+        if case .seen(let seen) = write.seeing, !seen.descends(from: object.context) { return false }
+        let byteCount: Int = write.key.readableBytes + write.content.byteCount + object.withoutBytes.encodedByteLimit
+        return Growth(from: object, to: write.content) == .shrinks && batch.hasRoom(for: byteCount, .delete)
+    }
+
     /// Stores the object that the coordinator has made of a write without a context. If the local copy has dots that
     /// the write has not seen, the result is `storedButUnseen`.
     mutating func replicate(
@@ -105,12 +112,15 @@ struct ObjectWriter {
         if let object = copy.object, object.covers(incoming), !object.lacksBytes(of: incoming, at: wall) {
             return .accepted
         }
-        if let refusal = admit(incoming, key: key, replacing: copy, wall: wall, in: &batch) { return .refused(refusal) }
         var object = copy.object ?? Object()
         object.merge(PlantedBug.promiseStaysBehind.isPlanted ? incoming.withoutPromise : incoming)
+        if let refusal = admit(incoming, key: key, replacing: copy, by: object, wall: wall, in: &batch) {
+            return .refused(refusal)
+        }
         guard let epoch = epochs.epoch(after: copy, merging: incoming, into: object) else { return .refused(.busy) }
         if !copy.isKnown { countRebuiltCopy() }
         batch.put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence, isNew: copy.isNew)
+        if object.hasRegister { batch.noteIfUnchanged(object, since: copy) }
         return .accepted
     }
 
@@ -123,9 +133,9 @@ struct ObjectWriter {
         guard !incoming.context.vector.entries.contains(where: { $0.actor.node == epochs.actor }),
             let sequence = batch.record(replacedBy: incoming, token: token, key: key)
         else { return nil }
-        if let refusal = admit(incoming, key: key, replacing: Batch.LocalCopy(), wall: wall, in: &batch) {
-            return .refused(refusal)
-        }
+        // Without room, it takes the local copy to tell whether this one is smaller.
+        guard admit(incoming, key: key, replacing: Batch.LocalCopy(), by: incoming, wall: wall, in: &batch) == nil
+        else { return nil }
         // This node has no dots in the object, and so no epoch to keep for it.
         batch.put(incoming, epoch: 0, token: token, key: key, replacing: sequence)
         return .accepted
@@ -133,11 +143,16 @@ struct ObjectWriter {
 
     /// Returns why there is no room for another replica's copy. If there is, the clock follows its timestamps.
     private mutating func admit(
-        _ incoming: Object, key: ByteBuffer, replacing copy: Batch.LocalCopy, wall: UInt64, in batch: inout Batch
+        _ incoming: Object, key: ByteBuffer, replacing copy: Batch.LocalCopy, by merged: Object, wall: UInt64,
+        in batch: inout Batch
     ) -> StoreRefusal? {
         let use: SpaceUse = incoming.siblings.allSatisfy { $0.content == .tombstone } ? .delete : .copy
         let byteCount: Int = incoming.encodedByteLimit
-        guard batch.hasRoom(for: key.readableBytes + byteCount, use) else { return .storage(.full) }
+        guard
+            batch.hasRoom(for: key.readableBytes + byteCount, use)
+                || Growth(from: copy.object ?? Object(), to: merged) == .shrinks
+                    && batch.hasRoom(for: key.readableBytes + merged.encodedByteLimit, .delete)
+        else { return .storage(.full) }
         guard batch.hasMemory(for: byteCount, replacing: copy, use) else { return .storage(.outOfMemory) }
         for index in incoming.siblings.indices {
             _ = clock.observe(incoming.siblings[index].timestamp, wall: wall)
@@ -146,10 +161,12 @@ struct ObjectWriter {
     }
 
     /// Merges a copy into the local one, and lets `change` go on with it. A damaged copy is not rebuilt.
+    ///
+    /// - Parameter intent: What the step of a client announces; `nil` for that of a replica.
     mutating func changeRegister<Outcome>(
-        token: UInt64, key: ByteBuffer, merging incoming: Object, isOfClient: Bool, wall: UInt64,
-        into batch: inout Batch, _ change: (inout Object, ActorID) -> Outcome
-    ) throws(StoreRefusal) -> (outcome: Outcome, copy: Object, hash: UInt64) {
+        token: UInt64, key: ByteBuffer, merging incoming: Object, intent: Growth?, wall: UInt64,
+        through writeGate: inout WriteGate, into batch: inout Batch, _ change: (inout Object, ActorID) -> Outcome
+    ) throws(StoreRefusal) -> (outcome: Outcome, copy: Object, hash: UInt64, actor: ActorID) {
         let copy: Batch.LocalCopy
         do throws(StorageFailure) {
             copy = try batch.localCopy(token: token, key: key)
@@ -161,25 +178,29 @@ struct ObjectWriter {
         var object = before
         let isMerged = object.merge(incoming)
         guard let epoch = epochs.epoch(after: copy, merging: incoming, into: object) else { throw .busy }
-        let outcome = change(&object, ActorID(node: epochs.actor, epoch: epoch))
-        batch.needsSync = true
+        let actor: ActorID = ActorID(node: epochs.actor, epoch: epoch)
+        let outcome = change(&object, actor)
         guard isMerged || !object.isSameState(as: before) else {
-            return (outcome, object, object.hash(key: key))
+            return (outcome, object, object.hash(key: key), actor)
         }
         let byteCount = object.encodedByteLimit
-        // A promise may be that of a delete, which a full store has to accept.
-        let addsValue = object.context != before.context && object.siblings.contains { $0.content != .tombstone }
-        let use: SpaceUse = !addsValue ? .delete : isOfClient ? .write : .copy
-        guard batch.hasRoom(for: key.readableBytes + byteCount, use) else { throw .storage(.full) }
+        let use: SpaceUse = SpaceUse(ofRegisterStepFrom: before, to: object, intent: intent)
+        guard batch.hasRoom(for: key.readableBytes + byteCount, use) else {
+            if use == .write { writeGate.checkedRoom(for: key.readableBytes + byteCount, found: false) }
+            throw .storage(.full)
+        }
         // The promise for a new key comes before its value, and already takes its place in the index.
-        guard batch.hasMemory(for: byteCount, replacing: copy, isOfClient && copy.isNew ? .write : use) else {
+        let addsValue = object.context != before.context && object.siblings.contains { $0.content != .tombstone }
+        let memoryUse: SpaceUse = intent != nil && (copy.isNew || addsValue) ? .write : addsValue ? .copy : .delete
+        guard batch.hasMemory(for: byteCount, replacing: copy, memoryUse) else {
             throw .storage(.outOfMemory)
         }
         for sibling in object.siblings {
             _ = clock.observe(sibling.timestamp, wall: wall)
         }
         let hash = batch.put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence, isNew: copy.isNew)
-        return (outcome, object, hash)
+        batch.noteIfUnchanged(object, since: copy)
+        return (outcome, object, hash, actor)
     }
 
     private mutating func countRebuiltCopy() {

@@ -14,6 +14,7 @@ final class Evidence {
     var lateWrites = LateWriteChecker()
     var changes = ChangeChecker()
     var evictions = EvictionChecker()
+    private var times: TimeChecker = TimeChecker()
     /// The first rule that an effect of a node has broken.
     private(set) var violation: Violation?
     /// When a node that could not know the right time last handled an event.
@@ -43,6 +44,7 @@ final class Evidence {
         if !node.knowsRightTime {
             lastUncomparedClock = now
         }
+        note(times.check(node, at: now))
     }
 
     /// Records the clock of a node that answers a read of a value that expires.

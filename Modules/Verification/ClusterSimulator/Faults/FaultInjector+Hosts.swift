@@ -63,6 +63,9 @@ extension FaultInjector {
             host.wallSkew = generator.chance(1, in: 2) ? 365 * day : -365 * day
         }
         world.report("the wall clock of host \(host.index) is \(host.wallSkew) ms ahead")
+        guard generator.chance(1, in: 4) else { return }
+        // The nodes start again at different times, so some have the wrong clock and too few others to outvote it.
+        for host in world.hosts { world.end(host, by: .kill) }
     }
 
     private func pause(_ host: SimulatedHost, for time: Int64, in world: World) {

@@ -79,7 +79,8 @@ extension PlantedBug {
         case .feedHoldsNothing, .feedSkipsUnreadKeys, .feedReadsOneReplica, .listingTakesCursorLate:
             Circumstances(faults: [.partition, .kill, .disconnection], hasFeeds: true)
         case .voteReplacesAtOnce, .ballotIgnoresGeneration, .refusalIsNotVoted, .retryRunsAgain, .lostVoteKeepsEpoch,
-            .atomicWriteIsStampedAnew, .leaderIgnoresPlainWrites, .unsettledReadIsAnswered, .fallbackOverlooksVote:
+            .atomicWriteIsStampedAnew, .leaderIgnoresPlainWrites, .unsettledReadIsAnswered, .fallbackOverlooksVote,
+            .staleRunIsCast:
             Circumstances(faults: [.partition, .clogging, .disconnection], isAtomic: true)
         case .atomicQuorumIgnoresHolders:
             Circumstances(faults: [.weight, .join, .partition, .clogging], isAtomic: true)
@@ -112,6 +113,10 @@ extension PlantedBug {
         case .hidingVoteIsReaped: .hiddenValue
         case .youngTombstoneIsReaped: .hastyRound
         case .restartForgetsReaping, .feedIgnoresReaping: .longPause
+        case .startVouchesForOwnClock, .disputedTimeIsTrusted: .disputedTime
+        case .nonVoterIsReady, .quorumCountsNonVoters: .rollingRestart
+        case .promiseUsesRoomForDeletes: .fullDisks
+        case .promiseIsAChange: .idleOperations
         case .gapWakesNobody: .overflowingJournals
         case .rangeOutrunsAMember: .sparseRange
         case .feedIgnoresBoots: .restoredFeed

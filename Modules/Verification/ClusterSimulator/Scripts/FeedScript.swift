@@ -71,6 +71,21 @@ final class FeedScript {
         }
     }
 
+    /// Atomic operations find the key absent, and then unchanged, while the consumer waits.
+    func writeNothing() throws(Violation) {
+        for hasValue in [false, true] {
+            if hasValue { try key.write(ScriptedKey.value) }
+            try catchUp(expectingValue: hasValue)
+            let query: Int = cluster.submit(consumer.query(limit: 8, wait: .seconds(3)), to: key.owners[0])
+            cluster.run(for: 1000)
+            for host in key.owners { key.attempt(hasValue ? .expire(.never) : .delete, at: host) }
+            cluster.run(for: 5000)
+            guard case .changes(let page) = cluster.answers[query], page.changes.isEmpty else {
+                throw Violation(.nothingInvented, "an operation that has written nothing is a change")
+            }
+        }
+    }
+
     /// Most values of a range have expired. They fill the members' scans, which end at different keys, but no page.
     func listAmongExpired() throws(Violation) {
         var kept: [ScriptedKey] = []

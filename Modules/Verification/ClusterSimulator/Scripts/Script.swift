@@ -46,6 +46,14 @@ package enum Script: String, CaseIterable, Sendable {
     case hiddenValue
     /// A node with short generations advances those of a round, and an owner misses its drop.
     case hastyRound
+    /// Two nodes start with clocks that disagree, and the third stays down (``DegradedScripts``).
+    case disputedTime
+    /// The nodes restart one after the other, each as soon as the last one is ready.
+    case rollingRestart
+    /// Clients go on with atomic operations while all disks are full.
+    case fullDisks
+    /// Atomic operations write nothing while a consumer waits.
+    case idleOperations
     /// A key is deleted and all nodes restart, while a consumer pauses for less than the history (``FeedScript``).
     case shortPause
     /// The same for longer, so that the key is reaped.
@@ -121,6 +129,10 @@ package enum Script: String, CaseIterable, Sendable {
         case .lateVote: try atomic.delayVote()
         case .hiddenValue: try atomic.uncoverValue()
         case .hastyRound: try atomic.hurryRound()
+        case .disputedTime: try DegradedScripts(key: key).disputeTime()
+        case .rollingRestart: try DegradedScripts(key: key).rollRestart()
+        case .fullDisks: try DegradedScripts(key: key).fillDisks()
+        case .idleOperations: try FeedScript(key: key).writeNothing()
         case .shortPause, .longPause: try FeedScript(key: key).pause(isLong: self == .longPause)
         case .restoredFeed: try FeedScript(key: key).restoreAll()
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()

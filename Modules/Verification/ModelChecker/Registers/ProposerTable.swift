@@ -112,7 +112,7 @@ final class ProposerTable {
                 phase: .preparing, operation: beginning.operation, node: beginning.node, floor: beginning.floor)
         } else {
             let operation = AtomicOperation(writes ? .increment(Int64(amount)) : .none)
-            step = coordination.propose([Proposal.Entry(operation, latest: .zero)], in: round)
+            step = coordination.propose(.entries([Proposal.Entry(operation, latest: .zero)]), in: round)
             proposer.phase = .accepting
             if scenario.loss != .restored || beginning.node != scenario.victim.rawValue { proposer.node = nil }
         }

@@ -1,0 +1,31 @@
+import Consensus
+import NIOPosix
+import RedisScripts
+import StateMachines
+
+/// The threads that run the programs of atomic operations. A key has one run at a time, so a slow script delays
+/// neither the store nor other keys.
+struct ProgramThreads: Sendable {
+    /// Each may have a Lua with its memory, so their number does not grow with the processor.
+    private static let count: Int = 4
+
+    private let threads: NIOThreadPool = NIOThreadPool(numberOfThreads: count)
+    private let time: ClusterTime
+
+    init(time: ClusterTime) {
+        self.time = time
+        threads.start()
+    }
+
+    /// Performs a run when it is its turn. After ``stop()``, `completion` is not called.
+    func perform(_ run: BatchRun, completion: @escaping @Sendable (BatchRun.Result) -> Void) {
+        threads.submit { [time] state in
+            guard case .active = state else { return }
+            completion(run.perform(at: time.read(), interpreter: RedisInterpreter.run, clock: Clock.now))
+        }
+    }
+
+    func stop() async {
+        try? await threads.shutdownGracefully()
+    }
+}

@@ -1,0 +1,53 @@
+import Causality
+import Coordinator
+import Ring
+import StateMachines
+import Testing
+
+@testable import ClusterSimulator
+@testable import NodeCore
+
+/// Programs run beside the store, on nodes whose tasks take time.
+@Suite struct ProgramRunTests {
+    private let cluster: VirtualCluster
+    private let coordinator: Int
+
+    init() throws {
+        cluster = try VirtualCluster(seed: 3) { $0.isAsynchronous = true }
+        try cluster.add()
+        for _ in 1..<3 { try cluster.add(joiningThrough: 0) }
+        cluster.rest()
+        coordinator = try cluster.owners(of: "k")[0]
+    }
+
+    private func increment() throws -> Int {
+        let request = Request.put(PutRequest(key: ByteBuffer(string: "k"), atomic: AtomicOperation(.increment(1))))
+        return cluster.submit(try #require(SimulatedProgram.request(like: request)), to: coordinator)
+    }
+
+    private func sum(of client: Int) -> String? {
+        guard case .written(_, let output?) = cluster.answer(to: client) else { return nil }
+        return Response.found(output).values?.first
+    }
+
+    @Test func `programs of one key run as tasks, in the order of their arrival`() throws {
+        var runCount = 0
+        cluster.onEffects = { _, effects in
+            for case .begin(let task) in effects { if case .run = task.work { runCount += 1 } }
+        }
+        let clients = try (0..<20).map { _ in try increment() }
+        cluster.run(.seconds(3))
+        #expect(clients.compactMap(sum).compactMap { Int($0) }.sorted() == Array(1...20))
+        #expect((1..<20).contains(runCount))
+    }
+
+    @Test func `a quick program is not starved by plain writes of its key`() throws {
+        var client: Int?
+        for number in 0..<8000 where client.flatMap(cluster.answer) == nil {
+            _ = cluster.submit(VirtualCluster.write("k", "100"), to: coordinator)
+            if number == 100 { client = try increment() }
+            cluster.run(.microseconds(100))
+        }
+        #expect(client.flatMap(sum) == "101")
+    }
+}
