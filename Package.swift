@@ -291,7 +291,7 @@ let package = Package(
                 serviceLifecycle, nioCore, nioPosix, nioEmbedded, logging, "RequestTracing", "TraceExport", tracing,
                 "NodeDashboard", "NodeGate", "KeyQueries",
             ]),
-        module("RedisCommands", in: "Interfaces", ["StateMachines", "Causality", "Coordinator", "Consensus"]),
+        module("RedisCommands", in: "Interfaces", ["StateMachines", "Causality", "Coordinator", "Consensus", deque]),
         tests("RedisCommands", ["StateMachines", "Coordinator"], excluding: ["Cases"]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Foundation/CLua"),
