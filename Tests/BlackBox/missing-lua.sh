@@ -22,6 +22,13 @@ replies 'install the Debian package liblua5.1-0' eval 'return 1' 1 key
 replies 'install the Debian package liblua5.1-0' script load 'return 1'
 replies '^1$' hset key field value
 
+# Fedora's family has another name for Lua.
+ln -s "$(/sbin/ldconfig -p | awk '$1 == "liblua5.1.so.0" { print $NF; exit }')" "$folder/liblua5.1.so.0/liblua-5.1.so"
+new_port
+LD_LIBRARY_PATH=$folder/liblua5.1.so.0 start fedora --port "$port" --data-dir "$folder/fedora"
+says fedora '^ready ' 60
+replies '^1$' eval 'return 1' 1 key
+
 start_without liblua5.1-cjson.so.0
 replies 'install the Debian package lua-cjson' eval 'return cjson.encode(1)' 0
 replies '^3$' eval "return redis.call('incrby', KEYS[1], bit.bor(1, 2))" 1 key

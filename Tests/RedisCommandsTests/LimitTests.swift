@@ -32,12 +32,6 @@ import Testing
         #expect(key.run("SSCAN k 0 MATCH \(pattern)").text().hasPrefix("-ERR the pattern is too long"))
     }
 
-    @Test func `a bit that stays the same costs the copy of its string`() {
-        var state = ProgramState(.init(ByteBuffer(repeating: 0, count: 1 << 20)), wall: 0, valueByteLimit: 1 << 20)
-        _ = ValueCommand.named("setbit")?.run(["setbit", "k", "0", "0"].map { ByteBuffer(string: $0) }, on: &state)
-        #expect(!state.isWritten && state.work > 8000)
-    }
-
     @Test(arguments: ["DEL k other", "MSET k 1 other 2", "EXISTS k other", "MGET k k other"])
     func `a command with another key is refused`(command: String) {
         var key = TestKey("a")
@@ -47,11 +41,23 @@ import Testing
     @Test(arguments: [
         ("SADD k a", "SADD k a"), ("SADD k a", "SPOP k 0"), ("HSET k a b", "HDEL k b"), ("ZADD k 1 a", "ZADD k 1 a"),
         ("RPUSH k a", "LREM k 0 b"), ("SETBIT k 1 1", "SETBIT k 1 1"), ("SET k a", "GETEX k PERSIST"),
+        ("SADD k a", "SREM k b"), ("RPUSH k a", "LPOP k 0"), ("ZADD k 1 a", "ZREMRANGEBYSCORE k 2 3"),
     ])
     func `a command that changes nothing does not write`(first: String, second: String) {
         var key = TestKey()
         key.run(first)
         #expect(!key.run(second).isError && !key.wasWritten)
+    }
+
+    /// A delete is the exception, because other clients may see a sibling that Redis clients do not.
+    @Test(arguments: [
+        "LPOP k", "RPOP k 2", "LPUSHX k a", "LTRIM k 0 1", "LREM k 0 a", "LINSERT k BEFORE a b", "SPOP k", "SREM k a",
+        "HDEL k a", "ZREM k a", "ZPOPMIN k", "ZADD k XX 1 a", "ZREMRANGEBYSCORE k 0 1", "EXPIRE k 1", "EXPIRE k -1",
+        "PERSIST k", "GETEX k EX 1", "SET k a XX", "DELIFEQ k a", "SETRANGE k 1 \"\"", "BITFIELD k GET u8 0",
+    ])
+    func `a command that finds no value and leaves none does not write`(command: String) {
+        var key = TestKey()
+        #expect(!key.run(command).isError && !key.wasWritten)
     }
 
     /// A member is missed in 200 draws with a probability below 10⁻²⁴.

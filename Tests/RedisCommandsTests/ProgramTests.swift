@@ -1,4 +1,5 @@
 import Coordinator
+import Glibc
 import RedisCommands
 import StateMachines
 import Testing
@@ -7,21 +8,24 @@ import Testing
     private static let script = Program.Script(
         source: ByteBuffer(string: "s"), keys: arguments("k"), arguments: [], isReadOnly: true)
 
-    /// Runs commands, and in place of `script` one that costs `work` and returns the value.
-    private func run(_ lines: [String], work: Int = 0, on state: inout ProgramState) -> Result<[Reply], RequestFailure>
-    {
+    /// Runs commands, and in place of `script` one that returns the value.
+    private func run(
+        _ lines: [String], within limit: Duration = .seconds(600), on state: inout ProgramState
+    ) -> Result<[Reply], RequestFailure> {
         let program = Program(lines.map { $0 == "script" ? .script(Self.script) : .command(arguments($0)) })
         return Result { () throws(RequestFailure) in
-            try program.run(on: &state) { _, state in
-                state.work += work
-                return .optional(state.value?.bytes)
+            try program.run(on: &state, within: limit) { _, context in
+                ValueCommand.named("get")?.run(arguments("GET k"), on: context.value) ?? .null
             }
         }
     }
 
-    private func reason(for lines: [String], work: Int = 0, value: ByteBuffer = ByteBuffer()) -> String {
+    private func reason(for lines: [String], within limit: Duration = .seconds(600), value: ByteBuffer = ByteBuffer())
+        -> String
+    {
         var state = ProgramState(.init(value), wall: 1, valueByteLimit: 8)
-        guard case .failure(.invalid(let reason)) = run(lines, work: work, on: &state) else { return "" }
+        guard case .failure(.invalid(let reason)) = run(lines, within: limit, on: &state) else { return "" }
+        #expect(!state.isWritten)
         return reason
     }
 
@@ -33,25 +37,40 @@ import Testing
     }
 
     @Test func `a program fails as a whole beyond its limits, and with an unknown command`() {
-        #expect(reason(for: ["script", "GET k"], work: Program.workLimit) == "")
-        #expect(reason(for: ["script", "GET k"], work: Program.workLimit + 1).contains("takes too long"))
+        let increments = ["DEL k"] + Array(repeating: "INCR k", count: 1000)
+        #expect(reason(for: increments, within: .nanoseconds(1)).hasSuffix("or raise --script-time-limit"))
         let value = ByteBuffer(repeating: 0, count: 1 << 20)
         #expect(reason(for: Array(repeating: "GET k", count: 32), value: value).contains("replies would have more"))
         #expect(reason(for: ["GET k", "HEXPIRE k"]).contains("does not have the command 'hexpire'"))
     }
 
-    @Test func `a program does not begin if its batch has taken too long`() {
-        var state = ProgramState(nil, wall: 1, valueByteLimit: 8, work: Program.workLimit + 1)
-        #expect(run(["INCR k"], on: &state) == .failure(.busy(retryAfterMilliseconds: 5)))
+    @Test func `a program does not use up its time while its thread waits`() throws {
+        var state = ProgramState(nil, wall: 1, valueByteLimit: 8)
+        let program = Program([.script(Self.script), .command(arguments("INCR k"))])
+        let replies = try program.run(on: &state, within: .milliseconds(100)) { _, _ in .integer(Int(usleep(150_000))) }
+        #expect(replies == [.integer(0), .integer(1)])
     }
 
-    @Test(arguments: ["LLEN k", "LSET k 1000 a"])
-    func `the work of a command grows with its collection, even if it fails`(command: String) {
+    /// If each command decoded the collection, this would take many minutes.
+    @Test(arguments: [
+        ("HSET k user# name", "HLEN k"), ("SADD k user#", "SCARD k"), ("ZADD k -# user#", "ZCARD k"),
+        ("LPUSH k user#", "LLEN k"),
+    ])
+    func `a transaction adds 20,000 elements`(command: String, count: String) throws {
         var state = ProgramState(nil, wall: 1, valueByteLimit: 1 << 20)
-        _ = run(["RPUSH k" + String(repeating: " a", count: 1000)], on: &state)
-        state.work = 0
-        _ = run([command], on: &state)
-        #expect(state.work > 8000)
+        let parts = command.split(separator: "#", omittingEmptySubsequences: false)
+        _ = try run((0..<20_000).map { parts.joined(separator: "\($0)") }, within: .seconds(20), on: &state).get()
+        #expect(run([count], on: &state) == .success([.integer(20_000)]))
+    }
+
+    @Test func `channels travel as a command that release 0.4 answers with an error`() throws {
+        let step = Program.Step.command(arguments("GET k"))
+        let (program, mark) = (Program([step], publishingTo: arguments("a b")), arguments("get \"\" channels a b"))
+        #expect(program.encoded() == Program([step, .command(mark)]).encoded())
+        #expect(try Program(decoding: program.encoded()) == program)
+        var key = TestKey()
+        let reply = key.run(mark)
+        #expect(reply.isError && Outbox.messages(in: reply).isEmpty)
     }
 
     @Test func `a program has one encoding`() throws {

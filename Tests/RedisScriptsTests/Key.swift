@@ -4,13 +4,17 @@ import StateMachines
 
 @testable import RedisScripts
 
-/// The key `k`, with an engine that has so much time that only its other limits end a script.
+/// The key `k`, with an engine that by default has so much time that only its other limits end a script.
 final class Key {
     let engine: ScriptEngine
     var value: ProgramState.Value?
+    var timeLimit: Duration = .seconds(60)
+    var channels: [ByteBuffer]?
+    /// What the last script has published.
+    private(set) var messages: [String] = []
 
-    init(share: TimeShare = TimeShare(limit: 60_000_000_000)) throws {
-        engine = try ScriptEngine(share: share)
+    init() throws {
+        engine = try ScriptEngine()
     }
 
     var text: String? { value.map { String(buffer: $0.bytes) } }
@@ -22,9 +26,11 @@ final class Key {
     {
         var state = ProgramState(value, wall: 1_700_000_000_123, valueByteLimit: 1 << 20)
         let script = script(source, keys: keys, arguments: arguments, isReadOnly: isReadOnly)
-        let reply = try engine.run(script, on: &state, earlierWork: 0)
+        let program = Program([.script(script)], publishingTo: channels)
+        let replies = try program.run(on: &state, within: timeLimit, scripts: engine.run)
         value = state.value
-        return reply
+        messages = replies.dropFirst().flatMap(Outbox.messages).map { "\($0.channel.excerpt) \($0.payload.excerpt)" }
+        return replies[0]
     }
 
     /// Returns why a script has no effect, or `nil` if it runs to a reply.

@@ -26,41 +26,51 @@ import Testing
         "while true do pcall(function() while true do end end) end",
         "xpcall(error, function() while true do end end)",
         "while true do coroutine.resume(coroutine.create(function() while true do end end)) end",
-        "for i = 1, 5000 do coroutine.wrap(function() for i = 1, 30 do end end)() end",
-        "for i = 1, 10000 do redis.call('incr', KEYS[1]) end",
+        "while true do redis.call('incr', KEYS[1]) end",
+        "local s = ('\\0'):rep(1e5) local t = s .. 'x' while true do local _ = s < t end",
         "pcall(string.rep, '', 2e9)",
-        "('a'):rep(40):find(('a*'):rep(8) .. 'b')",
-        "('a'):rep(40):match(('a-'):rep(8) .. 'b')",
-        "('a'):rep(40):gmatch(('a?'):rep(25) .. ('a'):rep(25) .. 'b')()",
-        "('('):rep(5000):gsub('%b()', '')",
-        "('a'):rep(5000):gsub('(b?)', ('%1'):rep(5000))",
-        "('a'):rep(1e5):find(('a'):rep(5e4) .. 'b', 1, true)",
-        "local s = ('1'):rep(1e5) math.max(s, s, s, s, s, s, s, s, s, s)",
-        "local s = ('1'):rep(1e5); ('%d'):rep(10):format(s, s, s, s, s, s, s, s, s, s)",
-        "table.insert({}, -2e6, 1)",
+        "('a'):rep(80):find(('a*'):rep(12) .. 'b')",
+        "('a'):rep(80):match(('a-'):rep(12) .. 'b')",
+        "('a'):rep(60):gmatch(('a?'):rep(50) .. ('a'):rep(50) .. 'b')()",
+        "('('):rep(2e5):gsub('%b()', '')",
+        "('a'):rep(1e5):gsub('(b?)', ('%1'):rep(1e5))",
+        "('a'):rep(2e6):find(('a'):rep(1e6) .. 'b', 1, true)",
+        "local t, s = {}, ('1'):rep(1e5) for i = 1, 7000 do t[i] = s end math.max(unpack(t))",
+        "table.insert({}, -2e9, 1)",
         sparse + "table.remove(t, 1)",
-        "local t = {} for i = 1, 1000 do t[i] = i end for i = 1, 100 do table.sort(t) end",
-        "local t = {} for i = 1, 1000 do t[i] = i end for i = 1, 100 do table.concat(t) end",
-        "local t = {} for i = 1, 20 do t = {t, t} end return t",
-        "local t = {} for i = 1, 20 do t = {t, t} end cjson.encode(t)",
-        "cjson.decode('[' .. ('1,'):rep(3e4) .. '1]')",
+        "local t = {} for i = 1, 1000 do t[i] = i end while true do table.sort(t) end",
     ])
-    func `work beyond the instructions ends a script`(source: String) throws {
-        try expect(source, exceeds: "needs more than 100000 instructions, and had no effect")
+    func `work beyond the time ends a script, with the name of the setting`(source: String) throws {
+        key.timeLimit = .milliseconds(50)
+        let refusal = key.refusal(of: source)
+        #expect(refusal?.contains("the script needs more than 50 ms of processor time, and had no effect") == true)
+        #expect(refusal?.hasSuffix("--script-time-limit") == true)
     }
+
+    private static let doubled = "local t = {} for i = 1, 40 do t = {t, t} end "
 
     @Test(arguments: [
         "local s = 'x' pcall(function() while true do s = s .. s end end)",
-        "local s = ('x'):rep(1e5) for i = 1, 200 do local garbage = s .. i end",
-        "local s = ('x'):rep(1e5) s = s .. s .. s .. s .. s .. s .. s .. s return {s, s, s}",
+        "local t, s = {}, ('x'):rep(1e5) for i = 1, 600 do t[i] = s .. i end",
+        "local t = {} while true do t = {t} end",
+        "pcall(string.rep, 'x', 1e9)",
+        "local s = ('x'):rep(1e6) return {s, s, s, s, s, s, s, s, s, s, s}",
+        "local t = {} for i = 1, 7e5 do t[i] = true end return t",
+        doubled + "return t",
+        doubled + "cjson.encode(t)",
+        "local t = {} for i = 1, 15 do t = {t, t, t, t, t, t} end cmsgpack.pack(t)",
+        "cjson.decode('[' .. ('{},'):rep(5e5) .. '1]')",
+        "cmsgpack.unpack('\\221\\255\\0\\0\\0' .. ('\\144'):rep(1e6))",
+        "local s = ('x'):rep(1e6) struct.pack(('s'):rep(11), s, s, s, s, s, s, s, s, s, s, s)",
     ])
     func `memory beyond the limit ends a script`(source: String) throws {
-        try expect(source, exceeds: "allocates more than 16 MiB")
+        try expect(source, exceeds: "holds more than 48 MiB, or passes more than 10 MiB")
     }
 
     @Test(arguments: [
         "local t = {} t[1] = t return t",
         "local t = {} t.map = {[t] = t} pcall(cjson.encode, t)",
+        "cmsgpack.unpack(('\\145'):rep(1e5))",
         "local function f() return 1 + f() end pcall(f)",
         "local function f() ('x'):gsub('.', f) end pcall(f)",
         "('a'):rep(300):find(('a?'):rep(300))",
@@ -80,7 +90,57 @@ import Testing
         #expect(key.text?.hasPrefix("ba") == true && key.value?.bytes.readableBytes == 1 << 20)
     }
 
-    /// Behind each pattern is one that costs too much, so the script ends if and only if the estimate gets that far.
+    @Test func `garbage does not count`() throws {
+        let source = """
+            local s, t = ('x'):rep(1e5), {}
+            for i = 1, 2000 do t[i % 7] = coroutine.wrap(function() return s .. i end)() end
+            for i = 1, 1e6 do t[7] = {i} end
+            return {#t[0], t[7][1]}
+            """
+        #expect(try key.eval(source) == .array([.integer(100_004), .integer(1_000_000)]))
+    }
+
+    @Test(
+        arguments: ["0", "{}", "[1]", #"{"a":1}"#, #"{"id":12,"name":"Ada","tags":["a","b"]}"#], ["cjson", "cmsgpack"])
+    func `a script can decode, change and encode a document of the greatest size`(element: String, library: String)
+        throws
+    {
+        let count = (1 << 20 - 100) / (element.utf8.count + 1)
+        let json = "[" + Array(repeating: element, count: count).joined(separator: ",") + "]"
+        key.value = ProgramState.Value(ByteBuffer(string: json))
+        let (decode, encode) = library == "cjson" ? ("decode", "encode") : ("unpack", "pack")
+        try key.eval("redis.call('set', KEYS[1], \(library).\(encode)(cjson.decode(redis.call('get', KEYS[1]))))")
+        let change = """
+            local document = \(library).\(decode)(redis.call('get', KEYS[1]))
+            document[1] = 'changed'
+            redis.call('set', KEYS[1], \(library).\(encode)(document))
+            return #document
+            """
+        #expect(try key.eval(change) == .integer(count) && key.text?.prefix(20).contains("changed") == true)
+    }
+
+    @Test func `a sliding window has 20,000 entries`() throws {
+        try key.eval("for i = 1, 20000 do redis.call('zadd', KEYS[1], 1.7e12 + i, 'request-' .. i) end")
+        let hit = """
+            redis.call('zremrangebyscore', KEYS[1], 0, 1.7e12 + 5)
+            local count = redis.call('zcard', KEYS[1])
+            redis.call('zadd', KEYS[1], 1.8e12, 'new')
+            redis.call('pexpire', KEYS[1], 60000)
+            return {count, #redis.call('zrange', KEYS[1], 0, -1, 'withscores')}
+            """
+        #expect(try key.eval(hit) == .array([.integer(19_995), .integer(2 * 19_996)]))
+    }
+
+    @Test func `a batch runs all of its scripts, until their outputs take too much memory`() {
+        func outputs(ofSize size: Int) -> Int {
+            let program = Program([.script(script("for i = 1, 5000 do end return redis.call('get', KEYS[1])"))])
+            var state = ProgramState(.init(ByteBuffer(repeating: 0, count: size)), wall: 9, valueByteLimit: size)
+            return (0..<1_024).count { _ in (try? RedisInterpreter.run(program.encoded(), &state)) != nil }
+        }
+        #expect(outputs(ofSize: 100) == 1_024 && outputs(ofSize: 1 << 20) == 32)
+    }
+
+    /// Behind each pattern is one that nests too deeply, so the script ends if and only if the estimate gets that far.
     @Test func `the estimate of a search takes the ways that Lua takes`() throws {
         let items = [
             "a", "b", ".", "%a", "%A", "%d", "%z", "%(", "[ab]", "[^a]", "[a-c]", "[%d-]", "[]]", "[^]]", "[a%]]", "$",
@@ -92,11 +152,11 @@ import Testing
         for _ in 0..<2_000 {
             let pattern = (0...generator.below(3)).map { _ in some(of: items) + some(of: ["", "", "*", "+", "-", "?"]) }
             let start = (0..<generator.below(4)).map { _ in some(of: ["a", "a", "b", "c", "1", "()", "]", "-", "\0"]) }
-            let (subject, prefix) = (start.joined() + "!" + String(repeating: "z", count: 40), "^\(pattern.joined())!")
+            let (subject, prefix) = (start.joined() + "!", "^\(pattern.joined())!")
             let outcome = try key.eval(
                 "local ok, found = pcall(string.find, ARGV[1], ARGV[2]) "
                     + "return ok and found or found == 'unfinished capture' or nil", subject, prefix)
-            let costly = try? key.eval("pcall(string.find, ARGV[1], ARGV[2] .. ('z*'):rep(8) .. 'y')", subject, prefix)
+            let costly = try? key.eval("pcall(string.find, ARGV[1], ARGV[2] .. ('y?'):rep(250))", subject, prefix)
             #expect((costly == nil) == (outcome != .null), "\(prefix) in \(subject.debugDescription)")
             matches += costly == nil ? 1 : 0
         }

@@ -57,8 +57,30 @@ import Testing
     }
 
     @Test func `a command that is left out ends the script, and is named`() {
-        let refusal = key.refusal(of: "redis.call('del', 'k') redis.pcall('PUBLISH', 'released', 1)")
-        #expect(refusal?.contains("not allowed: 'PUBLISH'") == true)
+        let refusal = key.refusal(of: "redis.call('del', 'k') redis.pcall('XADD', 'k', '*', 'a', 1)")
+        #expect(refusal?.contains("not allowed: 'XADD'") == true)
+    }
+
+    @Test func `messages are part of the output, also if the script fails later`() throws {
+        key.channels = [ByteBuffer(string: "a")]
+        try key.eval("redis.call('publish', 'a1', 0) redis.call('PUBLISH', KEYS[2], 'x') error()", keys: ["k", "a2"])
+        #expect(key.messages == ["a1 0", "a2 x"])
+    }
+
+    @Test(arguments: [
+        ("redis.pcall('publish', 'b', 1)", "may not publish to 'b'"),
+        ("redis.pcall('publish', ('a'):rep(4097), 1)", "at most 4096 bytes"),
+        ("redis.pcall('publish', 'a', ('a'):rep(2 ^ 20 + 1))", "--max-value-size"),
+        ("for i = 0, 10000 do redis.pcall('publish', 'a', 1) end", "at most 10000 messages"),
+        ("local s = ('a'):rep(1e6) for i = 1, 9 do redis.pcall('publish', 'a', s) end", "8388608 bytes together"),
+    ])
+    func `a message that cannot be published ends the script`(source: String, reason: String) {
+        key.channels = [ByteBuffer(string: "a")]
+        #expect(key.refusal(of: source)?.contains(reason) == true)
+    }
+
+    @Test func `a script does not publish for a node that would drop its messages`() {
+        #expect(key.refusal(of: "redis.pcall('publish', 'a', 1)")?.contains("has been upgraded") == true)
     }
 
     @Test func `a read-only call reads, but neither writes nor runs a script that declares writes`() throws {
@@ -69,11 +91,6 @@ import Testing
         #expect(
             try key.eval("#!lua\nreturn 1", isReadOnly: true)
                 == .error("ERR Can not execute a script with write flag using *_ro command."))
-    }
-
-    @Test(arguments: ["cmsgpack", "struct"])
-    func `a missing library is named`(name: String) throws {
-        #expect("\(try key.eval("return \(name).pack(1)"))".contains("Toystore does not have this library"))
     }
 
     @Test func `bytecode is not taken for a script`() throws {
@@ -94,7 +111,7 @@ import Testing
         #expect(
             try key.eval(changes + "\n" + look) == .array([.integer(1), .integer(0), .string("1e+01"), .boolean(true)]))
         #expect(try key.eval(look) == pristine)
-        #expect(key.refusal(of: changes + "\nwhile true do end") != nil)
+        #expect(key.refusal(of: changes + "\nlocal t = {} t[1] = t return t") != nil)
         #expect(try key.eval(look) == pristine)
 
         let draws = try (0..<2).map { _ in

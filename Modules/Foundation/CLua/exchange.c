@@ -1,37 +1,48 @@
 // Turns Lua's values into the bytes of the exchange, and back. No metamethod runs meanwhile.
+#include <stdlib.h>
 #include <string.h>
 
 #include "sandbox.h"
 
-// The charges include the host's work on a value.
-enum { instructions_per_value = 4, bytes_per_instruction = 64 };
+/// The host needs more memory for a value than its few bytes here, so their number has a limit too.
+enum { bytes_per_value = 16 };
 
 const void *toystore_lua_exchanged(const toystore_lua *sandbox, size_t *count) {
     *count = sandbox->exchanged;
     return sandbox->exchange;
 }
 
+static bool resize(toystore_lua *sandbox, size_t capacity) {
+    char *exchange = realloc(sandbox->exchange, capacity);
+    if (!exchange) return false;
+    sandbox->exchange = exchange;
+    sandbox->exchange_capacity = capacity;
+    return true;
+}
+
 bool toystore_lua_exchange(toystore_lua *sandbox, const void *bytes, size_t count) {
-    if (count > toystore_lua_exchange_limit) return false;
-    sandbox->exchanged = 0;
-    toystore_lua_append(sandbox, bytes, count);
+    if (count == 0 && sandbox->exchange_capacity > kept_exchange) resize(sandbox, kept_exchange);
+    if (count > sandbox->exchange_capacity && !resize(sandbox, count)) return false;
+    if (count) memcpy(sandbox->exchange, bytes, count);
+    sandbox->exchanged = count;
     return true;
 }
 
 void toystore_lua_append(toystore_lua *sandbox, const void *bytes, size_t count) {
-    if (count > toystore_lua_exchange_limit - sandbox->exchanged) end_script(sandbox, toystore_lua_status_memory);
+    size_t size = sandbox->exchanged + count, limit = sandbox->meter.budget.exchange;
+    if (size > limit || (size > sandbox->exchange_capacity && !resize(sandbox, 2 * size < limit ? 2 * size : limit))) {
+        end_script(sandbox, toystore_lua_status_memory);
+    }
     if (count) memcpy(sandbox->exchange + sandbox->exchanged, bytes, count);
-    sandbox->exchanged += count;
+    sandbox->exchanged = size;
 }
 
 static void begin_value(toystore_lua *sandbox, toystore_lua_tag tag, const void *bytes, size_t count) {
-    charge(sandbox, instructions_per_value);
+    if (++sandbox->exchanged_values > sandbox->meter.budget.exchange / bytes_per_value) {
+        end_script(sandbox, toystore_lua_status_memory);
+    }
     toystore_lua_append(sandbox, &tag, 1);
     toystore_lua_append(sandbox, bytes, count);
-}
-
-static void make_room(toystore_lua *sandbox, lua_State *L, int depth) {
-    if (depth >= toystore_lua_nesting_limit || !lua.checkstack(L, 4)) end_script(sandbox, toystore_lua_status_depth);
 }
 
 static void write_value(toystore_lua *sandbox, lua_State *L, int index, int depth);
@@ -42,21 +53,21 @@ static void write_table(toystore_lua *sandbox, lua_State *L, int index, int dept
         uint32_t elements, fields;
     } counts = {0, 0};
     begin_value(sandbox, toystore_lua_tag_table, &counts, sizeof counts);
-    char *place = sandbox->exchange + sandbox->exchanged - sizeof counts;
+    size_t place = sandbox->exchanged - sizeof counts;
     int top = lua.gettop(L);
     for (; lua.rawgeti(L, index, counts.elements + 1), lua.type(L, -1) != LUA_TNIL; lua_pop(L, 1)) {
         write_value(sandbox, L, top + 1, depth + 1);
         counts.elements++;
     }
-    // The nil that has ended the elements is the first key. A table that was emptied is slow to traverse.
-    for (toystore_lua_note_step(sandbox); lua.next(L, index); lua_pop(L, 1)) {
+    // The nil that has ended the elements is the first key.
+    for (; lua.next(L, index); lua_pop(L, 1)) {
         double key = lua.type(L, -2) == LUA_TNUMBER ? lua.tonumber(L, -2) : 0;
         if (key >= 1 && key <= counts.elements && key == (uint32_t)key) continue;
         write_value(sandbox, L, top + 1, depth + 1);
         write_value(sandbox, L, top + 2, depth + 1);
         counts.fields++;
     }
-    memcpy(place, &counts, sizeof counts);
+    memcpy(sandbox->exchange + place, &counts, sizeof counts);
 }
 
 static void write_value(toystore_lua *sandbox, lua_State *L, int index, int depth) {
@@ -71,7 +82,6 @@ static void write_value(toystore_lua *sandbox, lua_State *L, int index, int dept
         size_t count;
         const char *bytes = lua.tolstring(L, index, &count);
         begin_value(sandbox, toystore_lua_tag_string, &(uint32_t){(uint32_t)count}, sizeof(uint32_t));
-        charge(sandbox, count / bytes_per_instruction);
         return toystore_lua_append(sandbox, bytes, count);
     }
     case LUA_TTABLE:
@@ -83,14 +93,14 @@ static void write_value(toystore_lua *sandbox, lua_State *L, int index, int dept
 
 void toystore_lua_export(lua_State *L, int index) {
     toystore_lua *sandbox = sandbox_of(L);
-    sandbox->exchanged = 0;
+    sandbox->exchanged = sandbox->exchanged_values = 0;
     write_value(sandbox, L, index, 0);
 }
 
 void toystore_lua_export_arguments(lua_State *L) {
     toystore_lua *sandbox = sandbox_of(L);
     int count = lua.gettop(L);
-    sandbox->exchanged = 0;
+    sandbox->exchanged = sandbox->exchanged_values = 0;
     begin_value(sandbox, toystore_lua_tag_table, (uint32_t[]){count, 0}, 2 * sizeof(uint32_t));
     for (int index = 1; index <= count; index++) write_value(sandbox, L, index, 0);
 }
@@ -99,7 +109,7 @@ void toystore_lua_export_arguments(lua_State *L) {
 
 // The host has encoded the value, so it is well formed.
 static void push_value(toystore_lua *sandbox, lua_State *L, const char **cursor, int depth) {
-    charge(sandbox, instructions_per_value);
+    check_time(sandbox);
     toystore_lua_tag tag = READ(toystore_lua_tag, cursor);
     switch (tag) {
     case toystore_lua_tag_null:
@@ -112,8 +122,6 @@ static void push_value(toystore_lua *sandbox, lua_State *L, const char **cursor,
         return lua.pushnumber(L, READ(double, cursor));
     case toystore_lua_tag_string: {
         uint32_t count = READ(uint32_t, cursor);
-        charge(sandbox, count / bytes_per_instruction);
-        toystore_lua_note_step(sandbox);
         lua.pushlstring(L, *cursor, count);
         *cursor += count;
         return;

@@ -5,29 +5,25 @@
 
 #include "sandbox.h"
 
-static int fail(lua_State *L, const char *text) {
-    lua.pushlstring(L, text, strlen(text));
-    return raise_text(L);
-}
+static void expect_steps(lua_State *L, int64_t steps) { toystore_lua_expect_steps(sandbox_of(L), steps); }
 
 // Each of thousands of arguments can be a long string that is read as a number.
 static void guard_arguments(lua_State *L) {
+    int64_t bytes = 0;
     for (int index = lua.gettop(L); index > 0; index--) {
-        if (lua.type(L, index) == LUA_TSTRING) charge(sandbox_of(L), lua.objlen(L, index) / 8);
+        if (lua.type(L, index) == LUA_TSTRING) bytes += lua.objlen(L, index);
     }
+    expect_steps(L, bytes / 8);
 }
 
 // MARK: Strings
 
-static void guard_format(lua_State *L) {
-    guard_arguments(L);
-    charge(sandbox_of(L), 16 * (lua.gettop(L) - 1));
-}
-
 static void guard_rep(lua_State *L) {
     size_t length;
     lua.checklstring(L, 1, &length);
-    charge(sandbox_of(L), (int)lua.checkinteger(L, 2) * (int64_t)(length ? length : 1) / 16);
+    int count = (int)lua.checkinteger(L, 2);
+    if (count > 0) toystore_lua_reserve(L, count * length);
+    expect_steps(L, count / 2);
 }
 
 static size_t starting_offset(lua_State *L, size_t length) {
@@ -36,18 +32,18 @@ static size_t starting_offset(lua_State *L, size_t length) {
     return position < 1 ? 0 : (size_t)position > length ? length : (size_t)position - 1;
 }
 
-static void charge_search(lua_State *L, size_t offset, bool has_anchors, int matches, size_t steps_per_match) {
+static void expect_search(lua_State *L, size_t offset, bool has_anchors, int matches, size_t steps_per_match) {
     size_t length;
     const char *subject = lua.checklstring(L, 1, &length), *pattern = lua.checklstring(L, 2, NULL);
     bool is_anchored = has_anchors && *pattern == '^';
-    toystore_lua_charge_search(
+    toystore_lua_expect_search(
         sandbox_of(L), subject, length, offset, pattern + is_anchored, is_anchored, matches, steps_per_match);
 }
 
 static void guard_match(lua_State *L) {
     size_t length;
     lua.checklstring(L, 1, &length);
-    charge_search(L, starting_offset(L, length), true, 1, 0);
+    expect_search(L, starting_offset(L, length), true, 1, 0);
 }
 
 static void guard_find(lua_State *L) {
@@ -57,13 +53,13 @@ static void guard_find(lua_State *L) {
     // A plain search compares the text wherever its first byte occurs.
     const char *place = subject + starting_offset(L, length), *end = subject + length;
     for (; needed && (place = memchr(place, *text, end - place)) && needed <= (size_t)(end - place); place++) {
-        charge(sandbox_of(L), 1 + needed / 256);
+        check_time(sandbox_of(L));
         if (memcmp(place, text, needed) == 0) break;
     }
 }
 
-// The iterator has no guard, so all of its searches are charged here.
-static void guard_gmatch(lua_State *L) { charge_search(L, 0, false, INT_MAX, 0); }
+// The iterator has no guard, so all of its searches are tried here.
+static void guard_gmatch(lua_State *L) { expect_search(L, 0, false, INT_MAX, 0); }
 
 static int look_up(lua_State *L) {
     lua.settop(L, 1);
@@ -71,7 +67,7 @@ static int look_up(lua_State *L) {
     return 1;
 }
 
-// With a function in place of a table, each lookup is a call, and is counted.
+// With a function in place of a table, each lookup is a call, which checks the limits.
 static void guard_gsub(lua_State *L) {
     if (lua.type(L, 3) == LUA_TTABLE) {
         lua.pushvalue(L, 3);
@@ -79,25 +75,38 @@ static void guard_gsub(lua_State *L) {
         lua.replace(L, 3);
     }
     size_t replacement = lua.type(L, 3) == LUA_TSTRING ? lua.objlen(L, 3) : 0;
-    charge_search(L, 0, true, (int)lua.optinteger(L, 4, INT_MAX), replacement);
+    expect_search(L, 0, true, (int)lua.optinteger(L, 4, INT_MAX), replacement);
 }
 
 // MARK: Tables
 
+// A read-only table is empty, and its metatable has the real one as `__contents`.
+static void guard_read(lua_State *L) {
+    if (lua.type(L, 1) == LUA_TTABLE && lua.getmetafield(L, 1, "__contents")) lua.replace(L, 1);
+}
+
+static void guard_write(lua_State *L) {
+    if (lua.type(L, 1) != LUA_TTABLE || !lua.getmetafield(L, 1, "__contents")) return;
+    const char text[] = "Attempt to modify a readonly table";
+    lua.pushlstring(L, text, sizeof text - 1);
+    lua.error(L);
+}
+
 // A table with few entries can have any length, and a position can be negative.
-static void charge_shift(lua_State *L) {
+static void guard_shift(lua_State *L) {
     lua.checktype(L, 1, LUA_TTABLE);
-    charge(sandbox_of(L), ((int64_t)lua.objlen(L, 1) - (int)lua.optinteger(L, 2, INT_MAX)) / 2);
+    expect_steps(L, 2 * ((int64_t)lua.objlen(L, 1) - (int)lua.optinteger(L, 2, INT_MAX)));
 }
 
 static void guard_insert(lua_State *L) {
-    if (lua.gettop(L) == 3) charge_shift(L);
+    guard_write(L);
+    if (lua.gettop(L) == 3) guard_shift(L);
 }
 
 static void guard_concat(lua_State *L) {
     lua.checktype(L, 1, LUA_TTABLE);
     int64_t first = (int)lua.optinteger(L, 3, 1), last = (int)lua.optinteger(L, 4, lua.objlen(L, 1));
-    charge(sandbox_of(L), 4 * (last - first));
+    expect_steps(L, 4 * (last - first));
 }
 
 static int is_less(lua_State *L) {
@@ -105,7 +114,7 @@ static int is_less(lua_State *L) {
     return 1;
 }
 
-// With a function for the order, each comparison is a call, and is counted.
+// With a function for the order, each comparison is a call, which checks the limits.
 static void guard_sort(lua_State *L) {
     lua.checktype(L, 1, LUA_TTABLE);
     if (lua.type(L, 2) > LUA_TNIL) return;
@@ -120,18 +129,6 @@ static void guard_unpack(lua_State *L) {
     if (last - first >= SHRT_MAX) fail(L, "too many results to unpack");
 }
 
-// A read-only table is empty, and its metatable has the real one as `__contents`.
-static void guard_read(lua_State *L) {
-    if (lua.type(L, 1) == LUA_TTABLE && lua.getmetafield(L, 1, "__contents")) lua.replace(L, 1);
-}
-
-static void guard_write(lua_State *L) {
-    if (lua.type(L, 1) != LUA_TTABLE || !lua.getmetafield(L, 1, "__contents")) return;
-    const char text[] = "Attempt to modify a readonly table";
-    lua.pushlstring(L, text, sizeof text - 1);
-    lua.error(L);
-}
-
 // MARK: Modules
 
 // CVE-2024-31449: the least integer overflows a buffer. More than 8 digits are never written.
@@ -140,21 +137,6 @@ static void guard_tohex(lua_State *L) {
     if (digits >= -8 && digits <= 8) return;
     lua.pushnumber(L, digits < 0 ? -8 : 8);
     lua.replace(L, 2);
-}
-
-// The export measures the value, which may have cycles, or one table many times.
-static void guard_encode(lua_State *L) {
-    toystore_lua *sandbox = sandbox_of(L);
-    int64_t before = sandbox->meter.budget.instructions;
-    toystore_lua_export_arguments(L);
-    charge(sandbox, 4 * (before - sandbox->meter.budget.instructions) + sandbox->exchanged / 2);
-    sandbox->meter.must_finish = true;
-}
-
-static void guard_decode(lua_State *L) {
-    toystore_lua *sandbox = sandbox_of(L);
-    if (lua.type(L, 1) == LUA_TSTRING) charge(sandbox, 2 * lua.objlen(L, 1));
-    sandbox->meter.must_finish = true;
 }
 
 // Other thresholds would let it write any number of nulls for one entry.
@@ -169,7 +151,7 @@ static const struct guard {
     void (*check)(lua_State *);
 } guards[] = {
     {"string", "char", guard_arguments},
-    {"string", "format", guard_format},
+    {"string", "format", guard_arguments},
     {"string", "rep", guard_rep},
     {"string", "find", guard_find},
     {"string", "match", guard_match},
@@ -178,7 +160,7 @@ static const struct guard {
     {"string", "gsub", guard_gsub},
     {"table", "concat", guard_concat},
     {"table", "insert", guard_insert},
-    {"table", "remove", charge_shift},
+    {"table", "remove", guard_shift},
     {"table", "sort", guard_sort},
     {"_G", "unpack", guard_unpack},
     {"_G", "next", guard_read},
@@ -192,8 +174,8 @@ static const struct guard {
     {"bit", "bor", guard_arguments},
     {"bit", "bxor", guard_arguments},
     {"bit", "tohex", guard_tohex},
-    {"cjson", "encode", guard_encode},
-    {"cjson", "decode", guard_decode},
+    {"cjson", "encode", toystore_lua_guard_encode},
+    {"cjson", "decode", toystore_lua_guard_decode},
     {"cjson", "encode_sparse_array", guard_sparse_array},
 };
 

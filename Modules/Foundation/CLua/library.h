@@ -12,10 +12,15 @@ typedef struct {
     int call_depth;
 } lua_Debug;
 typedef int (*lua_CFunction)(lua_State *);
+typedef struct {
+    const char *name;
+    lua_CFunction function;
+} luaL_Reg;
 typedef void *(*lua_Alloc)(void *, void *, size_t, size_t);
 
 enum { LUA_TNIL, LUA_TBOOLEAN, LUA_TLIGHTUSERDATA, LUA_TNUMBER, LUA_TSTRING, LUA_TTABLE };
-enum { LUA_MASKCALL = 1, LUA_MASKCOUNT = 8, LUA_GCSTOP = 0, LUA_GLOBALSINDEX = -10002 };
+enum { LUA_MASKCALL = 1, LUA_MASKCOUNT = 8, LUA_GCSTOP = 0, LUA_GCCOLLECT = 2 };
+enum { LUA_MULTRET = -1, LUA_GLOBALSINDEX = -10002 };
 #define lua_upvalueindex(number) (LUA_GLOBALSINDEX - (number))
 #define lua_pop(L, count) lua.settop(L, -(count) - 1)
 
@@ -37,6 +42,7 @@ enum { LUA_MASKCALL = 1, LUA_MASKCOUNT = 8, LUA_GCSTOP = 0, LUA_GLOBALSINDEX = -
     F(int, lua_, gettop, (lua_State *)) \
     F(const char *, lua_, getupvalue, (lua_State *, int, int)) \
     F(void, lua_, insert, (lua_State *, int)) \
+    F(int, lua_, isnumber, (lua_State *, int)) \
     F(int, lua_, lessthan, (lua_State *, int, int)) \
     F(int, lua_, load, (lua_State *, const char *(*)(lua_State *, void *, size_t *), void *, const char *)) \
     F(lua_State *, lua_, newstate, (lua_Alloc, void *)) \
@@ -45,6 +51,7 @@ enum { LUA_MASKCALL = 1, LUA_MASKCOUNT = 8, LUA_GCSTOP = 0, LUA_GLOBALSINDEX = -
     F(int, lua_, pcall, (lua_State *, int, int, int)) \
     F(void, lua_, pushboolean, (lua_State *, int)) \
     F(void, lua_, pushcclosure, (lua_State *, lua_CFunction, int)) \
+    F(const char *, lua_, pushfstring, (lua_State *, const char *, ...)) \
     F(void, lua_, pushlightuserdata, (lua_State *, void *)) \
     F(void, lua_, pushlstring, (lua_State *, const char *, size_t)) \
     F(void, lua_, pushnil, (lua_State *)) \
@@ -63,11 +70,15 @@ enum { LUA_MASKCALL = 1, LUA_MASKCOUNT = 8, LUA_GCSTOP = 0, LUA_GLOBALSINDEX = -
     F(double, lua_, tonumber, (lua_State *, int)) \
     F(void *, lua_, touserdata, (lua_State *, int)) \
     F(int, lua_, type, (lua_State *, int)) \
+    F(int, luaL_, argerror, (lua_State *, int, const char *)) \
+    F(void, luaL_, checkany, (lua_State *, int)) \
     F(ptrdiff_t, luaL_, checkinteger, (lua_State *, int)) \
     F(const char *, luaL_, checklstring, (lua_State *, int, size_t *)) \
+    F(double, luaL_, checknumber, (lua_State *, int)) \
     F(void, luaL_, checktype, (lua_State *, int, int)) \
     F(int, luaL_, getmetafield, (lua_State *, int, const char *)) \
     F(ptrdiff_t, luaL_, optinteger, (lua_State *, int, ptrdiff_t)) \
+    F(void, luaL_, openlib, (lua_State *, const char *, const luaL_Reg *, int)) \
     F(void, luaL_, where, (lua_State *, int)) \
     F(int, lua, open_base, (lua_State *)) \
     F(int, lua, open_math, (lua_State *)) \
@@ -78,6 +89,9 @@ struct lua_library {
 #define DECLARE(result, prefix, name, parameters) result(*name) parameters;
     LUA_FUNCTIONS(DECLARE)
 #undef DECLARE
+    /// `luaL_error` and `luaL_checkstack`, whose names are taken by those with the other prefix.
+    int (*errorf)(lua_State *, const char *, ...);
+    void (*needstack)(lua_State *, int, const char *);
     /// NULL if the library is missing.
     lua_CFunction open_bit, open_cjson;
 };

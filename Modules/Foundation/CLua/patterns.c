@@ -7,12 +7,12 @@
 
 #include "sandbox.h"
 
-enum { steps_per_instruction = 4, capture_limit = 32, depth_limit = 200 };
+enum { steps_between_checks = 1024, capture_limit = 32, depth_limit = 200 };
 
 struct search {
     toystore_lua *sandbox;
     const char *begin, *end;
-    size_t steps;
+    size_t steps, next_check;
     /// Whether the matcher would raise an error here, and do no more.
     bool is_malformed;
     int depth, capture_count;
@@ -24,8 +24,10 @@ struct search {
 
 static void count(struct search *search, size_t steps) {
     search->steps += steps;
-    charge(search->sandbox, search->steps / steps_per_instruction);
-    search->steps %= steps_per_instruction;
+    if (search->steps < search->next_check) return;
+    // Lua will take all of these steps again, about four in 10 ns.
+    toystore_lua_expect_steps(search->sandbox, search->steps / 4);
+    search->next_check = search->steps + steps_between_checks;
 }
 
 /// Ends the search as a match would.
@@ -169,7 +171,7 @@ static const char *match(struct search *search, const char *place, const char *p
     return end;
 }
 
-void toystore_lua_charge_search(
+void toystore_lua_expect_search(
     toystore_lua *sandbox, const char *subject, size_t length, size_t offset, const char *pattern, bool is_anchored,
     int matches, size_t steps_per_match) {
     struct search search = {.sandbox = sandbox, .begin = subject, .end = subject + length};
@@ -177,7 +179,7 @@ void toystore_lua_charge_search(
         const char *end = match(&search, place, pattern);
         if (end) {
             matches--;
-            count(&search, steps_per_instruction + steps_per_match);
+            count(&search, 4 + steps_per_match);
         }
         if (is_anchored || search.is_malformed) return;
         place = end && end > place ? end : place + 1;

@@ -1,25 +1,19 @@
-// Runs Lua in a heap that is restored before each use, and ends it at its limits.
+// Runs Lua in a state that is restored before each use, and ends it at its limits.
 #define _GNU_SOURCE
 #include "sandbox.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <time.h>
 
 enum {
-    /// What the heap has beyond the limit, for a function that must finish.
-    heap_reserve = 8 << 20,
-    /// How much of the heap keeps its pages between scripts.
-    heap_kept = 4 << 20,
     call_limit = 1000,
     /// Of the C stack, in bytes.
     stack_limit = 256 << 10,
-    /// Comparing strings, the slowest instruction, takes up to 1 ms for this many bytes.
-    bytes_between_clocks = 64 << 10,
     source_piece = 256,
-    /// Up to this many nanoseconds, the time that has passed stands for the processor time.
-    short_time = 20000,
+    nanoseconds_per_step = 10,
+    /// A script that ends within this many nanoseconds need not read its processor time.
+    first_check = 1000000,
 };
 static const char chunk_name[] = "@user_script";
 
@@ -31,47 +25,27 @@ static int64_t now(clockid_t clock) {
     return time.tv_sec * INT64_C(1000000000) + time.tv_nsec;
 }
 
-// Processor time does not pass while the thread waits for a core, but reading it is a system call.
-static void check_time(toystore_lua *sandbox) {
+// Processor time does not pass while the thread waits for a core, but reading it is a system call. The coarse clock
+// takes a few nanoseconds.
+void toystore_lua_expect_steps(toystore_lua *sandbox, int64_t steps) {
     struct meter *meter = &sandbox->meter;
-    meter->unclocked_bytes = 0;
-    int64_t time = now(CLOCK_MONOTONIC);
-    if (time < meter->safe_until) return;
-    int64_t left = meter->began + meter->budget.nanoseconds - now(CLOCK_THREAD_CPUTIME_ID);
-    if (left <= 0) end_script(sandbox, toystore_lua_status_time);
+    int64_t time = now(CLOCK_MONOTONIC_COARSE);
+    if (steps <= (meter->safe_until - time) / nanoseconds_per_step && time < meter->safe_until) return;
+    int64_t left = meter->budget.deadline - now(CLOCK_THREAD_CPUTIME_ID);
+    if (left <= 0 || steps > left / nanoseconds_per_step) end_script(sandbox, toystore_lua_status_time);
     meter->safe_until = time + left;
 }
 
-static void note_bytes(toystore_lua *sandbox, size_t count) {
-    if ((sandbox->meter.unclocked_bytes += count) > bytes_between_clocks) check_time(sandbox);
-}
-
-void toystore_lua_note_step(toystore_lua *sandbox) { note_bytes(sandbox, sandbox->meter.largest_block); }
-
-// Lua calls this before each instruction and each call of a function.
-static void count_step(lua_State *L, lua_Debug *event) {
+// Lua calls this before each instruction and each call of a function. One instruction can compare two long strings.
+static void check_limits(lua_State *L, lua_Debug *event) {
     toystore_lua *sandbox = sandbox_of(L);
     struct meter *meter = &sandbox->meter;
     meter->must_finish = false;
-    charge(sandbox, 1);
-    toystore_lua_note_step(sandbox);
+    check_time(sandbox);
     if (event->call_depth > call_limit || meter->stack - (uintptr_t)__builtin_frame_address(0) > stack_limit) {
         end_script(sandbox, toystore_lua_status_depth);
     }
-}
-
-// Frees nothing: a script ends before garbage matters, and without a collector no instruction has hidden work.
-static void *allocate(void *context, void *block, size_t size, size_t new_size) {
-    toystore_lua *sandbox = context;
-    struct meter *meter = &sandbox->meter;
-    if (new_size <= size) return new_size ? block : NULL;
-    size_t limit = toystore_lua_memory_limit + (meter->must_finish ? heap_reserve : 0);
-    if (new_size > limit || sandbox->used + new_size > limit) end_script(sandbox, toystore_lua_status_memory);
-    if (new_size > meter->largest_block) meter->largest_block = new_size;
-    if (!meter->must_finish) note_bytes(sandbox, new_size);
-    char *new_block = sandbox->heap + sandbox->used;
-    sandbox->used += (new_size + 7) & ~(size_t)7;
-    return size ? memcpy(new_block, block, size) : new_block;
+    if (sandbox->heap.held > sandbox->heap.next_collection) toystore_lua_collect(L);
 }
 
 struct text {
@@ -86,21 +60,16 @@ static toystore_lua_outcome perform(
     toystore_lua *sandbox, void (*job)(toystore_lua *, struct text *), struct text text, toystore_lua_budget budget) {
     struct meter *meter = &sandbox->meter;
     meter->budget = budget;
-    meter->began = now(CLOCK_THREAD_CPUTIME_ID);
-    int64_t beginning = now(CLOCK_MONOTONIC);
-    meter->safe_until = beginning + budget.nanoseconds;
-    meter->largest_block = 1024;
-    meter->unclocked_bytes = 0;
+    meter->safe_until = now(CLOCK_MONOTONIC_COARSE) + first_check;
     meter->must_finish = false;
     meter->stack = (uintptr_t)__builtin_frame_address(0);
     sandbox->outcome = (toystore_lua_outcome){.status = toystore_lua_status_returned};
-    if (sandbox->pristine) memcpy(sandbox->heap, sandbox->pristine, sandbox->used = sandbox->pristine_size);
+    struct heap *heap = &sandbox->heap;
+    if (heap->pristine) memcpy(heap->arena, heap->pristine, heap->used = heap->pristine_size);
 
     if (!setjmp(meter->exit)) job(sandbox, &text);
 
-    if (sandbox->used > heap_kept) madvise(sandbox->heap + heap_kept, sandbox->used - heap_kept, MADV_DONTNEED);
-    int64_t passed = now(CLOCK_MONOTONIC) - beginning;
-    sandbox->outcome.nanoseconds = passed <= short_time ? passed : now(CLOCK_THREAD_CPUTIME_ID) - meter->began;
+    toystore_lua_free_blocks(heap);
     return sandbox->outcome;
 }
 
@@ -190,7 +159,6 @@ toystore_lua_outcome toystore_lua_run(
 static int call_host(lua_State *L) {
     toystore_lua *sandbox = sandbox_of(L);
     toystore_lua_export_arguments(L);
-    check_time(sandbox);
     toystore_lua_status status = sandbox->host(sandbox, sandbox->context, (int)lua.tonumber(L, lua_upvalueindex(1)));
     if (status != toystore_lua_status_returned && status != toystore_lua_status_raised) end_script(sandbox, status);
     lua.settop(L, 0);
@@ -202,6 +170,20 @@ static int call_host(lua_State *L) {
 static int make_host_function(lua_State *L) {
     lua.pushcclosure(L, call_host, 1);
     return 1;
+}
+
+/// Redis's pcall, which returns the text of an error of redis.call.
+static int protected_call(lua_State *L) {
+    lua.checkany(L, 1);
+    bool has_failed = lua.pcall(L, lua.gettop(L) - 1, LUA_MULTRET, 0);
+    if (has_failed && lua.type(L, 1) == LUA_TTABLE) {
+        lua.getfield(L, 1, "err");
+        lua.type(L, 2) == LUA_TSTRING ? lua.replace(L, 1) : lua_pop(L, 1);
+    }
+    lua.needstack(L, 1, "too many results");
+    lua.pushboolean(L, !has_failed);
+    lua.insert(L, 1);
+    return lua.gettop(L);
 }
 
 // MARK: Life cycle
@@ -217,42 +199,47 @@ static int open_libraries(lua_State *L) {
         lua.call(L, 0, 1);
         lua.setfield(L, LUA_GLOBALSINDEX, "cjson");
     }
+    lua.openlib(L, "cmsgpack", toystore_lua_msgpack, 0);
+    lua.openlib(L, "struct", toystore_lua_struct, 0);
+    lua.pushcclosure(L, protected_call, 0);
+    lua.setfield(L, LUA_GLOBALSINDEX, "pcall");
     toystore_lua_install_guards(L);
     return 0;
 }
 
 static void prepare(toystore_lua *sandbox, struct text *prelude) {
-    lua_State *L = sandbox->state = lua.newstate(allocate, sandbox);
+    lua_State *L = sandbox->state = lua.newstate(toystore_lua_allocate, sandbox);
     lua.gc(L, LUA_GCSTOP, 0);
     lua.pushcclosure(L, note_line, 0);
     lua.pushcclosure(L, start, 0);
     if (lua.cpcall(L, open_libraries, NULL) || lua.load(L, read_source, prelude, "=prelude")) return;
     lua.pushcclosure(L, make_host_function, 0);
     if (lua.pcall(L, 1, 1, 0)) return;
-    lua.sethook(L, count_step, LUA_MASKCALL | LUA_MASKCOUNT, 1);
-    sandbox->pristine_size = sandbox->used;
-    if ((sandbox->pristine = malloc(sandbox->used))) memcpy(sandbox->pristine, sandbox->heap, sandbox->used);
+    lua.sethook(L, check_limits, LUA_MASKCALL | LUA_MASKCOUNT, 1);
+    struct heap *heap = &sandbox->heap;
+    heap->pristine_size = heap->used;
+    if ((heap->pristine = malloc(heap->used))) memcpy(heap->pristine, heap->arena, heap->used);
 }
-
-static size_t mapped_size(void) { return toystore_lua_memory_limit + heap_reserve + toystore_lua_exchange_limit; }
 
 toystore_lua *toystore_lua_create(const char *prelude, toystore_lua_host host) {
     toystore_lua *sandbox = calloc(1, sizeof *sandbox);
     if (!sandbox) return NULL;
     sandbox->host = host;
-    sandbox->heap = mmap(NULL, mapped_size(), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-    if (sandbox->heap != MAP_FAILED) {
-        sandbox->exchange = sandbox->heap + toystore_lua_memory_limit + heap_reserve;
-        toystore_lua_budget ample = {.instructions = INT32_MAX, .nanoseconds = INT32_MAX};
-        perform(sandbox, prepare, (struct text){.bytes = prelude, .count = strlen(prelude)}, ample);
+    sandbox->heap.arena = malloc(arena_size);
+    sandbox->exchange = malloc(sandbox->exchange_capacity = kept_exchange);
+    if (sandbox->heap.arena && sandbox->exchange) {
+        // Only the arena is restored, so the prelude gets no other memory.
+        toystore_lua_budget budget = {.deadline = INT64_MAX / 2, .memory = arena_size};
+        perform(sandbox, prepare, (struct text){.bytes = prelude, .count = strlen(prelude)}, budget);
     }
-    if (sandbox->pristine) return sandbox;
+    if (sandbox->heap.pristine) return sandbox;
     toystore_lua_destroy(sandbox);
     return NULL;
 }
 
 void toystore_lua_destroy(toystore_lua *sandbox) {
-    if (sandbox->heap != MAP_FAILED) munmap(sandbox->heap, mapped_size());
-    free(sandbox->pristine);
+    free(sandbox->heap.arena);
+    free(sandbox->heap.pristine);
+    free(sandbox->exchange);
     free(sandbox);
 }

@@ -9,30 +9,35 @@
 struct meter {
     jmp_buf exit;
     toystore_lua_budget budget;
-    /// The thread's processor time at the beginning.
-    int64_t began;
-    /// The monotonic time before which the budget cannot be used up.
+    /// The monotonic time before which the deadline cannot pass.
     int64_t safe_until;
-    /// The size of the largest block so far. One instruction can take time in proportion to it.
-    size_t largest_block;
-    /// How many bytes can have been processed since the clock was read.
-    size_t unclocked_bytes;
     /// Whether the running function holds memory of malloc's, which a jump out of it would leak.
     bool must_finish;
     /// The address of the first frame on the C stack.
     uintptr_t stack;
 };
 
-struct toystore_lua {
-    lua_State *state;
-    /// All of the state is in the first `used` bytes of `heap`.
-    char *heap;
+/// What a sandbox keeps between scripts, in bytes.
+enum { arena_size = 1 << 20, kept_exchange = 64 << 10 };
+
+struct heap {
+    char *arena;
     size_t used;
-    /// A copy of the heap as the prelude has left it.
+    /// A copy of the arena as the prelude has left it.
     char *pristine;
     size_t pristine_size;
+    /// The blocks outside of the arena, and their size.
+    struct block *blocks;
+    size_t held;
+    /// The size of these blocks at which the collector runs.
+    size_t next_collection;
+};
+
+struct toystore_lua {
+    lua_State *state;
+    struct heap heap;
     char *exchange;
-    size_t exchanged;
+    size_t exchanged, exchange_capacity, exchanged_values;
     toystore_lua_host host;
     void *context;
     struct meter meter;
@@ -51,10 +56,21 @@ static inline _Noreturn void end_script(toystore_lua *sandbox, toystore_lua_stat
     longjmp(sandbox->meter.exit, 1);
 }
 
-/// Counts work as this many instructions, before it is done.
-static inline void charge(toystore_lua *sandbox, int64_t instructions) {
-    if (instructions > 0) sandbox->meter.budget.instructions -= instructions;
-    if (sandbox->meter.budget.instructions < 0) end_script(sandbox, toystore_lua_status_instructions);
+static inline size_t memory_left(const toystore_lua *sandbox) {
+    size_t used = arena_size + sandbox->heap.held, limit = sandbox->meter.budget.memory;
+    return used < limit ? limit - used : 0;
+}
+
+/// Ends the script unless it has time left for some steps of about 10 ns, during which nothing can interrupt it.
+void toystore_lua_expect_steps(toystore_lua *sandbox, int64_t steps);
+
+/// Ends the script if its time is up.
+static inline void check_time(toystore_lua *sandbox) { toystore_lua_expect_steps(sandbox, 0); }
+
+/// Prepares for going through a table at a depth. One that was emptied is slow to traverse.
+static inline void make_room(toystore_lua *sandbox, lua_State *L, int depth) {
+    if (depth >= toystore_lua_nesting_limit || !lua.checkstack(L, 4)) end_script(sandbox, toystore_lua_status_depth);
+    check_time(sandbox);
 }
 
 /// Raises an error with the position of the caller. Its text is on the stack.
@@ -65,10 +81,36 @@ static inline int raise_text(lua_State *L) {
     return lua.error(L);
 }
 
-// sandbox.c
+static inline int fail(lua_State *L, const char *text) { return lua.errorf(L, "%s", text); }
 
-/// Notes a step whose time depends on the size of a string or a table, and ends the script if its time is up.
-void toystore_lua_note_step(toystore_lua *sandbox);
+/// Returns the bytes of the exchange as the result of a function.
+static inline int push_exchange(lua_State *L) {
+    lua.pushlstring(L, sandbox_of(L)->exchange, sandbox_of(L)->exchanged);
+    return 1;
+}
+
+/// A real number, and its bits.
+union real {
+    float single;
+    uint32_t single_bits;
+    double full;
+    uint64_t full_bits;
+};
+
+/// Returns the signed number in the low 1 to 8 bytes.
+static inline int64_t sign_extended(uint64_t bits, size_t width) {
+    return (int64_t)(bits << (64 - 8 * width)) >> (64 - 8 * width);
+}
+
+// memory.c
+
+void *toystore_lua_allocate(void *sandbox, void *bytes, size_t size, size_t new_size);
+/// Frees all garbage, and decides when to do that again.
+void toystore_lua_collect(lua_State *L);
+/// Ends the script unless it may allocate this much.
+void toystore_lua_reserve(lua_State *L, size_t size);
+/// Frees all outside of the arena, which leaves the state unusable.
+void toystore_lua_free_blocks(struct heap *heap);
 
 // exchange.c
 
@@ -86,9 +128,18 @@ void toystore_lua_import(lua_State *L);
 /// Puts a guard before each library function that needs one.
 void toystore_lua_install_guards(lua_State *L);
 
+// json.c
+
+void toystore_lua_guard_encode(lua_State *L);
+void toystore_lua_guard_decode(lua_State *L);
+
+// msgpack.c, struct.c
+
+extern const luaL_Reg toystore_lua_msgpack[], toystore_lua_struct[];
+
 // patterns.c
 
-/// Charges for the search of a pattern from an offset on, up to the end of the first `matches` matches.
-void toystore_lua_charge_search(
+/// Ends the script unless it has time to search for a pattern from an offset on, up to the end of `matches` matches.
+void toystore_lua_expect_search(
     toystore_lua *sandbox, const char *subject, size_t length, size_t offset, const char *pattern, bool is_anchored,
     int matches, size_t steps_per_match);

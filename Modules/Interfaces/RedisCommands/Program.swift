@@ -24,36 +24,84 @@ package struct Program: Equatable, Sendable {
         case script(Script)
     }
 
-    /// The `work` after which no further step of a program begins, and no further program of a batch.
-    package static let workLimit = 50_000_000
+    /// What the scripts of a program share with its other steps.
+    package struct Context {
+        package let value: OpenValue
+        package let deadline: ProcessorDeadline
+        package var outbox: Outbox
+
+        package init(value: OpenValue, deadline: ProcessorDeadline, outbox: Outbox) {
+            (self.value, self.deadline, self.outbox) = (value, deadline, outbox)
+        }
+    }
+
+    /// Runs a script, and returns its reply. Throws if its program must have no effect.
+    package typealias ScriptRunner = (Script, inout Context) throws(RequestFailure) -> Reply
+
+    /// The default of `--script-time-limit`. It is well below that of `--timeout`, so that a client gets the error.
+    package static let standardTimeLimit: Duration = .seconds(1)
 
     package var steps: [Step]
+    /// The prefixes of the channels to which its scripts may publish; `nil` if its sender does not expect messages.
+    /// Otherwise, the replies are followed by one more, for ``Outbox/messages(in:)``.
+    package var channels: [ByteBuffer]?
 
-    package init(_ steps: [Step]) {
+    package init(_ steps: [Step], publishingTo channels: [ByteBuffer]? = nil) {
         self.steps = steps
+        self.channels = channels
     }
+
+    /// The number of replies in its output.
+    package var replyCount: Int { steps.count + (channels == nil ? 0 : 1) }
 
     /// Runs the steps in order, and returns a reply for each. As in Redis, an error of one does not stop the others.
     ///
-    /// Throws if the program exceeds a limit, or has a command of a later release. The caller then discards the value.
+    /// Throws if the program exceeds a limit, or has a command of a later release. The state is then as it was.
     package func run(
-        on state: inout ProgramState, scripts: (Script, inout ProgramState) throws(RequestFailure) -> Reply
+        on state: inout ProgramState, within timeLimit: Duration = standardTimeLimit, scripts: ScriptRunner
     ) throws(RequestFailure) -> [Reply] {
-        let earlierWork = state.work
-        guard earlierWork <= Self.workLimit else { throw .busy(retryAfterMilliseconds: 5) }
-        var (replies, size) = ([Reply](), 0)
-        for step in steps {
-            guard state.work - earlierWork <= Self.workLimit else { throw Self.takesTooLong }
-            let reply =
-                switch step {
-                case .command(let arguments): try Self.command(for: arguments).run(arguments, on: &state)
-                case .script(let script): try scripts(script, &state)
-                }
+        var replies: [Reply] = []
+        try run(on: &state, within: timeLimit, scripts: scripts) { replies.append($0) }
+        return replies
+    }
+
+    /// Does the same, and returns the packed array of the replies.
+    ///
+    /// Each reply is packed at once. As a slice of a value that the next step changes, it would keep a copy of that.
+    package func output(
+        on state: inout ProgramState, within timeLimit: Duration, scripts: ScriptRunner
+    ) throws(RequestFailure) -> ByteBuffer {
+        var output = Reply.packedArray(count: replyCount)
+        try run(on: &state, within: timeLimit, scripts: scripts) { $0.pack(into: &output) }
+        return output
+    }
+
+    private func run(
+        on state: inout ProgramState, within timeLimit: Duration, scripts: ScriptRunner, emit: (Reply) -> Void
+    ) throws(RequestFailure) {
+        // One command ends by itself, so it does without the system call for the processor time.
+        if steps.count == 1, channels == nil, case .command(let arguments) = steps[0] {
+            return emit(try Self.command(for: arguments).run(arguments, on: &state))
+        }
+        var context = Context(
+            value: OpenValue(of: state), deadline: ProcessorDeadline(after: timeLimit),
+            outbox: Outbox(for: channels, payloadLimit: state.valueByteLimit))
+        var size = 0
+        func add(_ reply: Reply) throws(RequestFailure) {
             size += reply.packedByteLimit
             guard size <= Reply.byteLimit else { throw Self.repliesTooLarge }
-            replies.append(reply)
+            emit(reply)
         }
-        return replies
+        for (index, step) in steps.enumerated() {
+            if index > 0, context.deadline.hasPassed { throw context.deadline.failure(of: "transaction") }
+            context.outbox.step = index
+            switch step {
+            case .command(let arguments): try add(Self.command(for: arguments).run(arguments, on: context.value))
+            case .script(let script): try add(scripts(script, &context))
+            }
+        }
+        if channels != nil { try add(context.outbox.reply) }
+        context.value.close(into: &state)
     }
 
     private static func command(for arguments: [ByteBuffer]) throws(RequestFailure) -> ValueCommand {
@@ -64,9 +112,6 @@ package struct Program: Equatable, Sendable {
         return command
     }
 
-    private static let takesTooLong = RequestFailure.invalid(
-        "the transaction takes too long, and had no effect. Each command reads the whole value: send fewer commands, "
-            + "with more elements in each")
     private static let repliesTooLarge = RequestFailure.invalid(
         "the replies would have more than \(Reply.byteLimit) bytes, so the transaction or script had no effect")
 }
@@ -77,9 +122,15 @@ package struct Program: Equatable, Sendable {
 //     program   a list of steps
 //     step      1 byte: 0 a command, with a list of strings;
 //               1 a script, or 2 one that may only read, with its source, a list of keys and a list of arguments
+//
+// The channels follow the steps as the command `GET "" channels PREFIX…`, which no client can queue. Release 0.4
+// answers it with an error, and runs the other steps. So a script that never gets to its PUBLISH still works there.
 extension Program {
+    private static let channelsMark = ["get", "", "channels"].map { ByteBuffer(string: $0) }
+
     package func encoded() -> ByteBuffer {
         var bytes = ByteBuffer(capacity: 128)
+        let steps = channels.map { self.steps + [.command(Self.channelsMark + $0)] } ?? self.steps
         bytes.writeVarint(UInt64(steps.count))
         for step in steps {
             switch step {
@@ -113,6 +164,10 @@ extension Program {
             }
         }
         try rest.decodeEnd("program")
+        if case .command(let last) = steps.last, last.starts(with: Self.channelsMark) {
+            channels = Array(last[Self.channelsMark.count...])
+            steps.removeLast()
+        }
     }
 }
 

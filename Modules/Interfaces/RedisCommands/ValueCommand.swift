@@ -9,8 +9,8 @@ package final class ValueCommand: Sendable {
         case sortedSet = "sorted-set"
     }
 
-    /// What a command does. If it throws, its changes of the value are discarded.
-    typealias Function = @Sendable (inout Invocation) throws -> Reply
+    /// What a command does. It throws only before it has changed the value.
+    typealias Function = @Sendable (Invocation) throws -> Reply
 
     /// The name, in lower case.
     package let name: String
@@ -61,26 +61,31 @@ package final class ValueCommand: Sendable {
     /// Returns whether the command takes a number of arguments, including its name.
     package func accepts(argumentCount count: Int) -> Bool { arity < 0 ? count >= -arity : count == arity }
 
-    /// Runs the command, and adds its cost to the state's `work`. After an error, the value is as it was.
+    /// Runs the command. After an error, the value is as it was.
     ///
     /// - Parameters:
     ///   - arguments: The name, the key, and the rest. Further keys have to equal the first.
-    ///   - state: The value of that key.
-    package func run(_ arguments: [ByteBuffer], on state: inout ProgramState) -> Reply {
-        var call = Invocation(name: name, arguments: arguments, state: state)
+    ///   - value: The value of that key.
+    package func run(_ arguments: [ByteBuffer], on value: OpenValue) -> Reply {
+        defer { value.finishCommand(arguments) }
         do {
             try check(arguments)
-            let reply = try function(&call)
-            let size = reply.packedByteLimit
-            guard size <= Reply.byteLimit else { throw CommandError.replyTooLarge }
-            call.spend(Cost.command + arguments.count * Cost.element + size / Cost.scannedBytes)
-            state = call.state
+            let reply = try function(Invocation(name: name, arguments: arguments, value: value))
+            // The strings of a reply are slices, so nothing of this size has been allocated. Only a read can repeat
+            // them.
+            guard isWrite || reply.packedByteLimit <= Reply.byteLimit else { throw CommandError.replyTooLarge }
             return reply
         } catch {
-            state.work = call.state.work + Cost.command
             if case RequestFailure.invalid(let reason) = error { return .error("ERR \(reason)") }
             return .error((error as? CommandError)?.text ?? "ERR \(error)")
         }
+    }
+
+    /// Runs the command by itself.
+    package func run(_ arguments: [ByteBuffer], on state: inout ProgramState) -> Reply {
+        let value = OpenValue(of: state)
+        defer { value.close(into: &state) }
+        return run(arguments, on: value)
     }
 
     private func check(_ arguments: [ByteBuffer]) throws(CommandError) {
@@ -91,20 +96,6 @@ package final class ValueCommand: Sendable {
             throw CommandError("'\(name)' names several keys, and Toystore runs a script or a transaction on only one")
         }
     }
-}
-
-/// The prices from which a command computes its `work`. A unit takes roughly 10 ns, like an instruction of a script.
-enum Cost {
-    static let command = 50
-    /// Reading or writing one element of a collection.
-    static let element = 8
-    /// The number of bytes that are examined for one unit.
-    static let scannedBytes = 4
-    /// The number of bytes that are copied for one unit.
-    static let copiedBytes = 128
-
-    /// Returns the price of a sum of real numbers, which may have thousands of digits.
-    static func real(_ sum: ByteBuffer) -> Int { 200 + 20 * sum.readableBytes }
 }
 
 extension CommandError {

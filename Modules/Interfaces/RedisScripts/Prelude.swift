@@ -4,22 +4,17 @@
 enum Prelude {
     static let source = """
         local host = ...
-        local globals, error, type, tostring, protected_call, gcinfo = _G, error, type, tostring, pcall, gcinfo
+        local globals, error, type, tostring, gcinfo = _G, error, type, tostring, gcinfo
 
         redis = {
             LOG_DEBUG = 0, LOG_VERBOSE = 1, LOG_NOTICE = 2, LOG_WARNING = 3,
             REPL_NONE = 0, REPL_AOF = 1, REPL_SLAVE = 2, REPL_REPLICA = 2, REPL_ALL = 3,
             REDIS_VERSION = '7.0.0', REDIS_VERSION_NUM = 0x070000,
             replicate_commands = function() return true end,
+            -- These do nothing outside of Redis's debugger.
+            debug = function() end, breakpoint = function() return false end,
         }
         \(ScriptAPI.Function.all.enumerated().map { "\($1.rawValue) = host(\($0))" }.joined(separator: "\n"))
-
-        -- Redis's pcall returns the text of an error of redis.call.
-        local function with_text(ok, ...)
-            if not ok and type((...)) == 'table' and type((...).err) == 'string' then return false, (...).err end
-            return ok, ...
-        end
-        function pcall(...) return with_text(protected_call(...)) end
 
         function collectgarbage(option) return option == 'count' and gcinfo() or 0 end
         function load() return nil, 'a script cannot load code' end
@@ -37,18 +32,16 @@ enum Prelude {
                 {}, {__index = contents, __contents = contents, __newindex = refuse, __metatable = metatable})
         end
         local hidden = read_only({}, false)
-        getmetatable('').__metatable = hidden
         for name, value in pairs(globals) do
             if type(value) == 'table' then globals[name] = read_only(value, hidden) end
         end
+        getmetatable('').__metatable = read_only({__index = string}, false)
         setfenv(0, _G)
         dofile, loadfile, print, getfenv, setfenv, newproxy = nil
 
         local reasons = {
             bit = ': install the Debian package lua-bitop on all nodes, and restart them',
             cjson = ': install the Debian package lua-cjson on all nodes, and restart them',
-            cmsgpack = ': Toystore does not have this library. Use cjson',
-            struct = ': Toystore does not have this library. Use string.byte and string.char',
         }
         setmetatable(globals, {__index = function(_, name)
             local reason = reasons[name] or ''

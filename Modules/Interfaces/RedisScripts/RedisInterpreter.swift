@@ -3,19 +3,38 @@ import NIOPosix
 import RedisCommands
 import StateMachines
 
-/// Runs the programs of the Redis port. Each thread has its own Lua, from its first script on.
+/// Runs the programs of the Redis port, on any number of threads. Each has its own Lua, from its first script on.
 package enum RedisInterpreter {
-    /// Decodes and runs a `Program`, and returns the packed array of its replies.
-    package static let run: ProgramInterpreter = { (bytes, state) throws(RequestFailure) in
-        guard let program = try? Program(decoding: bytes) else {
-            throw .invalid("the node that coordinates this key cannot read the program: upgrade it")
+    /// The size of the outputs of a batch from which its further programs are not run, in bytes. They all stay in
+    /// memory until the batch is committed.
+    static let batchByteLimit = Reply.byteLimit
+
+    /// The default of `--script-time-limit`.
+    package static let standardTimeLimit: Duration = Program.standardTimeLimit
+    /// The interpreter with that limit.
+    package static let run: ProgramInterpreter = limited(to: standardTimeLimit)
+
+    /// Returns a function that decodes and runs a `Program`, and returns the packed array of its replies. It adds their
+    /// size to the state's `work`.
+    ///
+    /// - Parameter timeLimit: The processor time of one program.
+    package static func limited(to timeLimit: Duration) -> ProgramInterpreter {
+        { (bytes, state) throws(RequestFailure) in
+            guard let program = try? Program(decoding: bytes) else {
+                throw .invalid("the node that coordinates this key cannot read the program: upgrade it")
+            }
+            guard state.work < batchByteLimit else { throw .busy(retryAfterMilliseconds: 5) }
+            let output = try program.output(on: &state, within: timeLimit) { (script, context) throws(RequestFailure) in
+                try engine().run(script, in: &context)
+            }
+            state.work += output.readableBytes
+            return output
         }
-        let earlierWork = state.work
-        defer { state.work = max(earlierWork, state.work - TimeShare.freeWork) }
-        let replies = try program.run(on: &state) { (script, state) throws(RequestFailure) in
-            try engine().run(script, on: &state, earlierWork: earlierWork)
-        }
-        return Reply.array(replies).packed
+    }
+
+    /// Does a job on the thread for scripts without a key, which must not hold up an event loop.
+    package static func performWithoutKey(_ job: @escaping @Sendable () -> Void) {
+        threadWithoutKey.submit { _ in job() }
     }
 
     /// Returns the SHA-1 of a script, in lower-case hexadecimal digits.
@@ -34,6 +53,12 @@ package enum RedisInterpreter {
         }
         if let failure { throw failure }
     }
+
+    private static let threadWithoutKey: NIOThreadPool = {
+        let pool = NIOThreadPool(numberOfThreads: 1)
+        pool.start()
+        return pool
+    }()
 
     // No thread sees the engine of another.
     private nonisolated(unsafe) static let engines = ThreadSpecificVariable<ScriptEngine>()

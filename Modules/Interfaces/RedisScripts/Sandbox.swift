@@ -3,18 +3,12 @@ import RedisCommands
 import StateMachines
 
 /// A Lua state in which each script finds what the ``Prelude`` has left, and nothing of earlier scripts.
-///
-/// Its methods subtract the processor time that they use from their argument `time`, which is in nanoseconds.
 final class Sandbox {
     enum Result {
         case returned(LuaValue)
         /// The line is 0 if it is not known.
         case raised(LuaValue, line: Int)
     }
-
-    static let instructionLimit = 100_000
-    /// The maximum size of a value that goes to or from a script, in bytes.
-    static let exchangeLimit = toystore_lua_exchange_limit
 
     private let lua: OpaquePointer
 
@@ -30,12 +24,12 @@ final class Sandbox {
     deinit { toystore_lua_destroy(lua) }
 
     /// Returns the bytecode of a script.
-    func compile(_ source: ByteBuffer, within time: inout Int) throws(ScriptFailure) -> ByteBuffer {
+    func compile(_ source: ByteBuffer, within budget: ScriptBudget) throws(ScriptFailure) -> ByteBuffer {
+        defer { toystore_lua_exchange(lua, nil, 0) }
         let outcome = source.withUnsafeReadableBytes {
-            toystore_lua_compile(lua, $0.baseAddress, $0.count, Self.budget(time))
+            toystore_lua_compile(lua, $0.baseAddress, $0.count, budget.forLua)
         }
-        time -= Int(outcome.nanoseconds)
-        if let limit = outcome.status.limit { throw .exceeded(limit) }
+        try budget.check(outcome.status)
         guard outcome.status == .returned else {
             throw .rejected(CommandError("Error compiling script (new function): \(Self.value(in: lua).text ?? "")"))
         }
@@ -43,15 +37,15 @@ final class Sandbox {
     }
 
     func run(
-        _ bytecode: ByteBuffer, input: LuaValue, api: inout ScriptAPI, within time: inout Int
+        _ bytecode: ByteBuffer, input: LuaValue, api: inout ScriptAPI, within budget: ScriptBudget
     ) throws(ScriptFailure) -> Result {
-        guard Self.pass(input, to: lua) else { throw .exceeded(.memory) }
+        defer { toystore_lua_exchange(lua, nil, 0) }
+        guard Self.pass(input, to: lua) else { throw budget.lackOfMemory }
         let outcome = withUnsafeMutablePointer(to: &api) { api in
-            bytecode.withUnsafeReadableBytes { toystore_lua_run(lua, $0.baseAddress, $0.count, Self.budget(time), api) }
+            bytecode.withUnsafeReadableBytes { toystore_lua_run(lua, $0.baseAddress, $0.count, budget.forLua, api) }
         }
-        time -= Int(outcome.nanoseconds)
         if let failure = api.failure { throw failure }
-        if let limit = outcome.status.limit { throw .exceeded(limit) }
+        try budget.check(outcome.status)
         let value = Self.value(in: lua)
         return outcome.status == .returned ? .returned(value) : .raised(value, line: Int(outcome.line))
     }
@@ -62,10 +56,6 @@ final class Sandbox {
         case .raising(let error): pass(error, to: lua) ? .raised : .memory
         case .stopping: .stopped
         }
-    }
-
-    private static func budget(_ time: Int) -> toystore_lua_budget {
-        toystore_lua_budget(instructions: Int64(instructionLimit), nanoseconds: Int64(time))
     }
 
     private static func bytes(in lua: OpaquePointer) -> ByteBuffer {
@@ -79,22 +69,10 @@ final class Sandbox {
         return LuaValue(readingFrom: &bytes)
     }
 
-    /// Returns `false` if the value is too large.
+    /// Returns `false` for lack of memory.
     private static func pass(_ value: LuaValue, to lua: OpaquePointer) -> Bool {
         var bytes = ByteBuffer(capacity: 256)
         value.write(to: &bytes)
         return bytes.withUnsafeReadableBytes { toystore_lua_exchange(lua, $0.baseAddress, $0.count) }
-    }
-}
-
-extension toystore_lua_status {
-    fileprivate var limit: ScriptFailure.Limit? {
-        switch self {
-        case .returned, .raised, .stopped: nil
-        case .instructions: .instructions
-        case .time: .time
-        case .memory: .memory
-        case .depth: .depth
-        }
     }
 }

@@ -28,15 +28,17 @@ struct ScriptAPI {
         case stopping
     }
 
-    var state: ProgramState
+    private(set) var context: Program.Context
     private(set) var version = ProtocolVersion.resp2
     private(set) var failure: ScriptFailure?
     private let key: ByteBuffer?
+    private let budget: ScriptBudget
     private let isReadOnly: Bool
     private var random = ScriptRandom()
 
-    init(state: ProgramState, key: ByteBuffer?, isReadOnly: Bool) {
-        self.state = state
+    init(in context: Program.Context, key: ByteBuffer?, budget: ScriptBudget, isReadOnly: Bool) {
+        self.context = context
+        self.budget = budget
         self.key = key
         self.isReadOnly = isReadOnly
     }
@@ -61,7 +63,7 @@ struct ScriptAPI {
             guard let only else { return .raising(.error("wrong number of arguments")) }
             return .returning(.text(Libraries.sha1(of: only.argument ?? ByteBuffer())))
         case .log:
-            // A script may run several times, on a thread that must not wait for a log.
+            // A script may run several times, and on a thread that must not wait for a log.
             guard arguments.count >= 2 else { return .raising(.error("redis.log() requires two arguments or more.")) }
             guard let level = arguments[0].integer else {
                 return .raising(.error("First argument must be a number (log level)."))
@@ -96,9 +98,10 @@ struct ScriptAPI {
         guard let name = arguments.first?.keyword else {
             return .error("ERR Please specify at least one argument for this redis lib call")
         }
+        if name == "publish" { return try publish(arguments) }
         guard let command = ValueCommand.named(name) else { return try performWithoutKey(name, arguments) }
         guard command.accepts(argumentCount: arguments.count) else { return Self.wrongArgumentCount }
-        if command.isWrite, isReadOnly { return .error("ERR Write commands are not allowed from read-only scripts.") }
+        if command.isWrite, isReadOnly { return Self.writeInReadOnlyScript }
         for index in stride(from: 1, to: command.keyStep > 0 ? arguments.count : 2, by: max(command.keyStep, 1)) {
             guard arguments[index] == key else {
                 throw .refused(
@@ -106,14 +109,23 @@ struct ScriptAPI {
                         + "is not that key")
             }
         }
-        let reply = command.run(arguments, on: &state)
-        guard reply.packedByteLimit <= Sandbox.exchangeLimit else { throw .exceeded(.memory) }
+        let reply = command.run(arguments, on: context.value)
+        guard reply.packedByteLimit <= budget.exchange else { throw budget.lackOfMemory }
         return reply
     }
 
+    /// The subscribers are counted only after the script has ended, so it is told of none.
+    private mutating func publish(_ arguments: [ByteBuffer]) throws(ScriptFailure) -> Reply {
+        guard arguments.count == 3 else { return Self.wrongArgumentCount }
+        guard !isReadOnly else { return Self.writeInReadOnlyScript }
+        do { try context.outbox.add(arguments[2], to: arguments[1]) } catch { throw .ended(error) }
+        return .integer(0)
+    }
+
     private func performWithoutKey(_ name: String, _ arguments: [ByteBuffer]) throws(ScriptFailure) -> Reply {
-        switch (name, arguments.count) {
-        case ("time", 1): .array([.string(String(state.wall / 1_000)), .string(String(state.wall % 1_000 * 1_000))])
+        let wall = context.value.wall
+        return switch (name, arguments.count) {
+        case ("time", 1): .array([.string(String(wall / 1_000)), .string(String(wall % 1_000 * 1_000))])
         case ("ping", 1): .status("PONG")
         case ("ping", 2), ("echo", 2): .bulk(arguments[1])
         case ("ping", _): .error(CommandError.argumentCount(of: name).text)
@@ -121,10 +133,11 @@ struct ScriptAPI {
         default:
             throw .refused(
                 "Unknown Redis command called from script, or one that is not allowed: '\(arguments[0].excerpt)'. "
-                    + "A script can call the commands for one key, and TIME, PING and ECHO")
+                    + "A script can call the commands for one key, and PUBLISH, TIME, PING and ECHO")
         }
     }
 
+    private static let writeInReadOnlyScript = Reply.error("ERR Write commands are not allowed from read-only scripts.")
     private static let wrongArgumentCount = Reply.error("ERR Wrong number of args calling Redis command from script")
 }
 

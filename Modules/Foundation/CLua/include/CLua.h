@@ -44,7 +44,6 @@ typedef enum __attribute__((enum_extensibility(closed))) {
     toystore_lua_status_raised,
     /// The host has ended the script.
     toystore_lua_status_stopped,
-    toystore_lua_status_instructions,
     toystore_lua_status_time,
     toystore_lua_status_memory,
     toystore_lua_status_depth,
@@ -52,23 +51,20 @@ typedef enum __attribute__((enum_extensibility(closed))) {
 
 /// What a compilation or a script may use.
 typedef struct {
-    int64_t instructions;
-    /// Of the thread's processor time.
-    int64_t nanoseconds;
+    /// The reading of CLOCK_THREAD_CPUTIME_ID at which it ends, in nanoseconds.
+    int64_t deadline;
+    /// The bytes that Lua may hold at once.
+    size_t memory;
+    /// The size of the exchange, in bytes. It has at most one value of Lua's for each 16 of them.
+    size_t exchange;
 } toystore_lua_budget;
 
 typedef struct {
     toystore_lua_status status;
     /// The line at which a script has raised an error, or 0.
     int line;
-    /// The processor time that was used.
-    int64_t nanoseconds;
 } toystore_lua_outcome;
 
-/// The size of all that a script allocates. Nothing is freed before it ends.
-static const size_t toystore_lua_memory_limit = 16 << 20;
-/// The size of the exchange.
-static const size_t toystore_lua_exchange_limit = 2 << 20;
 /// How deeply the tables of an exchanged value may nest.
 static const int toystore_lua_nesting_limit = 64;
 
@@ -86,7 +82,7 @@ void toystore_lua_destroy(toystore_lua *sandbox);
 /// Returns the bytes that were last exchanged, and sets their number.
 const void *toystore_lua_exchanged(const toystore_lua *sandbox, size_t *count);
 
-/// Replaces the exchanged bytes. Returns false if they are too many.
+/// Replaces the exchanged bytes. Returns false for lack of memory. Without any, a large exchange is freed.
 bool toystore_lua_exchange(toystore_lua *sandbox, const void *_Nullable bytes, size_t count);
 
 /// Compiles text, never bytecode. The result is bytecode, which is not encoded as a value.

@@ -96,8 +96,15 @@ struct CollectionReader {
 
 /// The place of a number, or of a string without its quotes.
 private struct Token {
-    var range: Range<Int>
-    var hasEscapes = false
+    // A value has a token for as few as 3 bytes, so its size matters.
+    private let bounds: (start: Int32, end: Int32)
+    let hasEscapes: Bool
+
+    init(range: Range<Int>, hasEscapes: Bool = false) {
+        (bounds, self.hasEscapes) = ((Int32(range.lowerBound), Int32(range.upperBound)), hasEscapes)
+    }
+
+    var range: Range<Int> { Int(bounds.start)..<Int(bounds.end) }
 }
 
 private struct Scanner {

@@ -8,6 +8,10 @@ struct CollectionWriter {
         return UnsafeBufferPointer(start: prefix.utf8Start, count: prefix.utf8CodeUnitCount)
     }
 
+    private enum Spelling {
+        case plain, escaped, binary
+    }
+
     private let kind: ValueKind
     /// An array takes many small pieces faster than a `ByteBuffer`.
     private var json: [UInt8] = []
@@ -29,7 +33,7 @@ struct CollectionWriter {
         write(member.name)
         if kind.isObject { put(":") }
         if let value = member.value { put(string: value) }
-        if kind == .sortedSet { put(score: member.score) }
+        if kind == .sortedSet { json += Self.text(of: member.score).utf8 }
     }
 
     mutating func finish() -> ByteBuffer {
@@ -39,39 +43,56 @@ struct CollectionWriter {
 
     private mutating func put(_ mark: Unicode.Scalar) { json.append(UInt8(ascii: mark)) }
 
-    private mutating func put(score: Double) {
-        // A description has the fewest digits that give the same number. JSON has no infinite numbers.
-        json += (Int(exactly: score)?.description ?? (score.isFinite ? score.description : "\"\(score)\"")).utf8
+    /// Returns the number of bytes that an element adds, with the mark after it.
+    static func byteCount(of element: ByteBuffer) -> Int {
+        element.withUnsafeReadableBytes { bytes in
+            switch spelling(of: bytes.assumingMemoryBound(to: UInt8.self)) {
+            case .plain: 3 + bytes.count
+            case .escaped: 3 + bytes.count + bytes.count { escape(of: $0) != nil }
+            case .binary: 3 + binaryPrefix.count + (4 * bytes.count + 2) / 3
+            }
+        }
+    }
+
+    /// Returns the number of bytes that a member adds, with the mark after it.
+    static func byteCount(of member: Member, in kind: ValueKind) -> Int {
+        let rest = kind == .sortedSet ? text(of: member.score).utf8.count + 1 : member.value.map { byteCount(of: $0) }
+        return byteCount(of: member.name) + (rest ?? 0)
+    }
+
+    /// A description has the fewest digits that give the same number. JSON has no infinite numbers.
+    private static func text(of score: Double) -> String {
+        Int(exactly: score)?.description ?? (score.isFinite ? score.description : "\"\(score)\"")
     }
 
     private mutating func put(string: ByteBuffer) {
         put("\"")
-        if !string.withUnsafeReadableBytes({ put(text: $0.assumingMemoryBound(to: UInt8.self)) }) {
-            json += Self.binaryPrefix
-            json += Base64URL.encode(string).utf8
+        string.withUnsafeReadableBytes { bytes in
+            let text = bytes.assumingMemoryBound(to: UInt8.self)
+            switch Self.spelling(of: text) {
+            case .plain:
+                json += text
+            case .escaped:
+                for byte in text {
+                    let letter = Self.escape(of: byte)
+                    if letter != nil { put("\\") }
+                    json.append(letter.map(UInt8.init(ascii:)) ?? byte)
+                }
+            case .binary:
+                json += Self.binaryPrefix
+                json += Base64URL.encode(string).utf8
+            }
         }
         put("\"")
     }
 
-    /// Adds bytes as themselves if the format allows that, and returns whether it does.
-    private mutating func put(text: UnsafeBufferPointer<UInt8>) -> Bool {
-        guard !text.starts(with: Self.binaryPrefix) else { return false }
-        if text.allSatisfy({ (0x20..<0x80).contains($0) && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }) {
-            json += text
-            return true
+    private static func spelling(of text: UnsafeBufferPointer<UInt8>) -> Spelling {
+        guard !text.starts(with: binaryPrefix) else { return .binary }
+        if text.allSatisfy({ $0 >= 0x20 && $0 < 0x80 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }) {
+            return .plain
         }
-        guard text.allSatisfy({ $0 >= 0x20 || Self.escape(of: $0) != nil }),
-            String(validating: text, as: UTF8.self) != nil
-        else { return false }
-        for byte in text {
-            if let letter = Self.escape(of: byte) {
-                put("\\")
-                put(letter)
-            } else {
-                json.append(byte)
-            }
-        }
-        return true
+        let isText = text.allSatisfy { $0 >= 0x20 || escape(of: $0) != nil }
+        return isText && String(validating: text, as: UTF8.self) != nil ? .escaped : .binary
     }
 
     private static func escape(of byte: UInt8) -> Unicode.Scalar? {

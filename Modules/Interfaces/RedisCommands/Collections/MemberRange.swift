@@ -10,25 +10,33 @@ enum MemberRange {
     typealias Bound = (Member) -> Bool
 
     case ranks(first: Int, last: Int)
-    case between(lower: Bound, upper: Bound)
+    case scores(lower: Bound, upper: Bound)
+    case names(lower: Bound, upper: Bound)
 
     init(from lower: ByteBuffer, to upper: ByteBuffer, by measure: Measure) throws {
         self =
             switch measure {
             case .rank: try .ranks(first: lower.integer(), last: upper.integer())
-            case .score: try .between(lower: Self.score(lower, isLower: true), upper: Self.score(upper, isLower: false))
-            case .name: try .between(lower: Self.name(lower, isLower: true), upper: Self.name(upper, isLower: false))
+            case .score: try .scores(lower: Self.score(lower, isLower: true), upper: Self.score(upper, isLower: false))
+            case .name: try .names(lower: Self.name(lower, isLower: true), upper: Self.name(upper, isLower: false))
             }
     }
 
-    /// Returns the members in the range, of all members in ascending or in descending order.
-    func select(from members: [Member], isDescending: Bool = false) -> ArraySlice<Member> {
+    /// Returns the ranks of the members in the range, for a command that goes through them in one of two directions.
+    func ranks(in members: Members, isDescending: Bool = false) -> Range<Int> {
         switch self {
         case .ranks(let first, let last):
-            return members[Range(elements: first, through: last, of: members.count)]
-        case .between(let lower, let upper):
-            let (hasBegun, goesOn) = isDescending ? (upper, lower) : (lower, upper)
-            return members.drop { !hasBegun($0) }.prefix(while: goesOn)
+            let range = Range(elements: first, through: last, of: members.count)
+            return isDescending ? members.count - range.upperBound..<members.count - range.lowerBound : range
+        case .scores(let lower, let upper):
+            let start = members.firstRank { lower(members[$0]) }
+            return start..<max(start, members.firstRank { !upper(members[$0]) })
+        // The names are not in order if the scores differ. Redis then begins at the first one that is in range.
+        case .names(let lower, let upper) where isDescending:
+            let end = members.lastIndex(where: upper).map { $0 + 1 } ?? 0
+            return (members[..<end].lastIndex { !lower($0) }.map { $0 + 1 } ?? 0)..<end
+        case .names(let lower, let upper):
+            return members.drop { !lower($0) }.prefix(while: upper).indices
         }
     }
 

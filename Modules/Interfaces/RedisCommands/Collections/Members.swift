@@ -12,49 +12,128 @@ struct Member {
     var valueOrScore: Reply { value.map(Reply.bulk) ?? .double(score) }
 }
 
-/// The members of a hash, a set or a sorted set, each with another name.
+/// The members of a hash, a set or a sorted set, each with another name, by their ranks: a sorted set by score and
+/// name, and the others in the order of their insertion.
 ///
-/// They have an index, because a command may name tens of thousands of them.
-struct Members {
-    private let kind: ValueKind
-    private var all: [Member] = []
-    private var positions: [ByteBuffer: Int]
+/// A member is found by hashing, and its rank by bisection. A change moves 4 bytes for each member of a higher rank.
+final class Members: DecodedCollection, RandomAccessCollection {
+    let kind: ValueKind
+    var isChanged = false
+    /// The members in the order of their insertion, including those that were removed.
+    private var slots: [Member] = []
+    private var slotsByName: [ByteBuffer: Int32]
+    private var slotsByRank: [Int32] = []
+    private var size: StoredSize
 
     /// Reads a stored collection. If a name is repeated, the last one counts, as in most parsers of JSON.
-    init(_ reader: CollectionReader) throws {
+    init(_ reader: CollectionReader, byteLimit: Int) throws {
         kind = reader.kind
+        size = StoredSize(of: kind, limit: byteLimit)
         let starts = stride(from: 0, to: reader.count, by: kind.isObject ? 2 : 1)
-        positions = Dictionary(minimumCapacity: starts.underestimatedCount + 1)
-        all.reserveCapacity(starts.underestimatedCount + 1)
+        slotsByName = Dictionary(minimumCapacity: starts.underestimatedCount + 1)
+        slots.reserveCapacity(starts.underestimatedCount + 1)
         for index in starts {
             var member = Member(name: try reader.string(at: index))
             if kind == .hash { member.value = try reader.string(at: index + 1) }
             if kind == .sortedSet { member.score = try reader.score(at: index + 1) }
-            update(member)
+            if let slot = slotsByName.updateValue(Int32(slots.count), forKey: member.name) {
+                slotsByName[member.name] = slot
+                slots[Int(slot)] = member
+            } else {
+                slots.append(member)
+            }
         }
+        slotsByRank = Array(0..<Int32(slots.count))
+        if kind == .sortedSet { slotsByRank = slotsByRank.sorted(by: precedes) }
     }
 
-    var count: Int { all.count }
+    var startIndex: Int { 0 }
+    var endIndex: Int { slotsByRank.count }
 
-    /// The members in the order of replies and of the stored form, which is that of Redis for small collections: a
-    /// sorted set by score and name, a set of integers by value, and the others in the order of their insertion.
-    var ordered: [Member] {
-        if kind == .sortedSet {
-            return all.sorted { $0.score == $1.score ? $0.name.precedes($1.name) : $0.score < $1.score }
+    subscript(rank: Int) -> Member { slots[Int(slotsByRank[rank])] }
+
+    subscript(name name: ByteBuffer) -> Member? { slotsByName[name].map { slots[Int($0)] } }
+
+    func rank(of name: ByteBuffer) -> Int? { slotsByName[name].map(rank(ofSlot:)) }
+
+    /// Returns the first rank for which a condition holds, or the end. It has to hold for all higher ranks too.
+    func firstRank(where holds: (Int) -> Bool) -> Int {
+        var (low, high) = (0, endIndex)
+        while low < high {
+            let middle = (low + high) / 2
+            if holds(middle) { high = middle } else { low = middle + 1 }
         }
-        guard kind == .set, all.allSatisfy({ $0.name.decimal != nil }) else { return all }
-        return all.sorted { $0.name.decimal ?? 0 < $1.name.decimal ?? 0 }
+        return low
     }
 
-    subscript(name: ByteBuffer) -> Member? { positions[name].map { all[$0] } }
+    /// The members in the order of replies and of the stored form, which is that of Redis for small collections: by
+    /// rank, except for a set of integers, which is by value.
+    var ordered: some RandomAccessCollection<Member> {
+        var order = slotsByRank
+        if kind == .set, allSatisfy({ $0.name.decimal != nil }) {
+            order.sort { slots[Int($0)].name.decimal ?? 0 < slots[Int($1)].name.decimal ?? 0 }
+        }
+        return order.lazy.map { self.slots[Int($0)] }
+    }
 
-    /// Adds a member, or replaces the one with its name.
-    mutating func update(_ member: Member) {
-        if let position = positions.updateValue(all.count, forKey: member.name) {
-            positions[member.name] = position
-            all[position] = member
+    /// Adds members, or replaces those with their names. Of several with one name, the last one counts.
+    func update(_ members: [Member]) throws {
+        var (sizes, difference) = ([ByteBuffer: Int](), 0)
+        for member in members {
+            let new = byteCount(of: member)
+            let old = sizes.updateValue(new, forKey: member.name) ?? self[name: member.name].map(byteCount)
+            difference += new - (old ?? 0)
+        }
+        try size.add(difference) { reduce(0) { $0 + byteCount(of: $1) } }
+        for member in members { put(member) }
+    }
+
+    func remove(ranks: Range<Int>) {
+        for rank in ranks {
+            let member = self[rank]
+            slotsByName[member.name] = nil
+            size.subtract(byteCount(of: member))
+            isChanged = true
+        }
+        slotsByRank.removeSubrange(ranks)
+    }
+
+    /// Removes a member, and returns whether it was there.
+    @discardableResult
+    func remove(_ name: ByteBuffer) -> Bool {
+        guard let rank = rank(of: name) else { return false }
+        remove(ranks: rank..<rank + 1)
+        return true
+    }
+
+    func encoded() -> ByteBuffer {
+        var writer = CollectionWriter(of: kind, capacity: size.byteCount ?? 0)
+        for member in ordered { writer.write(member) }
+        return writer.finish()
+    }
+
+    private func put(_ member: Member) {
+        isChanged = true
+        let slot: Int32
+        if let known = slotsByName[member.name] {
+            guard kind == .sortedSet else { return slots[Int(known)] = member }
+            slotsByRank.remove(at: rank(ofSlot: known))
+            (slot, slots[Int(known)]) = (known, member)
         } else {
-            all.append(member)
+            slot = Int32(slots.count)
+            slots.append(member)
+            slotsByName[member.name] = slot
         }
+        slotsByRank.insert(slot, at: rank(ofSlot: slot))
     }
+
+    private func rank(ofSlot slot: Int32) -> Int { firstRank { !precedes(slotsByRank[$0], slot) } }
+
+    private func precedes(_ first: Int32, _ second: Int32) -> Bool {
+        guard kind == .sortedSet else { return first < second }
+        let (left, right) = (slots[Int(first)].score, slots[Int(second)].score)
+        return left == right ? slots[Int(first)].name.precedes(slots[Int(second)].name) : left < right
+    }
+
+    private func byteCount(of member: Member) -> Int { CollectionWriter.byteCount(of: member, in: kind) }
 }

@@ -29,6 +29,14 @@ extension Reply {
         return bytes
     }
 
+    /// Returns the beginning of a packed array, which its packed elements have to follow.
+    static func packedArray(count: Int) -> ByteBuffer {
+        var bytes = ByteBuffer(capacity: 64)
+        bytes.writeInteger(Reply.array([]).tag)
+        bytes.writeVarint(UInt64(count))
+        return bytes
+    }
+
     package init(unpacking bytes: ByteBuffer) throws(DecodingFailure) {
         var rest = bytes
         self = try Self.unpack(from: &rest, depth: 0)
@@ -53,7 +61,7 @@ extension Reply {
         }
     }
 
-    private func pack(into bytes: inout ByteBuffer) {
+    func pack(into bytes: inout ByteBuffer) {
         bytes.writeInteger(tag)
         switch self {
         case .status(let text), .error(let text), .text(let text): bytes.writePrefixed(text)

@@ -3,65 +3,71 @@ import StateMachines
 /// The commands that take a string for a row of bits. Bit 0 is the highest of the first byte.
 enum BitCommands {
     static let all: [ValueCommand] = [
-        .read("getbit", 3) { .integer(try BitField(bitAt: $0[2]).value(in: $0.string() ?? ByteBuffer())) },
+        .read("getbit", 3) { .integer(try BitField(bitAt: $0[2]).value(in: $0.value.string() ?? ByteBuffer())) },
         .read("bitcount", -2, count),
         .read("bitpos", -3, position),
-        .read("bitfield_ro", -2) { try fields(&$0, isReadOnly: true) },
+        .read("bitfield_ro", -2) { try fields($0, isReadOnly: true) },
         .write("setbit", 4, set),
-        .write("bitfield", -2) { try fields(&$0, isReadOnly: false) },
+        .write("bitfield", -2) { try fields($0, isReadOnly: false) },
     ]
 
     /// `SETBIT key offset bit`
-    private static func set(_ call: inout Invocation) throws -> Reply {
+    private static func set(_ call: Invocation) throws -> Reply {
         let field = try BitField(bitAt: call[2])
         guard let bit = call[3].decimal, bit == 0 || bit == 1 else {
             throw CommandError("bit is not an integer or out of range")
         }
-        return try perform([BitFieldOperation(field: field, action: .set(bit))], &call)[0]
+        return try perform([BitFieldOperation(field: field, action: .set(bit))], call)[0]
     }
 
     /// `BITFIELD key [GET type offset | SET type offset value | INCRBY type offset amount | OVERFLOW mode] …`
-    private static func fields(_ call: inout Invocation, isReadOnly: Bool) throws -> Reply {
+    private static func fields(_ call: Invocation, isReadOnly: Bool) throws -> Reply {
         let operations = try BitFieldOperation.parse(call.arguments.dropFirst(2))
         if isReadOnly, operations.contains(where: \.isWrite) {
             throw CommandError("BITFIELD_RO only supports the GET subcommand")
         }
-        return .array(try perform(operations, &call))
+        return .array(try perform(operations, call))
     }
 
-    private static func perform(_ operations: [BitFieldOperation], _ call: inout Invocation) throws -> [Reply] {
+    private static func perform(_ operations: [BitFieldOperation], _ call: Invocation) throws -> [Reply] {
         // The string grows even for an operation that then fails by overflow.
-        let length = operations.filter(\.isWrite).map(\.field.endByte).max()
-        var bytes = try length.map(call.string(paddedTo:)) ?? call.string() ?? ByteBuffer()
-        let replies = operations.map { $0.perform(on: &bytes) }
-        // The string is copied and compared even if it stays the same.
-        if length != nil { call.spend(2 * bytes.readableBytes / Cost.copiedBytes) }
-        if length != nil, try bytes != call.string() { try call.store(changed: bytes) }
+        guard let length = operations.filter(\.isWrite).map(\.field.endByte).max() else {
+            var bytes = try call.value.string() ?? ByteBuffer()
+            return operations.map { $0.perform(on: &bytes) }
+        }
+        var replies: [Reply] = []
+        try call.value.changeString(paddedTo: length) { bytes in
+            var isChanged = false
+            for operation in operations {
+                let old = operation.field.value(in: bytes)
+                replies.append(operation.perform(on: &bytes))
+                if operation.field.value(in: bytes) != old { isChanged = true }
+            }
+            return isChanged
+        }
         return replies
     }
 
     /// `BITCOUNT key [first last [BYTE | BIT]]`
-    private static func count(_ call: inout Invocation) throws -> Reply {
-        guard let bytes = try call.string() else { return .integer(0) }
+    private static func count(_ call: Invocation) throws -> Reply {
+        guard let bytes = try call.value.string() else { return .integer(0) }
         guard [2, 4, 5].contains(call.arguments.count) else { throw CommandError.syntax }
         let (first, last) = try (call.argument(2)?.integer() ?? 0, call.argument(3)?.integer() ?? -1)
         guard first >= 0 || first <= last else { return .integer(0) }
         let bits = Bits(of: bytes, from: first, through: last, unit: try unit(call.argument(4)))
-        call.spend(bits.bytes.count / Cost.scannedBytes)
         return bytes.withUnsafeReadableBytes { bytes in
             .integer(bits.bytes.reduce(0) { $0 + (bytes[$1] & bits.mask(ofByte: $1)).nonzeroBitCount })
         }
     }
 
     /// `BITPOS key bit [first [last [BYTE | BIT]]]`
-    private static func position(_ call: inout Invocation) throws -> Reply {
+    private static func position(_ call: Invocation) throws -> Reply {
         let bit = try call[2].integer()
         guard bit == 0 || bit == 1 else { throw CommandError("The bit argument must be 1 or 0.") }
-        guard let bytes = try call.string() else { return .integer(bit == 1 ? -1 : 0) }
+        guard let bytes = try call.value.string() else { return .integer(bit == 1 ? -1 : 0) }
         guard call.arguments.count <= 6 else { throw CommandError.syntax }
         let (first, unit, last) = try (call.argument(3)?.integer(), unit(call.argument(5)), call.argument(4)?.integer())
         let bits = Bits(of: bytes, from: first ?? 0, through: last ?? -1, unit: unit)
-        call.spend(bits.bytes.count / Cost.scannedBytes)
         return bytes.withUnsafeReadableBytes { bytes in
             for index in bits.bytes {
                 let matches = (bit == 1 ? bytes[index] : ~bytes[index]) & bits.mask(ofByte: index)

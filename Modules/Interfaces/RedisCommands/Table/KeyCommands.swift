@@ -7,47 +7,47 @@ enum KeyCommands {
     static let all: [ValueCommand] = [
         .read("exists", -2, keyStep: 1, count),
         .read("touch", -2, keyStep: 1, count),
-        .read("type", 2) { .status($0.kind?.rawValue ?? "none") },
-        .read("ttl", 2) { expiry($0, since: $0.state.wall, in: .seconds) },
-        .read("pttl", 2) { expiry($0, since: $0.state.wall, in: .milliseconds) },
+        .read("type", 2) { .status($0.value.kind?.rawValue ?? "none") },
+        .read("ttl", 2) { expiry($0, since: $0.value.wall, in: .seconds) },
+        .read("pttl", 2) { expiry($0, since: $0.value.wall, in: .milliseconds) },
         .read("expiretime", 2) { expiry($0, since: 0, in: .seconds) },
         .read("pexpiretime", 2) { expiry($0, since: 0, in: .milliseconds) },
         .write("del", -2, keyStep: 1, delete),
         .write("unlink", -2, keyStep: 1, delete),
-        .write("expire", -3) { try expire(&$0, .ex) },
-        .write("pexpire", -3) { try expire(&$0, .px) },
-        .write("expireat", -3) { try expire(&$0, .exat) },
-        .write("pexpireat", -3) { try expire(&$0, .pxat) },
+        .write("expire", -3) { try expire($0, .ex) },
+        .write("pexpire", -3) { try expire($0, .px) },
+        .write("expireat", -3) { try expire($0, .exat) },
+        .write("pexpireat", -3) { try expire($0, .pxat) },
         .write("persist", 2, persist),
     ]
 
-    private static func count(_ call: inout Invocation) -> Reply {
-        .integer(call.exists ? call.arguments.count - 1 : 0)
+    private static func count(_ call: Invocation) -> Reply {
+        .integer(call.value.exists ? call.arguments.count - 1 : 0)
     }
 
     private static func expiry(_ call: Invocation, since origin: UInt64, in unit: TimeUnit) -> Reply {
-        guard call.expiry != 0 else { return .integer(call.exists ? -1 : -2) }
-        return .integer(unit.count(rounding: call.expiry - min(origin, call.expiry)))
+        guard call.value.expiry != 0 else { return .integer(call.value.exists ? -1 : -2) }
+        return .integer(unit.count(rounding: call.value.expiry - min(origin, call.value.expiry)))
     }
 
-    private static func delete(_ call: inout Invocation) -> Reply {
+    private static func delete(_ call: Invocation) -> Reply {
         // Even without a value, because other clients may see a sibling that a later delete hides from this command.
-        defer { call.delete() }
-        return .flag(call.exists)
+        defer { call.value.delete() }
+        return .flag(call.value.exists)
     }
 
     /// `EXPIRE key seconds [NX | XX] [GT | LT]`, and its variants
-    private static func expire(_ call: inout Invocation, _ format: ExpiryFormat) throws -> Reply {
+    private static func expire(_ call: Invocation, _ format: ExpiryFormat) throws -> Reply {
         let conditions = try ExpiryConditions(call.arguments.dropFirst(3))
-        let time = try format.expiry(call[2], of: call.name, at: call.state.wall).time(from: call.state.wall)
-        guard call.exists, try call.meets(conditions.condition(forSetting: time)) else { return .integer(0) }
-        call.expire(at: time)
+        let time = try format.expiry(call[2], of: call.name, at: call.value.wall).time(from: call.value.wall)
+        guard call.value.exists, try call.meets(conditions.condition(forSetting: time)) else { return .integer(0) }
+        call.value.expire(at: time)
         return .integer(1)
     }
 
-    private static func persist(_ call: inout Invocation) -> Reply {
-        guard call.expiry != 0 else { return .integer(0) }
-        call.expire(at: 0)
+    private static func persist(_ call: Invocation) -> Reply {
+        guard call.value.expiry != 0 else { return .integer(0) }
+        call.value.expire(at: 0)
         return .integer(1)
     }
 }

@@ -3,16 +3,16 @@ import StateMachines
 /// The commands for lists.
 enum ListCommands {
     static let all: [ValueCommand] = [
-        .read("llen", 2) { .integer(try $0.reader(of: .list).count) },
+        .read("llen", 2) { .integer(try $0.value.scan(.list)?.count ?? $0.value.list().count) },
         .read("lindex", 3, element),
-        .read("lrange", 4) { .array(try range(&$0).map(Reply.bulk)) },
+        .read("lrange", 4, range),
         .read("lpos", -3, positions),
-        .write("lpush", -3) { try push(&$0, atEnd: false) },
-        .write("rpush", -3) { try push(&$0, atEnd: true) },
-        .write("lpushx", -3) { $0.exists ? try push(&$0, atEnd: false) : .integer(0) },
-        .write("rpushx", -3) { $0.exists ? try push(&$0, atEnd: true) : .integer(0) },
-        .write("lpop", -2) { try pop(&$0, fromEnd: false) },
-        .write("rpop", -2) { try pop(&$0, fromEnd: true) },
+        .write("lpush", -3) { try push($0, atEnd: false) },
+        .write("rpush", -3) { try push($0, atEnd: true) },
+        .write("lpushx", -3) { $0.value.exists ? try push($0, atEnd: false) : .integer(0) },
+        .write("rpushx", -3) { $0.value.exists ? try push($0, atEnd: true) : .integer(0) },
+        .write("lpop", -2) { try pop($0, fromEnd: false) },
+        .write("rpop", -2) { try pop($0, fromEnd: true) },
         .write("lset", 4, set),
         .write("linsert", 5, insert),
         .write("lrem", 4, remove),
@@ -26,20 +26,28 @@ enum ListCommands {
     }
 
     /// `LINDEX key index`
-    private static func element(_ call: inout Invocation) throws -> Reply {
-        guard call.exists else { return .null }
-        let reader = try call.reader(of: .list)
-        return .optional(try position(call[2], among: reader.count).map(reader.string))
+    private static func element(_ call: Invocation) throws -> Reply {
+        guard call.value.exists else { return .null }
+        if let reader = try call.value.scan(.list) {
+            return .optional(try position(call[2], among: reader.count).map(reader.string))
+        }
+        let list = try call.value.list()
+        return .optional(try position(call[2], among: list.count).map { list[$0] })
     }
 
-    /// Returns the elements that `key first last` selects.
-    private static func range(_ call: inout Invocation) throws -> [ByteBuffer] {
-        let (first, last, reader) = try (call[2].integer(), call[3].integer(), call.reader(of: .list))
-        return try Range(elements: first, through: last, of: reader.count).map(reader.string)
+    /// `LRANGE key first last`
+    private static func range(_ call: Invocation) throws -> Reply {
+        let (first, last) = try (call[2].integer(), call[3].integer())
+        if let reader = try call.value.scan(.list) {
+            let range = Range(elements: first, through: last, of: reader.count)
+            return .array(try range.map { .bulk(try reader.string(at: $0)) })
+        }
+        let list = try call.value.list()
+        return .array(list[Range(elements: first, through: last, of: list.count)].map(Reply.bulk))
     }
 
     /// `LPOS key element [RANK rank] [COUNT count] [MAXLEN length]`. For the last two, 0 stands for no limit.
-    private static func positions(_ call: inout Invocation) throws -> Reply {
+    private static func positions(_ call: Invocation) throws -> Reply {
         var (rank, count, length, rest) = (1, Int?.none, 0, call.arguments.dropFirst(3))
         while let option = rest.popFirst()?.keyword {
             switch (option, rest.popFirst()) {
@@ -54,7 +62,7 @@ enum ListCommands {
                         + "or use negative to start from the end of the list")
             }
         }
-        let list = try call.list()
+        let list = try call.value.list()
         let searched = (rank < 0 ? list.indices.reversed() : Array(list.indices)).prefix(length == 0 ? .max : length)
         let found = searched.filter { list[$0] == call[2] }.dropFirst(Int(rank.magnitude - 1)).map(Reply.integer)
         guard let count else { return found.first ?? .null }
@@ -62,69 +70,66 @@ enum ListCommands {
     }
 
     /// `LPUSH key element [element …]`, `RPUSH`
-    private static func push(_ call: inout Invocation, atEnd: Bool) throws -> Reply {
-        var list = try call.list()
-        let elements = call.arguments.dropFirst(2)
-        if atEnd { list += elements } else { list.insert(contentsOf: elements.reversed(), at: 0) }
-        try call.store(list: list)
+    private static func push(_ call: Invocation, atEnd: Bool) throws -> Reply {
+        let (list, elements) = (try call.value.list(), call.arguments.dropFirst(2))
+        if atEnd { try list.insert(elements, at: list.count) } else { try list.insert(elements.reversed(), at: 0) }
         return .integer(list.count)
     }
 
     /// `LPOP key [count]`, `RPOP key [count]`
-    private static func pop(_ call: inout Invocation, fromEnd: Bool) throws -> Reply {
+    private static func pop(_ call: Invocation, fromEnd: Bool) throws -> Reply {
         guard call.arguments.count <= 3 else { throw CommandError.argumentCount(of: call.name) }
         let count = try call.argument(2)?.count()
-        guard call.exists else { return count == nil ? .null : .nullArray }
-        var list = try call.list()
-        let popped = list.pop(count ?? 1, fromEnd: fromEnd)
-        if !popped.isEmpty { try call.store(list: list) }
-        return count == nil ? .optional(popped.first) : .array(popped.map(Reply.bulk))
+        guard call.value.exists else { return count == nil ? .null : .nullArray }
+        let list = try call.value.list()
+        let range = fromEnd ? list.indices.suffix(count ?? 1) : list.indices.prefix(count ?? 1)
+        var popped = list[range].map(Reply.bulk)
+        if fromEnd { popped.reverse() }
+        if !range.isEmpty { list.remove(range) }
+        return count == nil ? popped.first ?? .null : .array(popped)
     }
 
     /// `LSET key index element`
-    private static func set(_ call: inout Invocation) throws -> Reply {
-        guard call.exists else { throw CommandError("no such key") }
-        var list = try call.list()
+    private static func set(_ call: Invocation) throws -> Reply {
+        guard call.value.exists else { throw CommandError("no such key") }
+        let list = try call.value.list()
         guard let position = try position(call[2], among: list.count) else { throw CommandError("index out of range") }
-        list[position] = call[3]
-        try call.store(list: list)
+        try list.replace(position..<position + 1, by: [call[3]])
         return .ok
     }
 
     /// `LINSERT key BEFORE | AFTER pivot element`
-    private static func insert(_ call: inout Invocation) throws -> Reply {
+    private static func insert(_ call: Invocation) throws -> Reply {
         let side = call[2].keyword
         guard side == "before" || side == "after" else { throw CommandError.syntax }
-        var list = try call.list()
-        guard let pivot = list.firstIndex(of: call[3]) else { return .integer(call.exists ? -1 : 0) }
-        list.insert(call[4], at: side == "before" ? pivot : pivot + 1)
-        try call.store(list: list)
+        let list = try call.value.list()
+        guard let pivot = list.firstIndex(of: call[3]) else { return .integer(call.value.exists ? -1 : 0) }
+        try list.insert([call[4]], at: side == "before" ? pivot : pivot + 1)
         return .integer(list.count)
     }
 
     /// `LREM key count element`. A negative count begins at the end, and 0 stands for all.
-    private static func remove(_ call: inout Invocation) throws -> Reply {
-        let (count, list) = try (call[2].integer(), call.list())
-        let matches = list.indices.filter { list[$0] == call[3] }
+    private static func remove(_ call: Invocation) throws -> Reply {
+        let (count, list) = try (call[2].integer(), call.value.list())
         let limit = count == 0 ? .max : Int(clamping: count.magnitude)
-        let removed = Set(count < 0 ? matches.suffix(limit) : matches.prefix(limit))
-        if !removed.isEmpty { try call.store(list: list.indices.filter { !removed.contains($0) }.map { list[$0] }) }
-        return .integer(removed.count)
+        var matches: [Int] = []
+        for position in count < 0
+            ? stride(from: list.count - 1, to: -1, by: -1) : stride(from: 0, to: list.count, by: 1)
+        {
+            guard matches.count < limit else { break }
+            if list[position] == call[3] { matches.append(position) }
+        }
+        list.remove(at: count < 0 ? matches.reversed() : matches)
+        return .integer(matches.count)
     }
 
     /// `LTRIM key first last`
-    private static func trim(_ call: inout Invocation) throws -> Reply {
-        let kept = try range(&call)
-        if call.exists { try call.store(list: kept) }
+    private static func trim(_ call: Invocation) throws -> Reply {
+        let (first, last, list) = try (call[2].integer(), call[3].integer(), call.value.list())
+        guard call.value.exists else { return .ok }
+        let kept = Range(elements: first, through: last, of: list.count)
+        list.remove(kept.upperBound..<list.count)
+        list.remove(0..<kept.lowerBound)
         return .ok
-    }
-}
-
-extension Array {
-    /// Removes up to `count` elements from one end, and returns them in the order of their removal.
-    mutating func pop(_ count: Int, fromEnd: Bool) -> [Element] {
-        let popped = fromEnd ? suffix(count).reversed() : Array(prefix(count))
-        if fromEnd { removeLast(popped.count) } else { removeFirst(popped.count) }
-        return popped
     }
 }

@@ -7,31 +7,28 @@ enum MemberCommands {
     /// The maximum number of steps that the pattern of a scan may take in the worst case.
     static let matchingLimit = 1 << 26
 
-    static func count(_ call: inout Invocation, _ kind: ValueKind) throws -> Reply {
-        .integer(try call.members(of: kind).count)
+    static func count(_ call: Invocation, _ kind: ValueKind) throws -> Reply {
+        .integer(try call.value.members(of: kind).count)
     }
 
     /// Describes each member that the arguments name, or its absence.
-    static func describeEach(_ call: inout Invocation, _ kind: ValueKind, as reply: (Member?) -> Reply) throws -> Reply
-    {
-        let members = try call.members(of: kind)
-        return .array(call.arguments.dropFirst(2).map { reply(members[$0]) })
+    static func describeEach(_ call: Invocation, _ kind: ValueKind, as reply: (Member?) -> Reply) throws -> Reply {
+        let members = try call.value.members(of: kind)
+        return .array(call.arguments.dropFirst(2).map { reply(members[name: $0]) })
     }
 
     /// `HDEL key field [field …]`, `SREM`, `ZREM`
-    static func remove(_ call: inout Invocation, _ kind: ValueKind) throws -> Reply {
-        let (members, names) = (try call.members(of: kind), Set(call.arguments.dropFirst(2)))
-        let kept = members.ordered.filter { !names.contains($0.name) }
-        if kept.count < members.count { try call.store(kept, as: kind) }
-        return .integer(members.count - kept.count)
+    static func remove(_ call: Invocation, _ kind: ValueKind) throws -> Reply {
+        let members = try call.value.members(of: kind)
+        return .integer(call.arguments.dropFirst(2).count { members.remove($0) })
     }
 
     /// `HRANDFIELD key [count [WITHVALUES]]`, `SRANDMEMBER`, `ZRANDMEMBER`. A negative count allows repetitions.
-    static func random(_ call: inout Invocation, _ kind: ValueKind, pairedBy option: String? = nil) throws -> Reply {
+    static func random(_ call: Invocation, _ kind: ValueKind, pairedBy option: String? = nil) throws -> Reply {
         if option == nil, call.arguments.count > 3 { throw CommandError.syntax }
         var generator = generator()
         guard let count = try call.argument(2)?.integer() else {
-            return .optional(try call.members(of: kind).ordered.randomElement(using: &generator)?.name)
+            return .optional(try call.value.members(of: kind).randomElement(using: &generator)?.name)
         }
         guard count != .min else {
             throw CommandError("value is out of range, value must between \(-Int.max) and \(Int.max)")
@@ -40,51 +37,55 @@ enum MemberCommands {
         guard isPaired || call.arguments.count == 3 else { throw CommandError.syntax }
         if isPaired, abs(count) > .max / 2 { throw CommandError("value is out of range") }
 
-        let members = try call.members(of: kind).ordered
+        let members = try call.value.members(of: kind)
         guard count < 0, !members.isEmpty else {
+            guard count < members.count else { return reply(members.ordered, isPaired: isPaired) }
             return reply(sample(max(count, 0), of: members, using: &generator), isPaired: isPaired)
         }
         guard -count <= repetitionLimit else {
             throw CommandError("value is out of range: a reply has at most \(repetitionLimit) random elements")
         }
-        call.spend(-count * Cost.element)
-        return reply((count..<0).compactMap { _ in members.randomElement(using: &generator) }, isPaired: isPaired)
+        let ranks = (count..<0).map { _ in Int.random(in: members.indices, using: &generator) }
+        return reply(ranks.lazy.map { members[$0] }, isPaired: isPaired)
     }
 
     /// Returns a generator with a seed from the system. A program may run several times with different results, because
     /// only one run counts, with both its value and its output.
     static func generator() -> SeededGenerator { SeededGenerator(seed: .random(in: .min ... .max)) }
 
-    /// Returns up to `count` different members.
-    static func sample(_ count: Int, of members: [Member], using generator: inout SeededGenerator) -> [Member] {
-        count < members.count ? Array(members.shuffled(using: &generator).prefix(count)) : members
+    /// Returns `count` different members, which has to be fewer than all. It shuffles only as many ranks as it needs.
+    static func sample(_ count: Int, of members: Members, using generator: inout SeededGenerator) -> [Member] {
+        var moved: [Int: Int] = [:]
+        return (0..<count).map { place in
+            let other = Int.random(in: place..<members.count, using: &generator)
+            return members[moved.updateValue(moved[place] ?? place, forKey: other) ?? other]
+        }
     }
 
     /// Returns the names of members, alone or each with its value or score.
-    static func reply(_ members: some Sequence<Member>, isPaired: Bool) -> Reply {
+    static func reply(_ members: some Collection<Member>, isPaired: Bool) -> Reply {
         isPaired ? .pairs(pairs(members)) : .array(members.map { .bulk($0.name) })
     }
 
-    static func pairs(_ members: some Sequence<Member>) -> [Reply] {
-        members.reduce(into: []) { replies, member in
+    static func pairs(_ members: some Collection<Member>) -> [Reply] {
+        var replies: [Reply] = []
+        replies.reserveCapacity(2 * members.count)
+        for member in members {
             replies.append(.bulk(member.name))
             replies.append(member.valueOrScore)
         }
+        return replies
     }
 
     /// `HSCAN key cursor [MATCH pattern] [COUNT count]`, `SSCAN`, `ZSCAN`. All members are on one page.
-    static func scan(_ call: inout Invocation, _ kind: ValueKind, as replies: (Member) -> [Reply]) throws -> Reply {
+    static func scan(_ call: Invocation, _ kind: ValueKind, as replies: (Member) -> [Reply]) throws -> Reply {
         _ = try call[2].cursor()
-        var members = try call.members(of: kind).ordered
-        if !members.isEmpty, let pattern = try pattern(in: call.arguments.dropFirst(3)) {
-            let steps = pattern.stepsPerByte * members.reduce(0) { $0 + $1.name.readableBytes }
-            guard steps <= matchingLimit else {
-                throw CommandError("the pattern is too long for a collection of this size: filter at the client")
-            }
-            call.spend(steps / Cost.scannedBytes)
-            members.removeAll { !pattern.matches($0.name) }
+        let members = try call.value.members(of: kind).ordered
+        let pattern = members.isEmpty ? nil : try pattern(in: call.arguments.dropFirst(3))
+        if let pattern, pattern.stepsPerByte * members.reduce(0, { $0 + $1.name.readableBytes }) > matchingLimit {
+            throw CommandError("the pattern is too long for a collection of this size: filter at the client")
         }
-        return .array([.string("0"), .array(members.flatMap(replies))])
+        return .array([.string("0"), .array(members.flatMap { pattern?.matches($0.name) == false ? [] : replies($0) })])
     }
 
     private static func pattern(in options: ArraySlice<ByteBuffer>) throws -> GlobPattern? {

@@ -4,52 +4,56 @@ import StateMachines
 /// The commands for sorted sets.
 enum SortedSetCommands {
     static let all: [ValueCommand] = [
-        .read("zcard", 2) { try MemberCommands.count(&$0, .sortedSet) },
-        .read("zscore", 3) { try $0.members(of: .sortedSet)[$0[2]]?.valueOrScore ?? .null },
-        .read("zmscore", -3) { try MemberCommands.describeEach(&$0, .sortedSet) { $0?.valueOrScore ?? .null } },
-        .read("zrank", 3) { try rank(&$0, isDescending: false) },
-        .read("zrevrank", 3) { try rank(&$0, isDescending: true) },
-        .read("zcount", 4) { try count(&$0, by: .score) },
-        .read("zlexcount", 4) { try count(&$0, by: .name) },
-        .read("zrange", -4) { try range(&$0, by: nil, isDescending: nil) },
-        .read("zrevrange", -4) { try range(&$0, by: .rank, isDescending: true) },
-        .read("zrangebyscore", -4) { try range(&$0, by: .score, isDescending: false) },
-        .read("zrevrangebyscore", -4) { try range(&$0, by: .score, isDescending: true) },
-        .read("zrangebylex", -4) { try range(&$0, by: .name, isDescending: false) },
-        .read("zrevrangebylex", -4) { try range(&$0, by: .name, isDescending: true) },
-        .read("zrandmember", -2) { try MemberCommands.random(&$0, .sortedSet, pairedBy: "withscores") },
-        .read("zscan", -3) { try MemberCommands.scan(&$0, .sortedSet, as: scanned) },
-        .write("zadd", -4) { try add(&$0, options: []) },
-        .write("zincrby", 4) { try add(&$0, options: [.incr]) },
-        .write("zrem", -3) { try MemberCommands.remove(&$0, .sortedSet) },
-        .write("zremrangebyrank", 4) { try removeRange(&$0, by: .rank) },
-        .write("zremrangebyscore", 4) { try removeRange(&$0, by: .score) },
-        .write("zremrangebylex", 4) { try removeRange(&$0, by: .name) },
-        .write("zpopmin", -2) { try pop(&$0, isDescending: false) },
-        .write("zpopmax", -2) { try pop(&$0, isDescending: true) },
+        .read("zcard", 2) { try MemberCommands.count($0, .sortedSet) },
+        .read("zscore", 3) { try $0.value.members(of: .sortedSet)[name: $0[2]]?.valueOrScore ?? .null },
+        .read("zmscore", -3) { try MemberCommands.describeEach($0, .sortedSet) { $0?.valueOrScore ?? .null } },
+        .read("zrank", 3) { try rank($0, isDescending: false) },
+        .read("zrevrank", 3) { try rank($0, isDescending: true) },
+        .read("zcount", 4) { try count($0, by: .score) },
+        .read("zlexcount", 4) { try count($0, by: .name) },
+        .read("zrange", -4) { try range($0, by: nil, isDescending: nil) },
+        .read("zrevrange", -4) { try range($0, by: .rank, isDescending: true) },
+        .read("zrangebyscore", -4) { try range($0, by: .score, isDescending: false) },
+        .read("zrevrangebyscore", -4) { try range($0, by: .score, isDescending: true) },
+        .read("zrangebylex", -4) { try range($0, by: .name, isDescending: false) },
+        .read("zrevrangebylex", -4) { try range($0, by: .name, isDescending: true) },
+        .read("zrandmember", -2) { try MemberCommands.random($0, .sortedSet, pairedBy: "withscores") },
+        .read("zscan", -3) { try MemberCommands.scan($0, .sortedSet, as: scanned) },
+        .write("zadd", -4) { try add($0, options: []) },
+        .write("zincrby", 4) { try add($0, options: [.incr]) },
+        .write("zrem", -3) { try MemberCommands.remove($0, .sortedSet) },
+        .write("zremrangebyrank", 4) { try removeRange($0, by: .rank) },
+        .write("zremrangebyscore", 4) { try removeRange($0, by: .score) },
+        .write("zremrangebylex", 4) { try removeRange($0, by: .name) },
+        .write("zpopmin", -2) { try pop($0, isDescending: false) },
+        .write("zpopmax", -2) { try pop($0, isDescending: true) },
     ]
 
     private enum AddOption: String {
         case nx, xx, gt, lt, ch, incr
     }
 
-    private static func members(_ call: inout Invocation, isDescending: Bool = false) throws -> [Member] {
-        let members = try call.members(of: .sortedSet).ordered
-        return isDescending ? members.reversed() : members
+    private static func rank(_ call: Invocation, isDescending: Bool) throws -> Reply {
+        let members = try call.value.members(of: .sortedSet)
+        return members.rank(of: call[2]).map { .integer(isDescending ? members.count - 1 - $0 : $0) } ?? .null
     }
 
-    private static func rank(_ call: inout Invocation, isDescending: Bool) throws -> Reply {
-        try members(&call, isDescending: isDescending).firstIndex { $0.name == call[2] }.map(Reply.integer) ?? .null
+    private static func count(_ call: Invocation, by measure: MemberRange.Measure) throws -> Reply {
+        let range = try MemberRange(from: call[2], to: call[3], by: measure)
+        return .integer(range.ranks(in: try call.value.members(of: .sortedSet)).count)
     }
 
-    private static func count(_ call: inout Invocation, by measure: MemberRange.Measure) throws -> Reply {
-        .integer(try MemberRange(from: call[2], to: call[3], by: measure).select(from: members(&call)).count)
+    /// Returns the members with some ranks.
+    private static func select(_ ranks: Range<Int>, of members: Members, isDescending: Bool)
+        -> some RandomAccessCollection<Member>
+    {
+        ranks.lazy.map { members[isDescending ? ranks.lowerBound + ranks.upperBound - 1 - $0 : $0] }
     }
 
     /// `ZRANGE key first last [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES]`. The name of an older command
     /// sets the measure and the direction, and so rules out their options.
     private static func range(
-        _ call: inout Invocation, by measure: MemberRange.Measure?, isDescending: Bool?
+        _ call: Invocation, by measure: MemberRange.Measure?, isDescending: Bool?
     ) throws -> Reply {
         var (measure, direction, hasScores, offset, limit) = (measure, isDescending, false, 0, -1)
         var rest = call.arguments.dropFirst(4)
@@ -72,9 +76,11 @@ enum SortedSetCommands {
             throw CommandError("syntax error, WITHSCORES not supported in combination with BYLEX")
         }
         let (lower, upper) = isDescending && !isByRank ? (call[3], call[2]) : (call[2], call[3])
-        var selected = try MemberRange(from: lower, to: upper, by: measure ?? .rank)
-            .select(from: members(&call, isDescending: isDescending), isDescending: isDescending)
-        if !isByRank { selected = offset < 0 ? [] : selected.dropFirst(offset).prefix(limit < 0 ? .max : limit) }
+        let range = try MemberRange(from: lower, to: upper, by: measure ?? .rank)
+        let members = try call.value.members(of: .sortedSet)
+        let all = select(range.ranks(in: members, isDescending: isDescending), of: members, isDescending: isDescending)
+        let selected =
+            isByRank ? all[...] : offset < 0 ? all.prefix(0) : all.dropFirst(offset).prefix(limit < 0 ? .max : limit)
         return MemberCommands.reply(selected, isPaired: hasScores)
     }
 
@@ -85,7 +91,7 @@ enum SortedSetCommands {
     }
 
     /// `ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member …]`
-    private static func add(_ call: inout Invocation, options: Set<AddOption>) throws -> Reply {
+    private static func add(_ call: Invocation, options: Set<AddOption>) throws -> Reply {
         var (options, rest) = (options, call.arguments.dropFirst(2))
         while let option = rest.first.flatMap({ AddOption(rawValue: $0.keyword) }) {
             options.insert(option)
@@ -95,19 +101,19 @@ enum SortedSetCommands {
         let given = try stride(from: rest.startIndex, to: rest.endIndex, by: 2).map {
             Member(name: rest[$0 + 1], score: try NumberText.real(in: rest[$0], as: Double.self))
         }
-        var members = try call.members(of: .sortedSet)
-        var (changeCount, lastScore) = (0, Double?.none)
-        let oldCount = members.count
+        let members = try call.value.members(of: .sortedSet)
+        var (changes, newScores, lastScore) = ([Member](), [ByteBuffer: Double](), Double?.none)
         for member in given {
-            let old = members[member.name]?.score
+            let old = newScores[member.name] ?? members[name: member.name]?.score
             lastScore = try score(member.score, over: old, options: options)
             guard let lastScore, lastScore != old else { continue }
-            members.update(Member(name: member.name, score: lastScore))
-            changeCount += 1
+            changes.append(Member(name: member.name, score: lastScore))
+            newScores[member.name] = lastScore
         }
-        if changeCount > 0 { try call.store(members.ordered, as: .sortedSet) }
+        let oldCount = members.count
+        try members.update(changes)
         if options.contains(.incr) { return lastScore.map(Reply.double) ?? .null }
-        return .integer(options.contains(.ch) ? changeCount : members.count - oldCount)
+        return .integer(options.contains(.ch) ? changes.count : members.count - oldCount)
     }
 
     private static func check(_ options: Set<AddOption>, argumentCount: Int) throws {
@@ -132,22 +138,22 @@ enum SortedSetCommands {
         return options.contains(.gt) && score <= old || options.contains(.lt) && score >= old ? nil : score
     }
 
-    private static func removeRange(_ call: inout Invocation, by measure: MemberRange.Measure) throws -> Reply {
+    private static func removeRange(_ call: Invocation, by measure: MemberRange.Measure) throws -> Reply {
         let range = try MemberRange(from: call[2], to: call[3], by: measure)
-        var members = try members(&call)
-        let removed = range.select(from: members).indices
-        members.removeSubrange(removed)
-        if !removed.isEmpty { try call.store(members, as: .sortedSet) }
-        return .integer(removed.count)
+        let members = try call.value.members(of: .sortedSet)
+        let ranks = range.ranks(in: members)
+        members.remove(ranks: ranks)
+        return .integer(ranks.count)
     }
 
     /// `ZPOPMIN key [count]`, `ZPOPMAX key [count]`
-    private static func pop(_ call: inout Invocation, isDescending: Bool) throws -> Reply {
+    private static func pop(_ call: Invocation, isDescending: Bool) throws -> Reply {
         guard call.arguments.count <= 3 else { throw CommandError.syntax }
         let count = try call.argument(2)?.count()
-        var members = try members(&call)
-        let popped = members.pop(count ?? 1, fromEnd: isDescending)
-        if !popped.isEmpty { try call.store(members, as: .sortedSet) }
-        return count == nil ? .array(MemberCommands.pairs(popped)) : .pairs(MemberCommands.pairs(popped))
+        let members = try call.value.members(of: .sortedSet)
+        let ranks = isDescending ? members.indices.suffix(count ?? 1) : members.indices.prefix(count ?? 1)
+        let popped = MemberCommands.pairs(select(ranks, of: members, isDescending: isDescending))
+        members.remove(ranks: ranks)
+        return count == nil ? .array(popped) : .pairs(popped)
     }
 }

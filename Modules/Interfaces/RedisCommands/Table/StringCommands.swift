@@ -6,121 +6,123 @@ import StateMachines
 /// The commands for strings, and for the numbers in them.
 enum StringCommands {
     static let all: [ValueCommand] = [
-        .read("get", 2) { .optional(try $0.string()) },
+        .read("get", 2) { .optional(try $0.value.string()) },
         .read("mget", -2, keyStep: 1, getEach),
-        .read("strlen", 2) { .integer(try $0.string()?.readableBytes ?? 0) },
+        .read("strlen", 2) { .integer(try $0.value.string()?.readableBytes ?? 0) },
         .read("getrange", 4, getRange),
         .read("substr", 4, getRange),
         .write("set", -3, set),
-        .write("setex", 4) { try set(&$0, expiring: .ex) },
-        .write("psetex", 4) { try set(&$0, expiring: .px) },
-        .write("mset", -3, keyStep: 2) { try replace(&$0, by: $0[$0.arguments.count - 1], reply: .ok) },
-        .write("setnx", 3) { $0.exists ? .integer(0) : try replace(&$0, by: $0[2], reply: .integer(1)) },
-        .write("getset", 3) { try replace(&$0, by: $0[2], reply: .optional($0.string())) },
+        .write("setex", 4) { try set($0, expiring: .ex) },
+        .write("psetex", 4) { try set($0, expiring: .px) },
+        .write("mset", -3, keyStep: 2) { try replace($0, by: $0[$0.arguments.count - 1], reply: .ok) },
+        .write("setnx", 3) { $0.value.exists ? .integer(0) : try replace($0, by: $0[2], reply: .integer(1)) },
+        .write("getset", 3) { try replace($0, by: $0[2], reply: .optional($0.value.string())) },
         .write("getdel", 2, getAndDelete),
         .write("getex", -2, getAndExpire),
         .write("delifeq", 3, deleteIfEqual),
-        .write("append", 3) { try overwrite(&$0, at: $0.string()?.readableBytes ?? 0, with: $0[2]) },
+        .write("append", 3) { try overwrite($0, at: $0.value.string()?.readableBytes ?? 0, with: $0[2]) },
         .write("setrange", 4, setRange),
-        .write("incr", 2) { try increment(&$0, by: 1) },
-        .write("decr", 2) { try increment(&$0, by: -1) },
-        .write("incrby", 3) { try increment(&$0, by: $0[2].integer()) },
+        .write("incr", 2) { try increment($0, by: 1) },
+        .write("decr", 2) { try increment($0, by: -1) },
+        .write("incrby", 3) { try increment($0, by: $0[2].integer()) },
         .write("decrby", 3, decrement),
         .write("incrbyfloat", 3, incrementByReal),
     ]
 
-    private static func getEach(_ call: inout Invocation) -> Reply {
-        .array(Array(repeating: .optional(try? call.string()), count: call.arguments.count - 1))
+    private static func getEach(_ call: Invocation) -> Reply {
+        .array(Array(repeating: .optional(try? call.value.string()), count: call.arguments.count - 1))
     }
 
     /// `GETRANGE key first last`
-    private static func getRange(_ call: inout Invocation) throws -> Reply {
+    private static func getRange(_ call: Invocation) throws -> Reply {
         let (first, last) = try (call[2].integer(), call[3].integer())
-        guard let bytes = try call.string(), first >= 0 || first <= last else { return .string("") }
+        guard let bytes = try call.value.string(), first >= 0 || first <= last else { return .string("") }
         let range = Range(inString: first, through: last, of: bytes.readableBytes)
         return .optional(bytes.getSlice(at: bytes.readerIndex + range.lowerBound, length: range.count))
     }
 
     /// `SET key value [option …]`
-    private static func set(_ call: inout Invocation) throws -> Reply {
+    private static func set(_ call: Invocation) throws -> Reply {
         let options = try SetOptions(call.arguments.dropFirst(3))
-        let expiry = try options.expiry.expiry(of: call.name, at: call.state.wall) ?? .never
-        let old = options.returnsOldValue ? Reply.optional(try call.string()) : nil
+        let expiry = try options.expiry.expiry(of: call.name, at: call.value.wall) ?? .never
+        let old = options.returnsOldValue ? Reply.optional(try call.value.string()) : nil
         guard try call.meets(options.condition) else { return old ?? .null }
-        return try replace(&call, by: call[2], expiry: options.expiry.hasAlternative ? nil : expiry, reply: old ?? .ok)
+        return try replace(call, by: call[2], expiry: options.expiry.hasAlternative ? nil : expiry, reply: old ?? .ok)
     }
 
     /// `SETEX key seconds value`, `PSETEX key milliseconds value`
-    private static func set(_ call: inout Invocation, expiring format: ExpiryFormat) throws -> Reply {
-        try replace(&call, by: call[3], expiry: format.expiry(call[2], of: call.name, at: call.state.wall), reply: .ok)
+    private static func set(_ call: Invocation, expiring format: ExpiryFormat) throws -> Reply {
+        try replace(call, by: call[3], expiry: format.expiry(call[2], of: call.name, at: call.value.wall), reply: .ok)
     }
 
     /// Replaces a value of any kind. Without an expiry, the new one inherits that of the old one.
     private static func replace(
-        _ call: inout Invocation, by bytes: ByteBuffer, expiry: Expiry? = .never, reply: Reply
+        _ call: Invocation, by bytes: ByteBuffer, expiry: Expiry? = .never, reply: Reply
     ) throws -> Reply {
-        try call.store(bytes, as: .string)
-        if let expiry { call.expire(at: expiry.time(from: call.state.wall)) }
+        try call.value.store(bytes)
+        if let expiry { call.value.expire(at: expiry.time(from: call.value.wall)) }
         return reply
     }
 
-    private static func getAndDelete(_ call: inout Invocation) throws -> Reply {
-        let old = try call.string()
-        call.delete()
+    private static func getAndDelete(_ call: Invocation) throws -> Reply {
+        let old = try call.value.string()
+        call.value.delete()
         return .optional(old)
     }
 
     /// `GETEX key [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | PERSIST]`
-    private static func getAndExpire(_ call: inout Invocation) throws -> Reply {
+    private static func getAndExpire(_ call: Invocation) throws -> Reply {
         var (options, rest) = (ExpiryOptions(alternative: "persist"), call.arguments.dropFirst(2))
         while let option = rest.popFirst()?.keyword { try options.read(option, from: &rest) }
-        guard let bytes = try call.string() else { return .null }
-        if let expiry = try options.expiry(of: call.name, at: call.state.wall) {
-            call.expire(at: expiry.time(from: call.state.wall))
-        } else if options.hasAlternative, call.expiry != 0 {
-            call.expire(at: 0)
+        guard let bytes = try call.value.string() else { return .null }
+        if let expiry = try options.expiry(of: call.name, at: call.value.wall) {
+            call.value.expire(at: expiry.time(from: call.value.wall))
+        } else if options.hasAlternative, call.value.expiry != 0 {
+            call.value.expire(at: 0)
         }
         return .bulk(bytes)
     }
 
     /// `DELIFEQ key value`, as in Valkey
-    private static func deleteIfEqual(_ call: inout Invocation) throws -> Reply {
-        guard try call.string() == call[2] else { return .integer(0) }
-        call.delete()
+    private static func deleteIfEqual(_ call: Invocation) throws -> Reply {
+        guard try call.value.string() == call[2] else { return .integer(0) }
+        call.value.delete()
         return .integer(1)
     }
 
     /// `SETRANGE key offset bytes`
-    private static func setRange(_ call: inout Invocation) throws -> Reply {
+    private static func setRange(_ call: Invocation) throws -> Reply {
         let offset = try call[2].integer()
         guard offset >= 0 else { throw CommandError("offset is out of range") }
-        guard call[3].readableBytes > 0 else { return .integer(try call.string()?.readableBytes ?? 0) }
-        return try overwrite(&call, at: offset, with: call[3])
+        guard call[3].readableBytes > 0 else { return .integer(try call.value.string()?.readableBytes ?? 0) }
+        return try overwrite(call, at: offset, with: call[3])
     }
 
-    private static func overwrite(_ call: inout Invocation, at offset: Int, with part: ByteBuffer) throws -> Reply {
-        var bytes = try call.string(paddedTo: min(offset, .max - part.readableBytes) + part.readableBytes)
-        bytes.setBuffer(part, at: bytes.readerIndex + offset)
-        try call.store(changed: bytes)
-        return .integer(bytes.readableBytes)
+    private static func overwrite(_ call: Invocation, at offset: Int, with part: ByteBuffer) throws -> Reply {
+        var length = 0
+        try call.value.changeString(paddedTo: min(offset, .max - part.readableBytes) + part.readableBytes) { bytes in
+            bytes.setBuffer(part, at: bytes.readerIndex + offset)
+            length = bytes.readableBytes
+            return true
+        }
+        return .integer(length)
     }
 
-    private static func increment(_ call: inout Invocation, by amount: Int) throws -> Reply {
-        let sum = try NumberText.sum(of: call.string(), Int64(amount))
-        try call.store(changed: ByteBuffer(string: String(sum)))
+    private static func increment(_ call: Invocation, by amount: Int) throws -> Reply {
+        let sum = try NumberText.sum(of: call.value.string(), Int64(amount))
+        try call.value.store(changed: ByteBuffer(string: String(sum)))
         return .integer(Int(sum))
     }
 
-    private static func decrement(_ call: inout Invocation) throws -> Reply {
+    private static func decrement(_ call: Invocation) throws -> Reply {
         let amount = try call[2].integer()
         guard amount != .min else { throw CommandError("decrement would overflow") }
-        return try increment(&call, by: -amount)
+        return try increment(call, by: -amount)
     }
 
-    private static func incrementByReal(_ call: inout Invocation) throws -> Reply {
-        let sum = ByteBuffer(string: try NumberText.sum(of: call.string(), real: call[2]))
-        call.spend(Cost.real(sum))
-        try call.store(changed: sum)
+    private static func incrementByReal(_ call: Invocation) throws -> Reply {
+        let sum = ByteBuffer(string: try NumberText.sum(of: call.value.string(), real: call[2]))
+        try call.value.store(changed: sum)
         return .bulk(sum)
     }
 }

@@ -1,0 +1,39 @@
+import CLua
+import Coordinator
+import RedisCommands
+
+/// What a script may use. Its memory follows from the size of the largest value, so that it can work on any.
+struct ScriptBudget {
+    let deadline: ProcessorDeadline
+    /// The bytes that Lua may hold at once. JSON of small tables takes about 30 times its size there.
+    let memory: Int
+    /// The maximum size of a value that goes to or from the script, in bytes.
+    let exchange: Int
+
+    init(until deadline: ProcessorDeadline, valueByteLimit: Int) {
+        self.deadline = deadline
+        memory = 16 << 20 + 32 * valueByteLimit
+        exchange = 2 << 20 + 8 * valueByteLimit
+    }
+
+    var forLua: toystore_lua_budget {
+        toystore_lua_budget(deadline: deadline.nanoseconds, memory: memory, exchange: exchange)
+    }
+
+    var lackOfMemory: ScriptFailure {
+        .ended(
+            .invalid(
+                "the script holds more than \(memory >> 20) MiB, or passes more than \(exchange >> 20) MiB at once, "
+                    + "and had no effect. Both limits grow with --max-value-size"))
+    }
+
+    /// Throws if Lua was ended at a limit.
+    func check(_ status: toystore_lua_status) throws(ScriptFailure) {
+        switch status {
+        case .returned, .raised, .stopped: break
+        case .time: throw .ended(deadline.failure(of: "script"))
+        case .memory: throw lackOfMemory
+        case .depth: throw .ended(.invalid("the script nests tables, calls or a pattern too deeply, and had no effect"))
+        }
+    }
+}
