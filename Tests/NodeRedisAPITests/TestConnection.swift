@@ -21,6 +21,9 @@ final class TestConnection {
         policy: Gate.Policy? = nil
     ) throws {
         self.node = node
+        var configuration = configuration
+        // An embedded event loop belongs to one thread.
+        configuration.performWithoutKey = { $0() }
         let gate = Gate(
             before: node, policy: policy, reception: reception,
             writeTerms: { WriteTerms(owners: 3, write: .quorum, timeout: 1) })

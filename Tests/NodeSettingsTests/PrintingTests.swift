@@ -48,6 +48,7 @@ import Testing
                 redis-strict: "off"
                 redis-multi: batches
                 redis-flush: numbered
+                script-time-limit: "1s"
                 allow-origin: []
                 allow-host: []
                 # event-loops: one fewer than the usable cores
@@ -106,6 +107,7 @@ import Testing
                 redis-strict: "on"
                 redis-multi: per-key
                 redis-flush: all
+                script-time-limit: "200ms"
                 allow-origin:
                   - "https://a.example"
                 allow-host:

@@ -110,6 +110,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("redis-strict", "on", "off") { $0.isRedisStrict },
         Sample("redis-multi", "per-key", "batches") { $0.redisMulti == .perKey },
         Sample("redis-flush", "all", "numbered") { $0.redisFlush == .all },
+        Sample("script-time-limit", "200ms", "3s") { $0.server.scriptTimeLimit == .milliseconds(200) },
         Sample("allow-origin", "https://a.example", "http://localhost:3000") {
             $0.allowedOrigins == ["https://a.example"]
         },

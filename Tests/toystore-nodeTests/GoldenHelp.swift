@@ -119,6 +119,9 @@ let goldenHelp = """
       --redis-flush <numbered|all>
                               Which databases Redis clients may flush: 1 to 15, or also 0, which has
                               the keys of other clients. (default: numbered)
+      --script-time-limit <duration>
+                              The processor time of a script or a transaction of a Redis client. Keep
+                              it below the timeout. (default: 1s)
       --allow-origin <url>    An origin whose web pages may use the node, such as https://example.org;
                               may be repeated.
       --allow-host <name>     Another host name by which HTTP requests may address the node; may be

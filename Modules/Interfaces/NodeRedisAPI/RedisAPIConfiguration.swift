@@ -1,4 +1,5 @@
 import ConnectionAdmission
+import RedisScripts
 public import StateMachines
 
 /// Limits and timeouts of the Redis interface. The defaults suit a node of any size.
@@ -30,6 +31,10 @@ public struct RedisAPIConfiguration: Sendable {
     package var runsTransactionsPerKey = false
     /// Whether `FLUSHALL`, and `FLUSHDB` in database 0, are allowed.
     package var flushesAll = false
+    /// The processor time of the scripts and transactions that need no proposer: those without a key or a write.
+    package var scriptTimeLimit: Duration = RedisInterpreter.standardTimeLimit
+    /// Does the job of running scripts without a key, on any thread.
+    var performWithoutKey: @Sendable (@escaping @Sendable () -> Void) -> Void = RedisInterpreter.performWithoutKey
     /// Whether the node's writes are on a disk, for `CONFIG GET`.
     package var isOnDisk = true
     /// Whether R and W are 1, so that the node keeps the clients of Redis Cluster even if it reaches no other member.

@@ -41,6 +41,7 @@ struct ClientServers {
         settings.isStrict = configuration.isRedisStrict
         settings.runsTransactionsPerKey = configuration.redisMulti == .perKey
         settings.flushesAll = configuration.redisFlush == .all
+        settings.scriptTimeLimit = configuration.server.scriptTimeLimit
         settings.isOnDisk = configuration.server.engine == .log
         settings.servesAlone = configuration.server.servesAlone
         settings.countRefusal = { [node] in node.observers.countRedisRefusal() }

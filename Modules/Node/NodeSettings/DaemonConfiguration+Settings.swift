@@ -168,6 +168,10 @@ extension DaemonConfiguration: Configurable {
                 "redis-flush", \.redisFlush, .choice,
                 "Which databases Redis clients may flush: 1 to 15, or also 0, which has the keys of other clients."),
             Setting(
+                "script-time-limit", \.server.scriptTimeLimit,
+                .duration(in: .milliseconds(10)...RequestOptions.timeoutLimit),
+                "The processor time of a script or a transaction of a Redis client. Keep it below the timeout."),
+            Setting(
                 "allow-origin", each: \.allowedOrigins, .origin, plural: "origins",
                 "An origin whose web pages may use the node, such as https://example.org; may be repeated."),
             Setting(

@@ -25,7 +25,8 @@ struct Session {
         self.api = api
         self.client = client
         router = KeyRouter(
-            valueByteLimit: api.gate.valueByteLimit, isStrict: api.configuration.isStrict, wallClock: api.wallClock)
+            valueByteLimit: api.gate.valueByteLimit, isStrict: api.configuration.isStrict, wallClock: api.wallClock,
+            scriptTimeLimit: api.configuration.scriptTimeLimit)
     }
 
     /// Returns what has to be done for a command. The first argument is its name.

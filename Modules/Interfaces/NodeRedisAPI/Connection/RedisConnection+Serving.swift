@@ -6,7 +6,6 @@ import NIOCore
 import NodeCore
 import NodeGate
 import RedisCommands
-import RedisScripts
 import StateMachines
 
 extension RedisConnection {
@@ -60,14 +59,7 @@ extension RedisConnection {
             }
             api.gate.serve(request, in: client, completion: resume)
         case .evaluate(let program, let next):
-            var state = ProgramState(nil, wall: api.wallClock(), valueByteLimit: 0)
-            do {
-                pipeline.finishQuery(with: next(Reply(output: try RedisInterpreter.run(program.encoded(), &state))))
-            } catch {
-                pipeline.finishQuery(with: next(Reply(ofAtomicOperation: error)))
-            }
-            // A script can take milliseconds of the event loop.
-            burst += state.work / 8
+            api.evaluate(program, completion: resumption(on: eventLoop, next))
         case .publish(let message, let next):
             publish(message, by: client.caller, on: eventLoop) { reply in
                 self.pipeline.finishQuery(with: next?(reply) ?? .reply(reply))

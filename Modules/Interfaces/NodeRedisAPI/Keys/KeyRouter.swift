@@ -21,6 +21,7 @@ struct KeyRouter {
     let isStrict: Bool
     /// Returns the time in milliseconds since 1970.
     let wallClock: @Sendable () -> UInt64
+    let scriptTimeLimit: Duration
     var database = Database.zero
     /// Whether the client watches keys. Its reads are then strict, because they must not be older than its `WATCH`.
     var isWatching = false

@@ -10,7 +10,7 @@ enum Reading {
     /// The reply of a command for the value.
     case command(ValueCommand, [ByteBuffer])
     /// An array with the replies of several such commands.
-    case commands(Program)
+    case commands(Program, timeLimit: Duration)
     case siblings
     /// The bytes of the key and of all of its values.
     case size(ofKey: Int)
@@ -31,10 +31,13 @@ enum Reading {
         case .command(let command, let arguments):
             var state = ProgramState(reading: latest, at: now())
             return command.run(arguments, on: &state)
-        case .commands(let program):
+        case .commands(let program, let timeLimit):
             var state = ProgramState(reading: latest, at: now())
             do {
-                return .array(try program.run(on: &state) { _, _ in preconditionFailure("a read has a script") })
+                let replies = try program.run(on: &state, within: timeLimit) { _, _ in
+                    preconditionFailure("a read has a script")
+                }
+                return .array(replies)
             } catch {
                 return Reply(error)
             }

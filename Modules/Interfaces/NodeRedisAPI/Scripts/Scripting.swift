@@ -46,7 +46,7 @@ struct Scripting {
             cache.removeAll()
             return .ok
         case ("kill", 2):
-            // A script ends by itself within milliseconds.
+            // A script ends by itself at its limit, and holds up only its own key.
             throw CommandError("No scripts in execution right now.", code: "NOTBUSY")
         default:
             return try CommandName.script.help(arguments)

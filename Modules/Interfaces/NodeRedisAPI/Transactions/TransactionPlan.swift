@@ -136,7 +136,8 @@ struct TransactionPlan {
     ) throws(Refusal) -> KeyOperation {
         let program = Program(group.steps)
         if group.isReadOnly, condition == nil {
-            return KeyOperation(reading: .commands(program), of: key, options: router.readOptions)
+            let reading = Reading.commands(program, timeLimit: router.scriptTimeLimit)
+            return KeyOperation(reading: reading, of: key, options: router.readOptions)
         }
         guard let bytes = try? router.encoded(program) else {
             throw Refusal(

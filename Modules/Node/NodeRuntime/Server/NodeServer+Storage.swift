@@ -48,7 +48,7 @@ extension NodeServer {
             policy.syncInterval = configuration.durability == .interval ? .seconds(1) : nil
             let runner = StorageRunner(
                 store: store, home: home, engine: engine, policy: policy, traffic: traffic, memory: memory,
-                observers: observers)
+                scriptTimeLimit: configuration.scriptTimeLimit, observers: observers)
             if engine.recovery.isDamaged || engine.recovery.hasKnownDamage {
                 // Wakes the write thread. Its compaction reads the damaged files completely, saves the intact records,
                 // and counts the damaged ones.

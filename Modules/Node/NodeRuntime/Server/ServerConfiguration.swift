@@ -8,6 +8,7 @@ import NodeCore
 import NodeGate
 import RPC
 import Reaping
+import RedisScripts
 import ReplicaHandoff
 public import RequestTracing
 import Ring
@@ -124,6 +125,8 @@ public struct ServerConfiguration: Sendable {
     /// How long the node waits after its start for a holder that fails, before its own copies count for atomic
     /// operations; `nil` to wait until that holder is back or removed.
     package var trustDiskAfter: Duration? = CatchUp.standardPatience
+    /// The processor time of a script or a transaction of a Redis client.
+    package var scriptTimeLimit: Duration = RedisInterpreter.standardTimeLimit
     /// Which requests are traced, and with which tracer.
     public var tracing = TracingConfiguration()
     /// The number of event loops, each of which has a request shard, 1 to 64. If it is `nil`, there is one fewer than

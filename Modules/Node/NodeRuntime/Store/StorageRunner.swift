@@ -58,7 +58,8 @@ final class StorageRunner: Sendable {
     /// Creates a runner. From now on, only its write thread may use the store and the node's files.
     init(
         store: ObjectStore, home: NodeHome, engine: any StorageEngine, policy: MaintenancePolicy = MaintenancePolicy(),
-        traffic: Traffic? = nil, memory: ProcessMemory? = nil, observers: NodeObservers
+        traffic: Traffic? = nil, memory: ProcessMemory? = nil,
+        scriptTimeLimit: Duration = RedisInterpreter.standardTimeLimit, observers: NodeObservers
     ) {
         self.traffic = traffic
         reader = store.reader
@@ -66,7 +67,7 @@ final class StorageRunner: Sendable {
         ring = home.ring
         var work = StoreQueue(ring: home.ring)
         // Any node can be the proposer for a Redis client of another one.
-        work.interpreter = RedisInterpreter.run
+        work.interpreter = RedisInterpreter.limited(to: scriptTimeLimit)
         if let limit = memory?.limit { work.admission.byteLimit = min(work.admission.byteLimit, limit.queueBytes) }
         queue = Mutex(Queue(work: work))
         membershipFile = home.membershipFile
