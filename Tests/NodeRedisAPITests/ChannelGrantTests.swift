@@ -50,6 +50,13 @@ import Testing
         #expect(connection.node.objects.isEmpty)
     }
 
+    @Test func `a script with a denied message writes nothing`() {
+        let script = #"EVAL "redis.call('set', KEYS[1], 1) redis.call('publish', ARGV[1], 'm')" 1 a"#
+        #expect(connection.send("\(script) b").hasPrefix("-NOPERM"))
+        #expect(connection.node.siblings(of: "a").isEmpty && connection.node.published.isEmpty)
+        #expect(connection.send("\(script) ab") == "_|" && connection.node.published == ["m"])
+    }
+
     @Test func `another login gets only the messages that it may read`() {
         connection.send("PSUBSCRIBE a*", "AUTH ab")
         for channel in ["aa", "ab"] { connection.node.deliver(ByteBuffer(string: "1"), to: channel) }

@@ -1,4 +1,5 @@
 import AccessControl
+import NIOCore
 import Synchronization
 
 /// A client that has connected to a node with a secret. Its operations share this object until it logs in again.
@@ -11,6 +12,12 @@ package final class Requester: Sendable {
     package init(_ principal: RequestContext.Principal, at address: String) {
         self.principal = principal
         self.address = address
+    }
+
+    /// The prefixes of the keys that its token may write; `nil` if no token limits them.
+    package var writablePrefixes: [ByteBuffer]? {
+        guard case .token(let token) = principal, !token.record.grants.isAdministrator else { return nil }
+        return token.record.grants.write
     }
 
     /// Returns `true` for the first operation of each kind.

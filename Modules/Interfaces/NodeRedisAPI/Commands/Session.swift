@@ -189,7 +189,7 @@ struct Session {
             case .other(.publish):
                 plan.add(try channels.message(arguments))
             case .other(let name) where name.runsScript:
-                try plan.add(Scripting(cache: api.scripts).script(name, arguments))
+                try plan.add(Scripting(cache: api.scripts).script(name, arguments), of: login.caller)
             case .other(let name):
                 guard case .reply(let reply) = try command(name, arguments) else {
                     preconditionFailure("\(name) was queued, and has no immediate reply")
@@ -203,7 +203,8 @@ struct Session {
 
     private mutating func evaluate(_ name: CommandName, _ arguments: [ByteBuffer]) throws(CommandError) -> Command {
         let script = try Scripting(cache: api.scripts).script(name, arguments)
-        return script.hasSeveralKeys ? refuse(.scriptWithSeveralKeys) : try router.command(running: script)
+        guard !script.hasSeveralKeys else { return refuse(.scriptWithSeveralKeys) }
+        return try router.command(running: script, publishingTo: script.channels(for: login.caller))
     }
 
     // MARK: Channels

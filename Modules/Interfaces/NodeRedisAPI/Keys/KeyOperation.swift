@@ -23,6 +23,8 @@ struct KeyOperation {
         case command
         /// The result is the script's reply.
         case script
+        /// The result is an array of the script's reply and its messages.
+        case scriptWithMessages
         /// The result is an array of the replies, or a null array if the condition has failed.
         case transaction
     }
@@ -135,7 +137,7 @@ struct KeyOperation {
             return update.reply(isWritten: false, with: nil)
         case (.program(.transaction), .preconditionFailed):
             return .nullArray
-        case (.program(.script), _):
+        case (.program(.script), _), (.program(.scriptWithMessages), _):
             // After an ordinary error of a script, django-redis silently does its work with GET and SET, and loses
             // increments. So a script fails as it does in Redis: with LOADING, or with the end of the connection.
             endsConnection = failure.outcome == .unknown
@@ -156,6 +158,6 @@ struct KeyOperation {
 
     private static func result(in object: Object?, for origin: Origin) -> Reply {
         let replies = Reply(output: object?.siblings.first?.value)
-        return origin == .transaction ? replies : replies.onlyElement
+        return origin == .command || origin == .script ? replies.onlyElement : replies
     }
 }

@@ -72,10 +72,15 @@ struct KeyRouter {
     }
 
     /// Returns the command that runs a script with at most one key.
-    func command(running script: Program.Script) throws(CommandError) -> Command {
-        let program = Program([.script(script)])
-        guard let name = script.keys.first else { return .query(.evaluate(program) { .reply($0.onlyElement) }) }
-        return .keys([try KeyOperation(running: encoded(program), on: database.key(named: name), as: .script)], .any)
+    func command(running script: Program.Script, publishingTo channels: [ByteBuffer]?) throws(CommandError) -> Command {
+        let program = Program([.script(script)], publishingTo: channels)
+        let finish: (Reply) -> Command = {
+            channels == nil ? .reply($0.onlyElement) : Publications.following(script: $0)
+        }
+        guard let name = script.keys.first else { return .query(.evaluate(program, then: finish)) }
+        let (bytes, key) = (try encoded(program), try database.key(named: name))
+        let operation = KeyOperation(running: bytes, on: key, as: channels == nil ? .script : .scriptWithMessages)
+        return .keys([operation], channels == nil ? .any : .followed { finish($0[0]) })
     }
 
     /// Returns the bytes of a program. Throws if they are too many.

@@ -68,7 +68,9 @@ struct Scripting {
 }
 
 extension Program.Script {
-    var hasSeveralKeys: Bool { keys.contains { $0 != keys[0] } }
+    /// Whether it is refused for its keys. One that publishes may have channels among them, and is ended only if it uses
+    /// a second key.
+    var hasSeveralKeys: Bool { keys.contains { $0 != keys[0] } && !mayPublish }
 }
 
 extension Refusal {

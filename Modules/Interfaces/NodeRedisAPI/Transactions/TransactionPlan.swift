@@ -1,6 +1,7 @@
 import Coordinator
 import KeyQueries
 import NIOCore
+import NodeGate
 import RedisCommands
 
 /// Turns the commands of a transaction into one program for each key, and their results into the reply to `EXEC`.
@@ -13,6 +14,10 @@ struct TransactionPlan {
         /// The key, or `nil` as long as there are only scripts without one.
         var key: ByteBuffer?
         var steps: [Program.Step] = []
+        /// For each step, the index of its command.
+        var commands: [Int] = []
+        var channels: [ByteBuffer]?
+        var program: Program { Program(steps, publishingTo: channels) }
         var isReadOnly = true
     }
 
@@ -51,7 +56,7 @@ struct TransactionPlan {
 
     /// Adds a message, which is published after all other commands have run.
     mutating func add(_ message: ChannelMessage) {
-        messages.append((message, sources.count))
+        messages.append((message, sources.count, isOfScript: false))
         sources.append(.known(.null))
     }
 
@@ -70,10 +75,14 @@ struct TransactionPlan {
         if !Self.isIndependent(command, arguments) { dependentCommand = dependentCommand ?? command.name }
     }
 
-    mutating func add(_ script: Program.Script) throws(CommandError) {
+    mutating func add(_ script: Program.Script, of caller: Requester?) throws(CommandError) {
         let key = try script.keys.first.map { (name) throws(CommandError) in try router.database.key(named: name) }
         sources.append(.steps([append(.script(script), to: key, isRead: false)]))
         addedBytes += script.source.readableBytes + 256
+        if let channels = script.channels(for: caller) {
+            let index = group(of: key)
+            groups[index].channels = channels
+        }
         if script.hasSeveralKeys { hasScriptWithSeveralKeys = true }
         if key != nil, !script.isReadOnly { dependentCommand = dependentCommand ?? "eval" }
     }
@@ -102,7 +111,7 @@ struct TransactionPlan {
         var operations: [KeyOperation] = []
         for (index, group) in groups.enumerated() {
             guard let key = group.key else {
-                return .query(.evaluate(Program(group.steps)) { $0.isError ? .reply($0) : publish(after: [$0]) })
+                return .query(.evaluate(group.program) { $0.isError ? .reply($0) : publish(after: [$0]) })
             }
             operations.append(try operation(for: group, on: key, if: index < watches.count ? conditions[index] : nil))
         }
@@ -119,7 +128,7 @@ struct TransactionPlan {
         let (guarded, others) = (Array(operations[..<watches.count]), Array(operations[watches.count...]))
         func finish(after first: [Reply]) -> Command {
             if others.isEmpty { return publish(after: first) }
-            if messages.isEmpty { return .keys(others, .assembled { reply(from: first + $0) }) }
+            if !mayPublish { return .keys(others, .assembled { reply(from: first + $0) }) }
             return .keys(others, .followed { publish(after: first + $0) })
         }
         guard !guarded.isEmpty else { return finish(after: []) }
@@ -134,7 +143,7 @@ struct TransactionPlan {
     private func operation(
         for group: Group, on key: ByteBuffer, if condition: AtomicOperation.Condition?
     ) throws(Refusal) -> KeyOperation {
-        let program = Program(group.steps)
+        let program = group.program
         if group.isReadOnly, condition == nil {
             let reading = Reading.commands(program, timeLimit: router.scriptTimeLimit)
             return KeyOperation(reading: reading, of: key, options: router.readOptions)
@@ -150,14 +159,19 @@ struct TransactionPlan {
     /// Returns the rounds of the messages, which end with the reply to `EXEC`.
     private func publish(after results: [Reply]) -> Command {
         let reply: Reply = reply(from: results)
-        return messages.isEmpty || reply.isError
-            ? .reply(reply) : Publications(messages, completing: reply.elements).next()
+        guard mayPublish, !reply.isError else { return .reply(reply) }
+        let ofScripts = zip(groups, results).flatMap { group, output in
+            group.channels == nil ? [] : Publications.entries(in: output, indices: group.commands)
+        }
+        return Publications(messages + ofScripts, completing: reply.elements).next()
     }
+
+    private var mayPublish: Bool { !messages.isEmpty || groups.contains { $0.channels != nil } }
 
     /// Returns the reply to `EXEC`, given an array of replies for each group.
     private func reply(from results: [Reply]) -> Reply {
         let replies = results.map(\.elements)
-        guard replies.map(\.count) == groups.map(\.steps.count) else { return .malformedOutput }
+        guard replies.map(\.count) == groups.map(\.program.replyCount) else { return .malformedOutput }
         return .array(
             sources.map { source in
                 switch source {
@@ -191,6 +205,7 @@ struct TransactionPlan {
         let index = group(of: key)
         groups[index].steps.append(step)
         if !isRead { groups[index].isReadOnly = false }
+        groups[index].commands.append(sources.count)
         return (index, groups[index].steps.count - 1)
     }
 
