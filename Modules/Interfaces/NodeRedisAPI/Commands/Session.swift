@@ -25,7 +25,8 @@ struct Session {
         self.api = api
         self.client = client
         router = KeyRouter(
-            valueByteLimit: api.gate.valueByteLimit, isStrict: api.configuration.isStrict, wallClock: api.wallClock)
+            valueByteLimit: api.gate.valueByteLimit, isStrict: api.configuration.isStrict, wallClock: api.wallClock,
+            scriptTimeLimit: api.configuration.scriptTimeLimit)
     }
 
     /// Returns what has to be done for a command. The first argument is its name.
@@ -42,7 +43,7 @@ struct Session {
         }
     }
 
-    private mutating func command(of arguments: [ByteBuffer]) -> Command {
+    private mutating func command(of arguments: [ByteBuffer], hasFetchedScripts: Bool = false) -> Command {
         router.isWatching = transaction.isWatching
         let keyword = arguments[0].keyword
         guard let known = KnownCommand.named(keyword) else {
@@ -66,6 +67,12 @@ struct Session {
                     let refusal = Refusal(ofOmitted: "\(keyword)|\(arguments[1].keyword)")
                 {
                     return refuse(refusal)
+                }
+                let scripting = Scripting(cache: api.scripts)
+                if !hasFetchedScripts, case let digests = scripting.unknownDigests(in: arguments, of: name),
+                    !digests.isEmpty
+                {
+                    return scripting.fetch(digests) { $0.command(of: arguments, hasFetchedScripts: true) }
                 }
                 if transaction.isOpen, !name.isNeverQueued { return queue(known, arguments) }
                 return try command(name, arguments)
@@ -93,7 +100,7 @@ struct Session {
         case .unwatch: .reply(transaction.unwatch())
 
         case .eval, .evalsha, .evalReadOnly, .evalshaReadOnly: try evaluate(name, arguments)
-        case .script: .reply(try Scripting(cache: api.scripts).manage(arguments))
+        case .script: try Scripting(cache: api.scripts).manage(arguments)
 
         case .publish: .query(.publish(try channels.message(arguments), then: nil))
         case .subscribe, .psubscribe:
@@ -188,7 +195,7 @@ struct Session {
             case .other(.publish):
                 plan.add(try channels.message(arguments))
             case .other(let name) where name.runsScript:
-                try plan.add(Scripting(cache: api.scripts).script(name, arguments))
+                try plan.add(Scripting(cache: api.scripts).script(name, arguments), of: login.caller)
             case .other(let name):
                 guard case .reply(let reply) = try command(name, arguments) else {
                     preconditionFailure("\(name) was queued, and has no immediate reply")
@@ -202,7 +209,8 @@ struct Session {
 
     private mutating func evaluate(_ name: CommandName, _ arguments: [ByteBuffer]) throws(CommandError) -> Command {
         let script = try Scripting(cache: api.scripts).script(name, arguments)
-        return script.hasSeveralKeys ? refuse(.scriptWithSeveralKeys) : try router.command(running: script)
+        guard !script.hasSeveralKeys else { return refuse(.scriptWithSeveralKeys) }
+        return try router.command(running: script, publishingTo: script.channels(for: login.caller))
     }
 
     // MARK: Channels
