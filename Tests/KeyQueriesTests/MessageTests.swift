@@ -60,6 +60,7 @@ struct MessageTests {
             }
             $0.deliveries = Array(
                 repeating: .init(of: key, hash: .max, dueReports: 255), count: ChangeCursor.deliveryLimit)
+            $0.scope = ChangeCursor.Scope(of: ChangesRequest(prefix: key))
         }
         let request = RangeRequest(prefix: key, start: key, end: key, after: RangeCursor(key: key, changes: nil))
         let scan = RangeScan(
@@ -81,7 +82,7 @@ struct MessageTests {
         let cursors = [
             with(Samples.cursor) { $0.sources = Array(repeating: sources[0], count: ChangeCursor.sourceLimit + 1) },
             with(Samples.cursor) {
-                $0.deliveries = Array(repeating: deliveries[0], count: ChangeCursor.deliveryLimit + 1)
+                $0.deliveries = Array(repeating: deliveries[0], count: ChangeCursor.deliveryLimit + 2)
             },
             with(Samples.cursor) { $0.generation = ReapGeneration(.max) },
         ]

@@ -30,6 +30,24 @@ struct RequestTests {
         }
     }
 
+    @Test func `a cursor continues only the keys that it was returned for`() throws {
+        func request(_ text: String) -> ChangesRequest {
+            var request = ChangesRequest(prefix: ByteBuffer(string: text.replacing("!", with: "")))
+            request.isExact = text.hasSuffix("!")
+            return request
+        }
+        // An exclamation mark stands for a single key.
+        let all = ["", "a", "a!", "ab", "ab!", "b"]
+        for (first, valid) in [("", all), ("a", ["a", "a!", "ab", "ab!"]), ("a!", ["a!"]), (nil, all)] {
+            var cursor = Samples.cursor
+            cursor.scope = first.map { ChangeCursor.Scope(of: request($0)) }
+            let read = try #require(ChangeCursor(text: cursor.text))
+            let accepted = all.filter { text in with(request(text)) { $0.cursor = read }.flaw == nil }
+            #expect(read == cursor && accepted == valid)
+        }
+        #expect(RangeRequest(prefix: Samples.b, after: RangeCursor(key: Samples.a, changes: nil)).flaw != nil)
+    }
+
     @Test func `requests at the limits are valid`() {
         let queries: [KeyQuery] = [
             .range(RangeRequest()), .range(RangeRequest(start: Samples.a, end: Samples.a, limit: 1)),

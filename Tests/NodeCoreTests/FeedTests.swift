@@ -198,6 +198,62 @@ extension [KeyState] {
         guard case .key(_?, _) = answer(to: waiting) else { throw Violation(.goodput, "no answer") }
     }
 
+    /// Returns the context of the key `k`, with a later write that no member has, as after a restore.
+    private func contextAhead() throws -> CausalContext {
+        try put("k", "good")
+        var context = try #require(try cluster.get("k", of: 0).context)
+        context.insert(Dot(actor: ActorID(node: NodeID(high: 9, low: 9), epoch: 1), counter: 1))
+        return context
+    }
+
+    @Test func `a wait ends if no owner has a write that the client has seen`() throws {
+        let waiting = waitForKey(.changed(since: [try contextAhead()]))
+        guard case .key(let response?, _) = answer(to: waiting) else { throw Violation(.goodput, "no answer") }
+        #expect(response.values == ["good"])
+    }
+
+    @Test func `a wait does not go back while an owner that may have the write is down`() throws {
+        let context = try contextAhead()
+        cluster.crash(2)
+        cluster.run(.seconds(5))
+        let (brief, long) = (waitForKey(.changed(since: [context]), seconds: 0), waitForKey(.changed(since: [context])))
+        guard case .key(nil, _) = answer(to: brief) else { throw Violation(.goodput, "the time does not end") }
+        #expect(answer(to: long) == nil)
+        try cluster.start(2)
+        cluster.run(.seconds(40))
+        guard case .key(_?, _) = answer(to: long) else { throw Violation(.goodput, "no answer") }
+    }
+
+    @Test func `listings and waits of last writes pass over a value with a later delete`() throws {
+        for key in ["j", "k"] { try put(key) }
+        cluster.run(.seconds(1))
+        let key = ByteBuffer(string: "k")
+        let delete = PutRequest(
+            key: key, content: .tombstone, seeing: .seen(CausalContext()), options: RequestOptions(write: .all))
+        _ = try cluster.ask(.put(delete), of: 0)
+        for isOfLastWrites in [false, true] {
+            var list = ListRequest()
+            list.isOfLastWrites = isOfLastWrites
+            #expect(try cluster.page(list, of: 0).get().keys.count == (isOfLastWrites ? 1 : 2))
+            for condition in [KeyWait.Condition.hasValue, .hasNoValue] {
+                let wait = KeyWait(GetRequest(key: key), until: condition, for: .zero, ofLastWrite: isOfLastWrites)
+                guard case .key(let response, _) = try cluster.ask(.key(wait), of: 0) else {
+                    throw Violation(.goodput, "no answer")
+                }
+                #expect((response != nil) == ((condition == .hasNoValue) == isOfLastWrites))
+            }
+        }
+    }
+
+    @Test func `the cursor of a listing or a feed is refused for another prefix`() throws {
+        let listed = try cluster.ask(.range(RangeRequest(prefix: prefix, beginsFeed: true)), of: 0).range?.changes
+        for cursor in [try #require(listed), try cluster.changes(ChangesRequest(prefix: prefix)).cursor] {
+            guard case .failed(.invalid) = try cluster.ask(.changes(ChangesRequest(cursor: cursor)), of: 1) else {
+                throw Violation(.goodput, "it is accepted")
+            }
+        }
+    }
+
     @Test func `a hold covers the history after each read, and ends after the last`() {
         var hold = ReapHold(history: .seconds(160))
         func time(_ seconds: Int) -> Instant { Instant.zero.advanced(by: .seconds(seconds)) }

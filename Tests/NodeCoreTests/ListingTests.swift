@@ -147,7 +147,7 @@ import VirtualDisk
 }
 
 extension VirtualCluster {
-    fileprivate func page(_ request: ListRequest, of index: Int) throws -> ListResponse {
+    func page(_ request: ListRequest, of index: Int) throws -> ListResponse {
         let client = UInt64(listings.count)
         deliver(.list(request, client: client), to: index)
         _ = run(within: .seconds(6)) { listings[client] != nil }

@@ -32,7 +32,26 @@ public struct ChangeCursor: Hashable, Sendable {
         }
     }
 
-    package static let deliveryLimit: Int = 64
+    /// The keys whose changes a consumer has got.
+    package struct Scope: Hashable, Sendable {
+        /// The length that stands for a single key.
+        private static let exact: UInt32 = .max
+
+        /// The length of the prefix.
+        var length: UInt32
+        /// The hash of the prefix, or of the key.
+        var hash: UInt64
+
+        /// Returns whether the request asks for these keys only.
+        func covers(_ request: ChangesRequest) -> Bool {
+            guard length != Self.exact else { return self == Scope(of: request) }
+            let prefix: ByteBuffer? = request.prefix.getSlice(at: request.prefix.readerIndex, length: Int(length))
+            return prefix.map { Checksum.of($0, seed: 0) } == hash
+        }
+    }
+
+    /// With the scope, these fill the list of the encoding.
+    package static let deliveryLimit: Int = 63
     package static let sourceLimit: Int = 4096
 
     package var clusterID: UInt64
@@ -43,6 +62,8 @@ public struct ChangeCursor: Hashable, Sendable {
     package var sources: [Source] = []
     /// The oldest first.
     package var deliveries: [Delivery] = []
+    /// `nil` if a node of release 0.4 has returned the cursor.
+    package var scope: Scope?
 
     package init(clusterID: UInt64, generation: ReapGeneration, formerMembers: Int) {
         (self.clusterID, self.generation, self.formerMembers) = (clusterID, generation, formerMembers)
@@ -69,6 +90,15 @@ public struct ChangeCursor: Hashable, Sendable {
             return sources.append(source)
         }
         sources[index] = source
+    }
+}
+
+extension ChangeCursor.Scope {
+    /// Creates the scope of the keys that a request asks for.
+    package init(of request: ChangesRequest) {
+        self.init(
+            length: request.isExact ? Self.exact : UInt32(request.prefix.readableBytes),
+            hash: Checksum.of(request.prefix, seed: 0))
     }
 }
 

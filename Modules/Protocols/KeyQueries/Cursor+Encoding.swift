@@ -30,7 +30,9 @@ extension ChangeCursor {
             buffer.writeMultipleIntegers(source.member, source.doubt.rawValue)
             source.position.encode(into: &buffer)
         }
-        buffer.write(list: deliveries) { $0.writeMultipleIntegers($1.key, $1.hash, UInt8(clamping: $1.dueReports)) }
+        // The scope has the form of a delivery without due reports, which nodes of release 0.4 accept and drop.
+        let all: [Delivery] = deliveries + (scope.map { [Delivery($0)] } ?? [])
+        buffer.write(list: all) { $0.writeMultipleIntegers($1.key, $1.hash, UInt8(clamping: $1.dueReports)) }
     }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
@@ -41,11 +43,19 @@ extension ChangeCursor {
             let (member, doubt): (UInt64, LogDoubt) = (try buffer.decodeInteger("member"), try buffer.decodeDoubt())
             return Source(member: member, position: try LogPosition(decoding: &buffer), doubt: doubt)
         }
-        deliveries = try buffer.decodeList("deliveries", limit: Self.deliveryLimit, Delivery.init(decoding:))
+        deliveries = try buffer.decodeList("deliveries", limit: Self.deliveryLimit + 1, Delivery.init(decoding:))
+        if let last = deliveries.last, last.dueReports == 0 {
+            scope = Scope(length: last.key, hash: last.hash)
+            deliveries.removeLast()
+        }
     }
 }
 
 extension ChangeCursor.Delivery {
+    fileprivate init(_ scope: ChangeCursor.Scope) {
+        (key, hash, dueReports) = (scope.length, scope.hash, 0)
+    }
+
     fileprivate init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         key = try buffer.decodeInteger("hash of a key")
         hash = try buffer.decodeInteger("hash of an object")

@@ -6,15 +6,18 @@ package struct KeyWait: Equatable, Sendable {
     package enum Condition: Equatable, Sendable {
         case hasValue
         case hasNoValue
-        /// The key has a write that is in none of these contexts, or its values have expired, or it was reaped.
+        /// The key has a write that is in none of these contexts, or its values have expired, or it was reaped, or none
+        /// of its owners has a write that they have.
         case changed(since: [CausalContext])
     }
 
     package var get: GetRequest
     package var condition: Condition
     package var wait: Duration
+    /// Whether the key has a value only if its last write is one.
+    package var isOfLastWrite: Bool
 
-    package init(_ get: GetRequest, until condition: Condition, for wait: Duration) {
-        (self.get, self.condition, self.wait) = (get, condition, wait)
+    package init(_ get: GetRequest, until condition: Condition, for wait: Duration, ofLastWrite: Bool = false) {
+        (self.get, self.condition, self.wait, isOfLastWrite) = (get, condition, wait, ofLastWrite)
     }
 }

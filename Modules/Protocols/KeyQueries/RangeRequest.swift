@@ -23,6 +23,8 @@ public struct RangeRequest: Hashable, Sendable {
     public var after: RangeCursor?
     /// R and PR for each partition, and the timeout. A strict listing does not look for copies at fallbacks.
     public var options: RequestOptions
+    /// Whether a key is listed only if its last write is a value that has not expired. It is not sent over RPC.
+    package var isOfLastWrites: Bool = false
 
     /// Creates a request, by default for the first page of all keys, without their values.
     public init(
@@ -50,6 +52,9 @@ public struct RangeRequest: Hashable, Sendable {
         }
         if let start, let end, end.precedes(start) {
             return .invalid("the end of a range must not come before its start, not even in a reversed listing")
+        }
+        guard after?.key?.begins(with: prefix) ?? true else {
+            return .invalid("the cursor is that of a listing with another prefix")
         }
         return ListRequest(prefix: prefix, limit: limit).flaw
     }

@@ -37,6 +37,8 @@ final class Consumer {
     var silentMembers: Int?
     /// Whether it is on the ``Watchlist``: nothing that concerns it was written since its last check began.
     var isWatched: Bool = false
+    /// Whether its open read is the one of all owners.
+    var asksAllOwners: Bool = false
 
     init(_ interest: Interest, client: UInt64, waitEnd: Instant, deadline: Instant) {
         (self.interest, self.client, self.waitEnd, self.deadline) = (interest, client, waitEnd, deadline)
@@ -77,19 +79,35 @@ final class Consumer {
     }
 }
 
-extension KeyWait.Condition {
-    /// Returns whether a key meets the condition at a time in milliseconds since 1970, if it had this many values at
-    /// the last check.
+extension KeyWait {
+    /// Returns the values that the client would get at a time in milliseconds since 1970.
+    func values(of object: Object, at time: UInt64) -> [Sibling] {
+        isOfLastWrite ? object.latest(at: time).map { [$0] } ?? [] : object.liveSiblings(at: time)
+    }
+
+    /// Returns whether a key meets the condition at such a time, if it had this many values at the last check.
     func isMet(by object: Object, at time: UInt64, valueCount: Int?) -> Bool {
-        let count: Int = object.siblings.count { $0.isLive(at: time) }
-        switch self {
+        let count: Int = values(of: object, at: time).count
+        switch condition {
         case .hasValue: return count > 0
         case .hasNoValue: return count == 0
         case .changed(let contexts):
-            let hasExpired: Bool = count == 0 && object.siblings.contains { $0.content != .tombstone }
-            // A read that is older than a context has no new write, so the client is never taken back.
+            let hasExpired: Bool = count == 0 && !values(of: object, at: 0).isEmpty
+            // A read that is older than a context has no new write, so a stale replica does not take the client back.
             let isNew: Bool = contexts.allSatisfy { seen in object.siblings.contains { !seen.contains($0.dot) } }
             return isNew || object.isEmpty || hasExpired || count < valueCount ?? 0
         }
+    }
+
+    /// Returns whether a read that does not meet the condition lacks writes that the client has seen. Then either its
+    /// replicas are behind, or the key has gone back, as after a restore.
+    func isAhead(of object: Object) -> Bool {
+        guard case .changed(let contexts) = condition else { return false }
+        return !contexts.contains { Precondition.unchanged(since: $0).holds(for: object, at: 0) }
+    }
+
+    /// The read that tells which of these is the case.
+    var readOfAllOwners: GetRequest {
+        GetRequest(key: get.key, options: RequestOptions(read: .all, sloppy: false, timeout: get.options.timeout))
     }
 }

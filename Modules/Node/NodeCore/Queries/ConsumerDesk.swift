@@ -16,6 +16,8 @@ final class ConsumerDesk {
 
     /// How long a consumer sleeps at most if a member has not answered its round, although its tail works.
     private static let retryDelay: Duration = .seconds(1)
+    /// How long a consumer sleeps at most if it is ahead of its key, and not all owners have answered.
+    private static let ownersDelay: Duration = .seconds(10)
     /// The number of unanswered rounds from which a member is not asked any more.
     private static let backlogLimit: Int = 256
 
@@ -211,18 +213,33 @@ final class ConsumerDesk {
 
     private func judge(_ response: Response, to wait: KeyWait, valueCount: Int?, of slot: SlotID, _ consumer: Consumer)
     {
-        if case .failed(let failure) = response { return reply(.failed(failure), to: slot) }
+        let isOfAllOwners: Bool = exchange(&consumer.asksAllOwners, with: false)
+        if case .failed(let failure) = response {
+            guard isOfAllOwners else { return reply(.failed(failure), to: slot) }
+            return keepWaiting(slot, consumer, sleep: Self.ownersDelay)
+        }
         let object: Object = if case .found(let object) = response { object } else { Object() }
         let time: UInt64 = clock.time
-        if wait.condition.isMet(by: object, at: time, valueCount: valueCount) {
+        let isAhead: Bool = wait.isAhead(of: object)
+        if wait.isMet(by: object, at: time, valueCount: valueCount) || isAhead && isOfAllOwners {
             return reply(.key(response, time: time), to: slot)
         }
-        guard now < consumer.waitEnd else { return reply(.key(nil, time: time), to: slot) }
-        let values: [Sibling] = object.liveSiblings(at: time)
-        (consumer.interest, consumer.silentMembers) = (.key(wait, valueCount: values.count), 0)
+        guard !isAhead else {
+            consumer.asksAllOwners = true
+            return get(wait.readOfAllOwners, index: 0, for: slot, consumer)
+        }
+        let values: [Sibling] = wait.values(of: object, at: time)
+        consumer.interest = .key(wait, valueCount: values.count)
         // No record is written when a value expires.
         let expiry: UInt64? = values.map(\.expiry).filter { $0 != 0 }.min()
-        endCheck(of: slot, consumer, caughtUp: [], sleep: expiry.map { .milliseconds(min($0 - time, 1 << 30)) })
+        keepWaiting(slot, consumer, sleep: expiry.map { .milliseconds(min($0 - time, 1 << 30)) })
+    }
+
+    /// Ends the check of a key that has not changed.
+    private func keepWaiting(_ slot: SlotID, _ consumer: Consumer, sleep: Duration?) {
+        guard now < consumer.waitEnd else { return reply(.key(nil, time: clock.time), to: slot) }
+        consumer.silentMembers = 0
+        endCheck(of: slot, consumer, caughtUp: [], sleep: sleep)
     }
 
     /// Ends a check that has found nothing. The consumer sleeps if it has caught up, and was not woken meanwhile.

@@ -119,6 +119,7 @@ struct FeedRound {
             delivery.dueReports -= reportCounts[delivery.hash, default: 0]
             return delivery.dueReports > 0 ? delivery : nil
         }.suffix(ChangeCursor.deliveryLimit)
+        page.cursor.scope = ChangeCursor.Scope(of: request)
         return (page, caughtUp.map(tag))
     }
 
