@@ -58,7 +58,8 @@ def is_waiting(client: socket.socket, kind: str) -> bool:
     finally:
         client.settimeout(PATIENCE)
     # A stream has comments, and may have further cursors.
-    return kind == "stream" and bool(received) and b"event:" not in received and not received.endswith(b"\n0\r\n\r\n")
+    has_event = b"event:" in received.replace(b"event: cursor", b"")
+    return kind == "stream" and bool(received) and not has_event and not received.endswith(b"\n0\r\n\r\n")
 
 
 def main() -> None:

@@ -64,8 +64,8 @@ extension FuzzTarget {
             if head.method == .OPTIONS { _ = try Reply(optionsFor: head) }
             switch try ParsedRequest(head, limits: httpLimits) {
             case .get(let get, let presentation):
-                _ = presentation.ifMatch?.match(object, key: get.key, weakly: false)
-                _ = presentation.ifNoneMatch?.match(object, key: get.key, weakly: true)
+                _ = presentation.ifMatch?.match(object, key: get.key)
+                _ = presentation.ifNoneMatch?.match(object, key: get.key)
                 checkForwarding(of: .get(get))
             case .put(let write, _): checkForwarding(of: .put(write.put))
             default: break

@@ -35,7 +35,7 @@ struct CachingTests {
             _ = try await server.ask("DELETE", "/v1/kv/a")
             let tag = try #require(try await server.ask("PUT", "/v1/kv/a", body: "2")["ETag"])
             #expect(try await server.ask("GET", "/v1/kv/a", ["If-Match": tag]).text == "2")
-            #expect(try await server.ask("GET", "/v1/kv/a", ["If-Match": "W/\(tag)"]).status == 412)
+            #expect(try await server.ask("GET", "/v1/kv/a", ["If-Match": "W/\(tag)"]).text == "2")
             #expect(try await server.ask("GET", "/v1/kv/a", ["If-None-Match": tag]).status == 304)
 
             let second = try #require(try await server.ask("PUT", "/v1/kv/a", Self.sibling, body: "3")["ETag"])

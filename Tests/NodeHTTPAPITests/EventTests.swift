@@ -11,6 +11,8 @@ import Testing
 struct EventTests {
     private static let request = "GET /v1/events HTTP/1.1\r\nHost: localhost\r\n\r\n"
 
+    private static let opening = "retry: 2000\nevent: stream\ndata: {}\nid: events\n\n"
+
     /// Returns a connection whose stream has begun.
     private func streaming(_ configure: (inout HTTPAPIConfiguration) -> Void = { _ in }) throws -> EmbeddedConnection {
         let connection = try EmbeddedConnection(configure: configure)
@@ -28,7 +30,8 @@ struct EventTests {
         try connection.send(Self.request)
         let text = try connection.received()
         #expect(text.contains("Content-Type: text/event-stream\r\n") && text.contains("Connection: close\r\n"))
-        #expect(!text.contains("Content-Length"))
+        #expect(!text.contains("Content-Length") && text.contains("Transfer-Encoding: chunked\r\n"))
+        #expect(try text.chunks.hasPrefix(Self.opening))
         #expect(text.ranges(of: "event: transfer\n").count == EventFeed.historyLimit)
         #expect(!text.contains("received 0 partitions") && text.contains("received 1 partition\""))
         #expect(connection.node.withState { $0.statusRequests } == 0)
@@ -45,6 +48,9 @@ struct EventTests {
         #expect(
             String(buffer: stream.beginning) == """
                 retry: 2000
+                event: stream
+                data: {}
+                id: events
 
                 event: transfer
                 data: {"kind":"awaits-holders","level":"warning",\
@@ -59,11 +65,11 @@ struct EventTests {
         try connection.send("GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n")
         for _ in 0..<10 {
             connection.advance(15)
-            #expect(try connection.received() == ": keep-alive\n\n")
+            #expect(try connection.received().chunks == ": keep-alive\n\n")
         }
         connection.api.events.observe(.up)
         connection.advance(0)
-        #expect(try connection.received().hasPrefix("event: membership\n"))
+        #expect(try connection.received().chunks.hasPrefix("event: membership\n"))
     }
 
     @Test("A stream ends at once when the server stops")
@@ -72,6 +78,7 @@ struct EventTests {
         try connection.channel.pipeline.syncOperations.handler(type: HTTPConnection.self).stop()
         connection.advance(0)
         #expect(connection.observations.all.last == .closed(.stopped))
+        #expect(try connection.received().chunks == "<end>")
     }
 
     @Test("A stream that its client has closed makes room for another")
@@ -91,6 +98,14 @@ struct EventTests {
         let connection = try EmbeddedConnection { $0.streamLimit = 0 }
         try connection.send(Self.request + "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n")
         #expect(try connection.statuses() == [503, 200])
+    }
+
+    @Test func `beyond the limit, a client that connects again is told to try later`() throws {
+        let connection = try EmbeddedConnection { $0.streamLimit = 0 }
+        try connection.get("/v1/events", ["Last-Event-ID": "events"])
+        let text = try connection.received()
+        #expect(text.hasPrefix("HTTP/1.1 200 ") && text.contains("\r\n\r\nretry: 1000\nevent: problem\ndata: {"))
+        #expect(text.hasSuffix("}\nid: events\n\n"))
     }
 
     @Test("A client that does not read its stream is dropped", .timeLimit(.minutes(1)))
@@ -134,7 +149,7 @@ struct EventTests {
         feed.unsubscribe(first.subscription)
         feed.unsubscribe(second.subscription)
         let third = try #require(feed.subscribe(subscriber, to: source, limits: limits))
-        try #require(String(buffer: third.beginning) == "retry: 2000\n\n")
+        try #require(String(buffer: third.beginning) == Self.opening)
         _ = await received.next()
         #expect(node.withState { $0.statusRequests } == 2)
         feed.unsubscribe(third.subscription)

@@ -15,12 +15,18 @@ struct FeedTests {
     private static let deleted = Sample.state("a", nil)
     private static let deletion = #"{"key":"a","context":"\#(deleted.token)","values":[]}"#
 
+    private static func event(ofCursor number: UInt64) -> String {
+        let text = Sample.cursor(number).text
+        return "event: cursor\ndata: {\"cursor\":\"\(text)\"}\nid: \(text)\n\n"
+    }
+
     /// Returns a connection whose stream has begun with the cursor 1.
     private func streaming() throws -> EmbeddedConnection {
         let connection = try EmbeddedConnection { $0.streamLimit = 0 }
         try connection.get("/v1/changes", Self.events)
         let text = try connection.answer(Sample.page(cursor: 1))
-        #expect(text.hasSuffix("\r\n\r\nretry: 1000\nid: \(Sample.cursor(1).text)\n\n"))
+        #expect(try text.chunks == "retry: 1000\n" + Self.event(ofCursor: 1))
+        #expect(text.contains("Transfer-Encoding: chunked"))
         #expect(text.contains("Content-Type: text/event-stream") && !text.contains("Content-Length"))
         return connection
     }
@@ -65,19 +71,53 @@ struct FeedTests {
             Self.events.merging(["Last-Event-ID": second.text]) { $1 })
         let event = "event: change\ndata: \(Self.deletion)\n"
         let text = try connection.answer(Sample.page([Self.deleted, Self.deleted], cursor: 3))
-        #expect(text.hasSuffix("\r\nretry: 1000\nid: \(second.text)\n\n\(event)\n\(event)id: \(third.text)\n\n"))
+        #expect(try text.chunks == "retry: 1000\n\(Self.event(ofCursor: 2))\(event)\n\(event)id: \(third.text)\n\n")
         var repeated = ChangesRequest(cursor: third, wait: .seconds(600))
         repeated.isRepeated = true
         #expect(connection.node.queries == [.changes(ChangesRequest(cursor: second)), .changes(repeated)])
-        #expect(try connection.answer(Sample.page(cursor: 4)) == "id: \(Sample.cursor(4).text)\n\n")
+        #expect(try connection.answer(Sample.page(cursor: 4)).chunks == Self.event(ofCursor: 4))
+    }
+
+    @Test(arguments: [
+        (busy, true), (.failed(.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied)), true),
+        (.failed(.timeout(required: 2, available: 1, outcome: .notApplied)), true), (.resync("it is late"), false),
+        (.failed(.denied("no")), false),
+    ])
+    func `a client that resumes gets a passing failure as an event, and keeps its ID`(
+        failure: QueryAnswer, passes: Bool
+    ) throws {
+        let (connection, id) = (try EmbeddedConnection(), Sample.cursor(1).text)
+        try connection.get("/v1/changes", Self.events.merging(["Last-Event-ID": id]) { $1 })
+        let text = try connection.answer(failure)
+        #expect(text.hasPrefix(passes ? "HTTP/1.1 200 " : "HTTP/1.1 4"))
+        guard passes else { return }
+        #expect(text.contains("Content-Type: text/event-stream") && text.hasSuffix("}\nid: \(id)\n\n"))
+        #expect(text.contains("\r\n\r\nretry: 1000\nevent: problem\ndata: {"))
+        try connection.get("/v1/changes", ["Last-Event-ID": id])
+        #expect(try connection.answer(failure).hasPrefix("HTTP/1.1 50"))
+    }
+
+    @Test func `a stream over HTTP 1.0 has no chunks`() throws {
+        let connection = try EmbeddedConnection()
+        try connection.send("GET /v1/changes HTTP/1.0\r\nAccept: text/event-stream\r\n\r\n")
+        let text = try connection.answer(Sample.page(cursor: 1))
+        #expect(!text.contains("chunked") && text.hasSuffix("\r\n\r\nretry: 1000\n" + Self.event(ofCursor: 1)))
+        #expect(try connection.answer(.resync("it is late")).hasSuffix("}\n\n"))
+    }
+
+    @Test(arguments: [[:], events])
+    func `a page says that an empty cursor starts now`(fields: [String: String]) throws {
+        let connection = try EmbeddedConnection()
+        try connection.get("/v1/changes?cursor=", fields)
+        #expect(try connection.answer(Sample.page(cursor: 1)).contains("the cursor is empty, so the feed starts now"))
     }
 
     @Test func `a quiet stream has a comment every 45 seconds`() throws {
         let connection = try streaming()
         connection.advance(30)
-        #expect(try connection.received() == ": keep-alive\n\n")
+        #expect(try connection.received().chunks == ": keep-alive\n\n")
         connection.advance(450)
-        #expect(try connection.received() == String(repeating: ": keep-alive\n\n", count: 10))
+        #expect(try connection.received().chunks == String(repeating: ": keep-alive\n\n", count: 10))
     }
 
     @Test func `the timers of quiet connections fall on whole seconds`() throws {
@@ -88,7 +128,7 @@ struct FeedTests {
         try connection.get("/v1/changes", Self.events)
         try connection.answer(Sample.page(cursor: 1))
         connection.channel.embeddedEventLoop.advanceTime(by: .milliseconds(29_300))
-        #expect(try connection.received() == ": keep-alive\n\n")
+        #expect(try connection.received().chunks == ": keep-alive\n\n")
     }
 
     @Test func `a resync and a denial end a stream with their problem`() throws {
@@ -96,8 +136,8 @@ struct FeedTests {
             (QueryAnswer.resync("a\nb"), "resync", 410), (.failed(.denied("no")), "problem", 403),
         ] {
             let connection = try streaming()
-            let lines = try connection.answer(answer).split(separator: "\n", omittingEmptySubsequences: false)
-            try #require(lines.count == 4)
+            let lines = try connection.answer(answer).chunks.split(separator: "\n", omittingEmptySubsequences: false)
+            try #require(lines.count == 4 && lines[3] == "<end>")
             #expect(lines[0] == "event: \(name)" && lines[1].contains(#""status":\#(status)"#))
             #expect(connection.node.openQueryCount == 0)
         }
@@ -116,7 +156,7 @@ struct FeedTests {
             }
             if round == 1 { try connection.answer(Sample.page(cursor: 2)) }
         }
-        #expect(try connection.answer(failure).hasPrefix("event: problem\n"))
+        #expect(try connection.answer(failure).chunks.hasPrefix("event: problem\n"))
         connection.advance(1)
         #expect(connection.node.openQueryCount == 0)
     }
@@ -148,6 +188,7 @@ struct FeedTests {
         try head.get("/v1/changes", Self.events, method: "HEAD")
         #expect(try head.answer(Sample.page(cursor: 1)).hasSuffix("\r\n\r\n"))
         #expect(!stopped.isOpen && !closed.isOpen)
+        #expect(try stopped.received().chunks == "<end>")
         #expect([stopped, closed, head].map(\.node.openQueryCount) == [0, 0, 0])
     }
 }

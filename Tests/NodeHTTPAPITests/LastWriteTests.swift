@@ -1,3 +1,6 @@
+import Causality
+import Coordinator
+import KeyQueries
 import StateMachines
 import Testing
 
@@ -20,6 +23,34 @@ struct LastWriteTests {
             let answers = try await server.ask("POST", "/v1/kv:batch", body: Self.batch).json([ReadAnswer].self)
             #expect(answers.map(\.status) == [200] && answers.first?.context == context)
             #expect(answers.first?.values?.map(\.text) == ["last"])
+        }
+    }
+
+    @Test(arguments: [[:], ["Accept": "text/event-stream"]])
+    func `a feed shows a key without values if its last write is a delete`(fields: [String: String]) throws {
+        var state = Sample.state("a", "x")
+        state.object.write(
+            .tombstone, timestamp: HybridTimestamp(milliseconds: 1), seeing: .seen(CausalContext()),
+            as: ActorID(node: NodeID(high: 2, low: 2), epoch: 1))
+        for (query, isEmpty) in [("", false), ("?resolve=latest", true)] {
+            let connection = try EmbeddedConnection()
+            try connection.get("/v1/changes\(query)", fields)
+            #expect(try connection.answer(Sample.page([state], cursor: 1)).contains(#""values":[]"#) == isEmpty)
+        }
+    }
+
+    @Test func `listings and waits ask the node for last writes`() async throws {
+        try await TestServer.run { server in
+            server.node.withState { $0.queries.script = [.range(ListedRange(time: 0)), .key(nil, time: 0)] }
+            for target in ["keys?", "keys?order=key&", "kv/a?wait=1s&"] {
+                _ = try await server.ask("GET", "/v1/\(target)resolve=latest")
+            }
+            var range = RangeRequest(beginsFeed: true)
+            range.isOfLastWrites = true
+            let get = GetRequest(key: ByteBuffer(string: "a"))
+            let wait = KeyWait(get, until: .hasValue, for: .seconds(1), ofLastWrite: true)
+            #expect(server.node.queries == [.range(range), .key(wait)])
+            #expect(server.node.withState { $0.listRequests.map(\.isOfLastWrites) } == [true])
         }
     }
 

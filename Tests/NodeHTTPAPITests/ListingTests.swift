@@ -34,6 +34,14 @@ struct ListingTests {
         }
     }
 
+    @Test(arguments: ["cfg/*", "cfg%2F%2A", "*.txt"])
+    func `a page says that a prefix is not a pattern`(prefix: String) async throws {
+        try await TestServer.run { server in
+            let page = try await server.ask("GET", "/v1/keys?prefix=\(prefix)")
+            #expect(page.status == 200 && page.text.contains("a prefix is not a pattern"))
+        }
+    }
+
     @Test("Invalid parameters are named, and so are the members without which a page would be incomplete")
     func failures() async throws {
         try await TestServer.run { server in

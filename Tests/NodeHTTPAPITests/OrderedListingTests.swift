@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Listings in the order of the keys")
 struct OrderedListingTests {
-    private static let next = RangeCursor(key: ByteBuffer(string: "b"), changes: Sample.cursor(1))
+    private static let next = RangeCursor(key: ByteBuffer(bytes: [0xff, 1]), changes: Sample.cursor(1))
 
     private static func page(_ entries: [KeyState], next: RangeCursor? = nil) -> QueryAnswer {
         var page = ListedRange(time: Sample.time)
@@ -42,6 +42,12 @@ struct OrderedListingTests {
             "written":"1970-01-01T00:00:00.000Z"}]}],"missing":[]}
             """
         #expect(try connection.answer(Self.page([state])).hasSuffix(document))
+    }
+
+    @Test func `a cursor of another prefix is rejected`() throws {
+        let connection = try EmbeddedConnection()
+        try connection.get("/v1/keys?order=key&prefix=a&after=\(Self.next.text)")
+        #expect(try connection.statuses() == [400] && connection.node.queries.isEmpty)
     }
 
     @Test func `all pages come as lines, and a failure is the last one`() async throws {

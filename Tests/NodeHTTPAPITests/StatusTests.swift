@@ -121,6 +121,6 @@ struct StatusTests {
             #expect(Timestamp(milliseconds: milliseconds).httpDate == httpDate)
         }
         // Every 64-bit number is a valid time; none traps.
-        #expect(!Timestamp(milliseconds: .max).rfc3339.isEmpty)
+        #expect(Timestamp(milliseconds: .max).rfc3339 == "9999-12-31T23:59:59.999Z")
     }
 }

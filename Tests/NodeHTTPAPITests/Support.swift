@@ -74,3 +74,24 @@ func parts(of response: RawResponse) throws -> [(fields: [String], body: String)
         return (fields, String(piece[end.upperBound...]))
     }
 }
+
+extension String {
+    /// The content of the chunks in this part of a response, after its head if it has one. `<end>` is the last chunk.
+    var chunks: String {
+        get throws {
+            var rest = Array(utf8)[...]
+            let lineEnd = Array("\r\n".utf8)
+            if hasPrefix("HTTP/") { rest = rest[try #require(rest.firstRange(of: lineEnd + lineEnd)).upperBound...] }
+            var content = ""
+            while !rest.isEmpty {
+                let end = try #require(rest.firstRange(of: lineEnd))
+                let length = try #require(Int(String(decoding: rest[..<end.lowerBound], as: UTF8.self), radix: 16))
+                rest = rest[end.upperBound...]
+                content += length == 0 ? "<end>" : String(decoding: rest.prefix(length), as: UTF8.self)
+                try #require(rest.dropFirst(length).starts(with: lineEnd))
+                rest = rest.dropFirst(length + lineEnd.count)
+            }
+            return content
+        }
+    }
+}

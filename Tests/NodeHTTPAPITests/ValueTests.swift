@@ -219,6 +219,8 @@ struct ValueTests {
             #expect(try await server.ask("PUT", "/v1/kv/a", ["If-Match": own], body: "5").status == 204)
 
             let present = try #require(try await server.ask("GET", "/v1/kv/a")["ETag"])
+            // A proxy that compresses has made the tag weak.
+            #expect(try await server.ask("PUT", "/v1/kv/a", ["If-Match": "W/\(present)"], body: "6").status == 204)
             for wrong in ["\"nonsense\"", "W/\(present)", "\"\""] {
                 #expect(try await server.ask("PUT", "/v1/kv/a", ["If-Match": wrong], body: "6").status == 412)
             }
@@ -249,7 +251,7 @@ struct ValueTests {
                 ("PUT", "a", "If-Match", old, "the key has changed"),
                 ("GET", "a", "If-Match", old, "the key has changed"),
                 ("DELETE", "none", "If-Match", "*", "the key has no value"),
-                ("PUT", "none", "If-Match", old, "the tag is weak, or not an ETag of this key"),
+                ("PUT", "none", "If-Match", old, "the tag is not an ETag of this key"),
             ] {
                 let problem = try await server.ask(method, "/v1/kv/\(key)", [header: value]).problem()
                 #expect(problem.status == 412 && problem.parameter == header)

@@ -36,7 +36,7 @@ struct WritingBackTests {
     @Test func `every time is read as it is written, and nothing else is a time`() {
         var generator = SeededGenerator(seed: 1)
         let times = (0..<300).map { _ in UInt64.random(in: 0..<1 << 43, using: &generator) }
-        for time in times + [0, 951_782_400_000, .max] {
+        for time in times + [0, 951_782_400_000, 253_402_300_799_999] {
             #expect(Timestamp.milliseconds(rfc3339: Timestamp(milliseconds: time).rfc3339) == time)
         }
         #expect(Timestamp.milliseconds(rfc3339: "2000-02-29T00:00:00Z") == 951_782_400_000)

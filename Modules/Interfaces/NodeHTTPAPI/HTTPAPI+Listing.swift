@@ -21,13 +21,13 @@ extension HTTPAPI {
     }
 
     /// Lists all pages in the same way, in the order of the keys.
-    func listAll(_ request: RangeRequest, note: String?, in client: RequestContext, send: PartSender) async throws
+    func listAll(_ request: RangeRequest, as style: PageStyle, in client: RequestContext, send: PartSender) async throws
         -> Reply
     {
         var request: RangeRequest = request
         while true {
             let answer: QueryAnswer = withinBudget(try await gate.answer(to: KeyQuery.range(request), in: client))
-            let line: Reply = Reply(range: answer, includesValues: request.includesValues, note: note, asLine: true)
+            let line: Reply = Reply(range: answer, includesValues: request.includesValues, as: style, asLine: true)
             guard case .range(let page) = answer, let next = page.next else { return line }
             try await send(line)
             request.after = next

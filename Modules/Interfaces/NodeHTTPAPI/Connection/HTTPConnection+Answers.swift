@@ -15,12 +15,20 @@ extension HTTPConnection {
     /// Appends a response to what the next flush writes. Then waits for the next request, or ends the connection.
     func answer(_ reply: Reply) {
         guard context != nil else { return }
+        var reply = reply
+        if let id = currentRequest.lastEventID { reply = reply.resumable(after: id) }
         appendHead(of: reply)
-        if !currentRequest.isHead, reply.status.mayHaveBody {
+        if !currentRequest.isHead, reply.isStream {
+            appendChunk(reply.body)
+            if !hasStream { appendLastChunk() }
+        } else if !currentRequest.isHead, reply.status.mayHaveBody {
             append(reply.body)
         }
         finishAnswer(with: reply.status)
     }
+
+    /// Whether events follow the beginning of the response.
+    private var hasStream: Bool { subscription != nil || changeStream != nil }
 
     /// Appends the head of a response, with the fields that depend on the request and the connection.
     func appendHead(of reply: Reply) {
@@ -29,6 +37,9 @@ extension HTTPConnection {
             reply.fields[.connection] = "close"
         } else if currentRequest.isOld {
             reply.fields[.connection] = "keep-alive"
+        }
+        if reply.isStream, !currentRequest.isOld {
+            reply.fields[.transferEncoding] = "chunked"
         }
         if let origin = currentRequest.origin {
             reply.allow(origin)
@@ -64,7 +75,7 @@ extension HTTPConnection {
         endSpan(with: status.number)
         api.observer?(.answered(status: status.number))
         isUnflushed = true
-        if subscription != nil || changeStream != nil {
+        if hasStream {
             enter(.streaming)
         } else if currentRequest.closes || isStopping {
             closeAfterAnswers()
@@ -115,6 +126,7 @@ extension HTTPConnection {
     /// Closing a connection with unread input resets it, and the client would see the reset instead of the response.
     /// Input is therefore read and discarded for a while, until the client closes too (RFC 9112, section 9.6).
     func closeAfterAnswers() {
+        if case .streaming = phase { appendLastChunk() }
         endQuery()
         enter(.lingering(bytesLeft: api.configuration.lingerByteLimit, outputIsClosed: false))
         isUnflushed = true

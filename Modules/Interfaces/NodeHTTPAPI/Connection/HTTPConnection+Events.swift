@@ -4,7 +4,8 @@ import NIOHTTP1
 import NodeCore
 import NodeGate
 
-// A stream is the last response of its connection, and ends with it. So it needs neither a length nor chunks.
+// A stream is the last response of its connection. It has chunks nevertheless: without them, some clients hold an event
+// back until their buffer is full.
 extension HTTPConnection {
     static let keepAliveComment: StaticString = ": keep-alive\n\n"
 
@@ -34,7 +35,7 @@ extension HTTPConnection {
         guard account.unreadByteCount <= api.configuration.streamByteLimit else { return close(.unreadResponse) }
         // While events come, a client that does not read is bounded by their bytes, and not by time.
         stall.restart(at: context.eventLoop.now)
-        outbound.writeImmutableBuffer(bytes)
+        appendChunk(bytes)
         isUnflushed = true
         flush()
     }

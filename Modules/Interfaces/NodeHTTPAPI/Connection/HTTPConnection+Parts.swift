@@ -28,8 +28,8 @@ extension HTTPConnection {
         appendChunk(part.body)
         if part.status != .ok {
             currentRequest.closes = true
-        } else if !currentRequest.isOld {
-            outbound.writeStaticString("0\r\n\r\n")
+        } else {
+            appendLastChunk()
         }
         finishAnswer(with: part.status)
     }
@@ -40,11 +40,7 @@ extension HTTPConnection {
         if !currentRequest.hasSentPart {
             var head = part
             head.isStream = true
-            if currentRequest.isOld {
-                currentRequest.closes = true
-            } else {
-                head.fields[.transferEncoding] = "chunked"
-            }
+            if currentRequest.isOld { currentRequest.closes = true }
             guard !currentRequest.isHead else {
                 task?.cancel()
                 return respond(with: head)
@@ -62,8 +58,15 @@ extension HTTPConnection {
         }
     }
 
-    /// Appends bytes, which must not be empty: an empty chunk is the last one.
-    private func appendChunk(_ bytes: ByteBuffer) {
+    /// Appends what tells the client that the response is complete.
+    func appendLastChunk() {
+        if !currentRequest.isOld { outbound.writeStaticString("0\r\n\r\n") }
+    }
+
+    /// Appends bytes of a response whose length is not known.
+    func appendChunk(_ bytes: ByteBuffer) {
+        // An empty chunk would be the last one.
+        guard bytes.readableBytes > 0 else { return }
         guard !currentRequest.isOld else { return append(bytes) }
         outbound.writeString(String(bytes.readableBytes, radix: 16))
         outbound.writeStaticString("\r\n")

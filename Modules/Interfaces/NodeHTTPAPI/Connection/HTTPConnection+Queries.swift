@@ -53,12 +53,12 @@ extension HTTPConnection {
     // MARK: - Streams of changes
 
     /// Responds with a stream, unless its first query fails.
-    func beginChangeStream(_ stream: ChangeStream, note: String?) throws(GateRefusal) {
+    func beginChangeStream(_ stream: ChangeStream) throws(GateRefusal) {
         try begin(.changes(stream.request), in: stream.client) { connection, answer in
             guard case .changes(let page) = answer else { return connection.respond(with: Reply(Problem(answer))) }
             var (stream, reply): (ChangeStream, Reply) = (stream, .eventStream)
             reply.fields[.vary] = "Accept"
-            reply.body = stream.begin(with: page, note: note)
+            reply.body = stream.begin(with: page)
             if !connection.currentRequest.isHead, !connection.isStopping { connection.changeStream = stream }
             connection.currentRequest.closes = true
             connection.respond(with: reply)
@@ -83,7 +83,7 @@ extension HTTPConnection {
         guard let context else { return }
         arm(after: ChangeStream.keepAliveInterval)
         guard context.channel.isWritable else { return }
-        outbound.writeStaticString(Self.keepAliveComment)
+        appendChunk(ByteBuffer(staticString: Self.keepAliveComment))
         isUnflushed = true
         flush()
     }
@@ -91,7 +91,7 @@ extension HTTPConnection {
     private func stream(_ answer: QueryAnswer) {
         var bytes: ByteBuffer = ByteBuffer()
         guard let next = changeStream?.write(answer, into: &bytes), let context else { return }
-        append(bytes)
+        appendChunk(bytes)
         isUnflushed = true
         if next == .end { closeAfterAnswers() }
         flush()

@@ -27,6 +27,8 @@ struct CurrentRequest {
     var expectsContinue: Bool = false
     /// Whether the node may hold it until something changes.
     var isWaiting: Bool = false
+    /// The ID of the last event that the client has got, if it resumes a stream.
+    var lastEventID: String?
     /// The span of a traced request, until its response.
     var span: RequestSpan?
     /// Whether the head and a part of the response have been sent.
@@ -67,6 +69,7 @@ extension HTTPConnection {
             if let visitor, !isOpen { try HTTPLogin.check(head, of: visitor) }
             let request = try ParsedRequest(head, limits: api.configuration)
             beginSpan(of: request, head)
+            if request.isEventStream { currentRequest.lastEventID = head.lastEventID }
             guard isOpen || !account.isRestricted, !request.mayAnswerMuch || api.answers.haveRoom else {
                 throw api.noRoom
             }

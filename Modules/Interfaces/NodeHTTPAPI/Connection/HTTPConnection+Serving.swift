@@ -83,16 +83,16 @@ extension HTTPConnection {
                 guard case .key(let response, let time) = answer else { return Reply(Problem(answer)) }
                 return read.reply(to: response, at: time, from: api)
             }
-        case .range(let request, let note):
+        case .range(let request, let style):
             try respond(to: .range(request), waiting: .zero, in: client) { answer, _ in
-                Reply(range: answer, includesValues: request.includesValues, note: note)
+                Reply(range: answer, includesValues: request.includesValues, as: style)
             }
-        case .changes(let request, let note):
+        case .changes(let request, let style):
             try respond(to: .changes(request), waiting: request.wait, in: client) { answer, _ in
-                Reply(changes: answer, note: note)
+                Reply(changes: answer, as: style)
             }
-        case .changeStream(let request, let note):
-            try beginChangeStream(ChangeStream(request, for: client), note: note)
+        case .changeStream(let request, let style):
+            try beginChangeStream(ChangeStream(request, as: style, for: client))
         case .events(let withStatus):
             let source = try gate.admitSubscriber(in: client)
             respond(with: beginStream(withStatus: withStatus, from: source, on: eventLoop))
@@ -118,9 +118,9 @@ extension HTTPConnection {
         case .listAll(let request, let note):
             let send = partSender(on: eventLoop)
             respondFromTask { try await $0.listAll(request, note: note, in: client, send: send) }
-        case .rangeAll(let request, let note):
+        case .rangeAll(let request, let style):
             let send: PartSender = partSender(on: eventLoop)
-            respondFromTask { try await $0.listAll(request, note: note, in: client, send: send) }
+            respondFromTask { try await $0.listAll(request, as: style, in: client, send: send) }
         case .batch:
             let send = partSender(on: eventLoop)
             respondFromTask { try await $0.batch(body, in: client, send: send) }

@@ -11,6 +11,9 @@ public final class EventFeed: Sendable {
     /// The number of recent events with which a stream begins.
     static let historyLimit = 50
 
+    /// What each stream begins with. The ID makes a client say that it connects again (``Reply/resumable(after:)``).
+    static let opening: StaticString = "retry: 2000\nevent: stream\ndata: {}\nid: events\n\n"
+
     /// An open stream.
     struct Subscriber {
         var wantsStatus: Bool
@@ -72,7 +75,7 @@ public final class EventFeed: Sendable {
             guard state.subscribers.count < limits.streamLimit else { return nil }
             state.lastSubscription += 1
             state.subscribers[state.lastSubscription] = subscriber
-            var beginning = ByteBuffer(staticString: "retry: 2000\n\n")
+            var beginning = ByteBuffer(staticString: Self.opening)
             for event in state.history {
                 beginning.writeImmutableBuffer(event.bytes)
             }
@@ -123,13 +126,11 @@ public final class EventFeed: Sendable {
 
     private var now: String { Timestamp(milliseconds: wallClock()).rfc3339 }
 
-    /// Returns an event in the format of the HTML standard, section 9.2. JSON escapes line breaks, so that a member's
-    /// name cannot end the event.
+    /// Returns a server-sent event. JSON escapes line breaks, so that a member's name cannot end the event.
     private static func encode(_ value: some Encodable, named name: String) -> ByteBuffer? {
         guard let json = try? JSONEncoder.canonical.encode(value) else { return nil }
-        var bytes = ByteBuffer(string: "event: \(name)\ndata: ")
-        bytes.writeBytes(json)
-        bytes.writeStaticString("\n\n")
+        var bytes = ByteBuffer()
+        bytes.writeEvent(name) { $0.writeBytes(json) }
         return bytes
     }
 }

@@ -24,21 +24,22 @@ struct ChangeStream {
     /// The next query. The first one does not wait, so that its failure is the status of the response.
     private(set) var request: ChangesRequest
     let client: RequestContext
+    private let style: PageStyle
     /// Whether the next query waits for the client to read.
     var awaitsClient: Bool = false
     private var retries: Int = 0
 
-    init(_ request: ChangesRequest, for client: RequestContext) {
-        (self.request, self.client) = (request, client)
+    init(_ request: ChangesRequest, as style: PageStyle, for client: RequestContext) {
+        (self.request, self.style, self.client) = (request, style, client)
         self.request.wait = .zero
     }
 
     /// Returns the beginning of the stream, up to the end of its first page.
-    mutating func begin(with page: ListedChanges, note: String?) -> ByteBuffer {
+    mutating func begin(with page: ListedChanges) -> ByteBuffer {
         var bytes: ByteBuffer = ByteBuffer(staticString: "retry: 1000\n")
-        if let note { bytes.writeString(": \(note)\n") }
+        if let note = style.note { bytes.writeString(": \(note)\n") }
         // A client that is cut off within the first page has an ID too.
-        if !page.changes.isEmpty, let cursor = request.cursor { bytes.writeString("id: \(cursor.text)\n\n") }
+        if !page.changes.isEmpty, let cursor = request.cursor { Self.write(cursor, into: &bytes) }
         write(page, into: &bytes)
         return bytes
     }
@@ -59,21 +60,24 @@ struct ChangeStream {
             break
         }
         let name: String = if case .resync = answer { "resync" } else { "problem" }
-        bytes.writeString("event: \(name)\ndata: ")
-        bytes.writeImmutableBuffer(Reply(.ok, json: Problem(answer)).body)
-        bytes.writeStaticString("\n\n")
+        bytes.writeEvent(name) { $0.writeImmutableBuffer(Reply(.ok, json: Problem(answer)).body) }
         return .end
     }
 
     /// Writes a page. Only its last event has an ID, because the cursor is valid for the whole page only.
     private mutating func write(_ page: ListedChanges, into bytes: inout ByteBuffer) {
         for (index, change) in page.changes.enumerated() {
-            bytes.writeStaticString(index == 0 ? "event: change\ndata: " : "\nevent: change\ndata: ")
-            bytes.writeJSON(change, at: page.time)
-            bytes.writeStaticString("\n")
+            bytes.writeEvent("change", id: index == page.changes.count - 1 ? page.cursor.text : nil) {
+                $0.writeJSON(change, at: page.time, resolving: style.resolution)
+            }
         }
-        bytes.writeString("id: \(page.cursor.text)\n\n")
+        if page.changes.isEmpty { Self.write(page.cursor, into: &bytes) }
         (request.cursor, request.wait, request.isRepeated) = (page.cursor, ChangesRequest.waitLimit, true)
         retries = 0
+    }
+
+    private static func write(_ cursor: ChangeCursor, into bytes: inout ByteBuffer) {
+        let text: String = cursor.text
+        bytes.writeEvent("cursor", id: text) { $0.writeString(#"{"cursor":"\#(text)"}"#) }
     }
 }

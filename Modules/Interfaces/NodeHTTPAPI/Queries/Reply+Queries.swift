@@ -5,9 +5,16 @@ import KeyQueries
 import NIOHTTP1
 import StateMachines
 
+/// How a client wants the pages of a listing or of a feed.
+struct PageStyle {
+    var resolution: Resolution = .none
+    /// How the request was understood, if the client may have meant something else.
+    var note: String?
+}
+
 extension Reply {
     /// Creates the response for one page in the order of the keys: a JSON document, or a line of a stream.
-    init(range answer: QueryAnswer, includesValues: Bool, note: String?, asLine: Bool = false) {
+    init(range answer: QueryAnswer, includesValues: Bool, as style: PageStyle, asLine: Bool = false) {
         guard case .range(let page) = answer else {
             self.init(Problem(answer))
             return
@@ -18,7 +25,9 @@ extension Reply {
         body.writeStaticString("{")
         if let changes = page.changes { body.writeString(#""changes":"\#(changes.text)","#) }
         body.writeStaticString(#""keys":"#)
-        body.writeJSON(list: page.entries) { $0.writeJSON($1, at: includesValues ? page.time : nil) }
+        body.writeJSON(list: page.entries) {
+            $0.writeJSON($1, at: includesValues ? page.time : nil, resolving: style.resolution)
+        }
         body.writeStaticString(#","missing":"#)
         body.writeJSON(list: page.missing) { json, member in
             json.writeString(#"{"id":"\#(member.id)","name":"#)
@@ -26,12 +35,12 @@ extension Reply {
             json.writeStaticString("}")
         }
         if let next = page.next { body.writeString(#","next":"\#(next.text)""#) }
-        endDocument(note: note)
+        endDocument(note: style.note)
         if asLine { body.writeStaticString("\n") }
     }
 
     /// Creates the response for one page of a feed.
-    init(changes answer: QueryAnswer, note: String?) {
+    init(changes answer: QueryAnswer, as style: PageStyle) {
         guard case .changes(let page) = answer else {
             self.init(Problem(answer))
             return
@@ -40,9 +49,9 @@ extension Reply {
         fields[.contentType] = "application/json"
         fields[.vary] = "Accept"
         body.writeStaticString(#"{"changes":"#)
-        body.writeJSON(list: page.changes) { $0.writeJSON($1, at: page.time) }
+        body.writeJSON(list: page.changes) { $0.writeJSON($1, at: page.time, resolving: style.resolution) }
         body.writeString(#","cursor":"\#(page.cursor.text)","more":\#(page.hasMore)"#)
-        endDocument(note: note)
+        endDocument(note: style.note)
     }
 
     private mutating func endDocument(note: String?) {
@@ -77,7 +86,7 @@ extension Problem {
 
 extension ByteBuffer {
     /// Writes a key as an object of JSON. Given the cluster's time, it has the key's context and live values too.
-    mutating func writeJSON(_ state: KeyState, at time: UInt64?) {
+    mutating func writeJSON(_ state: KeyState, at time: UInt64?, resolving resolution: Resolution) {
         if let text = String(validating: state.key.readableBytesView, as: UTF8.self) {
             writeStaticString(#"{"key":"#)
             writeJSON(text)
@@ -86,7 +95,7 @@ extension ByteBuffer {
         }
         if let time {
             writeString(#","context":"\#(ContextToken(reading: state.object, key: state.key).text)","values":"#)
-            writeJSON(state.object.liveSiblings(at: time), at: time)
+            writeJSON(resolution.values(of: state.object, at: time), at: time)
         }
         writeStaticString("}")
     }

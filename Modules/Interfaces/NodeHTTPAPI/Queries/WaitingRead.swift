@@ -27,7 +27,7 @@ struct WaitingRead {
         case nil:
             break
         }
-        wait = KeyWait(get, until: condition, for: time)
+        wait = KeyWait(get, until: condition, for: time, ofLastWrite: presentation.resolution == .latest)
     }
 
     /// Returns the response, given the read that has met the condition, or `nil` if the time is over.

@@ -29,6 +29,8 @@ struct Problem: Error, Equatable {
     var plan: ChangePlan?
     /// The methods that the path accepts, for a 405.
     var allowed: [HTTPMethod] = []
+    /// The ways in which the client can log in, for a 401.
+    var challenges: [String] = []
     /// Whether a condition counts as checked atomically, if it has failed before the node was asked.
     var isAtomic: Bool?
 
@@ -43,7 +45,7 @@ struct Problem: Error, Equatable {
             && left.quorum?.required == right.quorum?.required && left.quorum?.available == right.quorum?.available
             && left.missing == right.missing && left.limit == right.limit && left.outcome == right.outcome
             && left.parameter == right.parameter && left.retryAfterMilliseconds == right.retryAfterMilliseconds
-            && left.allowed == right.allowed
+            && left.allowed == right.allowed && left.challenges == right.challenges
             && left.plan == right.plan && left.isAtomic == right.isAtomic
     }
 
@@ -90,7 +92,7 @@ extension Problem {
     static let hasValue = unmet("If-None-Match", "the key has a value already")
     static let lacksValue = unmet("If-Match", "the key has no value")
     static let hasChanged = unmet("If-Match", "the key has changed since it had this ETag; read it again")
-    static let foreignTag = unmet("If-Match", "the tag is weak, or not an ETag of this key")
+    static let foreignTag = unmet("If-Match", "the tag is not an ETag of this key")
 
     /// The condition in a header does not hold.
     private static func unmet(_ header: String, _ detail: String) -> Problem {

@@ -43,10 +43,10 @@ extension Reply {
         if live.isEmpty {
             // Conditions do not apply to what would fail anyway (RFC 9110, section 13.2.1).
             self = .noValue
-        } else if presentation.ifMatch?.match(object, key: key, weakly: false) == false {
+        } else if presentation.ifMatch?.match(object, key: key) == false {
             self.init(Problem.hasChanged)
         } else {
-            if isIdentified, presentation.ifNoneMatch?.match(object, key: key, weakly: true) == true {
+            if isIdentified, presentation.ifNoneMatch?.match(object, key: key) == true {
                 self.init(.notModified)
             } else {
                 self.init(live, prefersJSON: presentation.prefersJSON)

@@ -49,7 +49,7 @@ struct Reply {
     /// Whether the body is only the beginning of a stream, whose length is not known.
     var isStream = false
 
-    /// Header fields in the order in which they were set, each at most once.
+    /// Header fields in the order in which they were set.
     struct Fields {
         private(set) var list: [(field: ReplyField, value: String)] = []
 
@@ -66,6 +66,11 @@ struct Reply {
                 }
                 list.append((field, newValue))
             }
+        }
+
+        /// Adds a line, even if the field has one.
+        mutating func add(_ field: ReplyField, _ value: String) {
+            list.append((field, value))
         }
     }
 
@@ -99,9 +104,8 @@ struct Reply {
         if problem.status == .unsupportedMediaType, problem.parameter == "Content-Encoding" {
             fields[.acceptEncoding] = "identity"
         }
-        if problem.status == .unauthorized {
-            fields[.authenticate] = HTTPLogin.challenge
-        }
+        // Each has its own line, because wget overlooks the second one of a line.
+        for challenge in problem.challenges { fields.add(.authenticate, challenge) }
         if let isAtomic = problem.isAtomic {
             fields[.atomic] = String(isAtomic)
         }
@@ -113,15 +117,6 @@ struct Reply {
         reply.fields[.cacheControl] = "no-cache"
         return reply
     }()
-
-    /// The head of a stream of server-sent events.
-    static var eventStream: Reply {
-        var reply: Reply = Reply(.ok)
-        reply.isStream = true
-        reply.fields[.contentType] = MediaType.events
-        reply.fields[.proxyBuffering] = "no"
-        return reply
-    }
 
     /// The response of `/healthz`: a node that answers is alive.
     static let alive = Reply(.ok, json: ["status": "alive"])

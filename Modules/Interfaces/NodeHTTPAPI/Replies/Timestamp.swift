@@ -11,8 +11,12 @@ struct Timestamp {
     /// The day of the week, from 0 for Thursday, on which 1970 began.
     private let weekday: UInt64
 
-    /// Converts milliseconds since 1970 to the calendar, without leap seconds.
+    /// The end of the year 9999, the last one that these formats can express.
+    private static let limit: UInt64 = 253_402_300_799_999
+
+    /// Converts milliseconds since 1970 to the calendar, without leap seconds. A time beyond the limit becomes that.
     init(milliseconds: UInt64) {
+        let milliseconds: UInt64 = min(milliseconds, Self.limit)
         millisecond = milliseconds % 1000
         let seconds = milliseconds / 1000
         secondOfDay = seconds % 86_400

@@ -5,6 +5,9 @@ import StateMachines
 ///
 /// The ETag of a key is its context token in quotes, that is, everything that the reader saw. A write can therefore be
 /// checked against it by causality (``Precondition/unchanged(since:)``), without storing hashes.
+///
+/// A proxy that compresses a response makes its tag weak. That tag still names the same writes, so it matches like the
+/// strong one, although RFC 9110 excludes weak tags from `If-Match`.
 enum EntityTags: Equatable {
     /// `*`: matches any value.
     case any
@@ -41,13 +44,13 @@ enum EntityTags: Equatable {
         self = .list(tags)
     }
 
-    /// Returns whether an object has not changed since one of the tags. Weak tags count only if `weakly` is set.
+    /// Returns whether an object has not changed since one of the tags.
     ///
     /// The tag of a write lacks the writes that it has replaced unseen, so contexts are compared, not texts.
-    func match(_ object: Object, key: ByteBuffer, weakly: Bool) -> Bool {
+    func match(_ object: Object, key: ByteBuffer) -> Bool {
         guard case .list(let tags) = self else { return true }
         return tags.contains { tag in
-            guard weakly || !tag.isWeak, let token = try? ContextToken(text: tag.text, key: key) else { return false }
+            guard let token = try? ContextToken(text: tag.text, key: key) else { return false }
             return Precondition.unchanged(since: token.context).holds(for: object, at: 0)
         }
     }
@@ -81,11 +84,10 @@ struct WriteConditions {
         case .any:
             precondition = .present
         case .list(let tags):
-            // Weak tags match nothing here (RFC 9110, section 13.1.1).
-            let strong = tags.filter { !$0.isWeak }
-            guard strong.count <= 1 else { throw .invalid("If-Match", "only one ETag can be checked") }
+            let checked = tags.allSatisfy(\.isWeak) ? tags : tags.filter { !$0.isWeak }
+            guard checked.count <= 1 else { throw .invalid("If-Match", "only one ETag can be checked") }
             // A tag that is not a context token, or is one of another key, cannot match.
-            guard let text = strong.first?.text, let token = try? ContextToken(text: text, key: key) else {
+            guard let text = checked.first?.text, let token = try? ContextToken(text: text, key: key) else {
                 throw .foreignTag
             }
             precondition = .unchanged(since: token.context)

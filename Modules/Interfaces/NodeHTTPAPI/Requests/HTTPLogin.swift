@@ -7,9 +7,6 @@ import NodeGate
 /// Logs in each request to a node with a secret, before its body is read. A connection does not remember a token,
 /// because a proxy may send the requests of several clients over it.
 enum HTTPLogin {
-    /// The challenge of a 401. It does not offer Basic, which a browser would remember and send for any page.
-    static let challenge: String = "Bearer realm=\"toystore\""
-
     /// Throws unless the request may go on to the gate. The files of the dashboard have its login, so they need none.
     static func check(_ head: RequestHead, of visitor: any Visitor) throws(Problem) {
         do throws(LoginRefusal) {
@@ -17,8 +14,18 @@ enum HTTPLogin {
             guard DashboardFile.at(head.target.path) == nil else { return }
             try visitor.logIn(token: head.authorization.map(token), name: nil)
         } catch {
-            throw Problem(error)
+            var problem: Problem = Problem(error)
+            if problem.status == .unauthorized { problem.challenges = challenges(for: head) }
+            throw problem
         }
+    }
+
+    /// Returns the challenges of a 401 (RFC 6750, section 3). Some clients send Basic only after its challenge. A
+    /// browser does not get that one, because it would remember the login, and send it for any page.
+    static func challenges(for head: RequestHead) -> [String] {
+        let hasToken: Bool = head.authorization.map(token)?.readableBytes ?? 0 > 0
+        let bearer: String = #"Bearer realm="toystore""# + (hasToken ? #", error="invalid_token""# : "")
+        return head.isFromBrowser ? [bearer] : [bearer, #"Basic realm="toystore""#]
     }
 
     /// Returns the token of `Bearer TOKEN`, or of Basic with any user, or with the token as the user. It is empty if

@@ -6,7 +6,7 @@ import StateMachines
 struct ListingParameters {
     typealias Name = QueryParameters.Name
 
-    /// How a parameter was understood, if the client may have meant something else.
+    /// How parameters were understood, if the client may have meant something else.
     private(set) var note: String?
     /// Whether the keys are listed in the order of their bytes, rather than that of their tokens.
     private(set) var isOrderedByKey: Bool = false
@@ -21,14 +21,20 @@ struct ListingParameters {
     mutating func set(_ name: Name, to value: String) throws(Problem) {
         if Name.range.contains(name) { firstOfRange = firstOfRange ?? name }
         switch name {
-        case .prefix: range.prefix = try bytes(name, value)
+        case .prefix:
+            range.prefix = try bytes(name, value)
+            if value.utf8.contains(UInt8(ascii: "*")) || range.prefix.readableBytesView.last == UInt8(ascii: "*") {
+                add(note: "the * in prefix was read as an asterisk, because a prefix is not a pattern")
+            }
         case .start: range.start = value.isEmpty ? nil : try bytes(name, value)
         case .end: range.end = value.isEmpty ? nil : try bytes(name, value)
         case .reverse: range.isReversed = try name.flag(value)
         case .values: range.includesValues = try name.flag(value)
         case .changes: range.beginsFeed = try name.flag(value)
         case .after: after = value
-        case .cursor: cursor = try Self.cursor(value, named: name.rawValue)
+        case .cursor:
+            cursor = try Self.cursor(value, named: name.rawValue)
+            if cursor == nil { add(note: "the cursor is empty, so the feed starts now, without earlier changes") }
         case .order:
             guard value == "key" || value == "token" else {
                 throw .invalid(name.rawValue, "must be key or token, not \(value)")
@@ -89,8 +95,12 @@ struct ListingParameters {
         }
         // Encoders for forms write a space as +, and the page would be empty without any sign of the cause.
         if value.utf8.contains(UInt8(ascii: "+")) {
-            note = "the + in \(name.rawValue) was read as a plus sign; write a space as %20, and a plus sign as %2B"
+            add(note: "the + in \(name.rawValue) was read as a plus sign; write a space as %20, and a plus sign as %2B")
         }
         return bytes
+    }
+
+    private mutating func add(note text: String) {
+        note = note.map { "\($0); \(text)" } ?? text
     }
 }

@@ -22,13 +22,13 @@ enum ParsedRequest {
     /// Lists that page and all that follow it.
     case listAll(ListRequest, note: String?)
     /// Lists a page in the order of the keys.
-    indirect case range(RangeRequest, note: String?)
+    indirect case range(RangeRequest, PageStyle)
     /// Lists that page and all that follow it.
-    indirect case rangeAll(RangeRequest, note: String?)
+    indirect case rangeAll(RangeRequest, PageStyle)
     /// Reads a page of a feed.
-    indirect case changes(ChangesRequest, note: String?)
+    indirect case changes(ChangesRequest, PageStyle)
     /// Streams that page and all that follow it.
-    indirect case changeStream(ChangesRequest, note: String?)
+    indirect case changeStream(ChangesRequest, PageStyle)
     /// Plans the changes to the membership that are in the body.
     case plan
     /// Applies the plan that is in the body.
@@ -50,6 +50,13 @@ enum ParsedRequest {
 
     var isBatch: Bool {
         if case .batch = self { true } else { false }
+    }
+
+    var isEventStream: Bool {
+        switch self {
+        case .changeStream, .events: true
+        default: false
+        }
     }
 
     /// Whether the response may contain values, or many keys.
@@ -162,10 +169,12 @@ enum ParsedRequest {
         let listing: ListingParameters = parameters.listing
         let wantsAll: Bool = MediaType.prefersLines(accept: head.accept)
         if listing.isOrderedByKey {
-            let request: RangeRequest = try listing.rangeRequest(options: parameters.options)
-            return wantsAll ? .rangeAll(request, note: listing.note) : .range(request, note: listing.note)
+            var request: RangeRequest = try listing.rangeRequest(options: parameters.options)
+            request.isOfLastWrites = parameters.resolution == .latest
+            return wantsAll ? .rangeAll(request, parameters.pageStyle) : .range(request, parameters.pageStyle)
         }
-        let request: ListRequest = try listing.listRequest(options: parameters.options)
+        var request: ListRequest = try listing.listRequest(options: parameters.options)
+        request.isOfLastWrites = parameters.resolution == .latest
         return wantsAll ? .listAll(request, note: listing.note) : .list(request, note: listing.note)
     }
 
@@ -174,10 +183,10 @@ enum ParsedRequest {
             query: head.target.query, known: QueryParameters.Name.feed, limits: limits)
         let listing: ListingParameters = parameters.listing
         var request: ChangesRequest = listing.changesRequest(wait: parameters.wait ?? .zero)
-        guard MediaType.prefersEvents(accept: head.accept) else { return .changes(request, note: listing.note) }
+        guard MediaType.prefersEvents(accept: head.accept) else { return .changes(request, parameters.pageStyle) }
         // A browser that connects again repeats the address, whose cursor is then out of date.
         request.cursor = try ListingParameters.cursor(head.lastEventID ?? "", named: "Last-Event-ID") ?? request.cursor
-        return .changeStream(request, note: listing.note)
+        return .changeStream(request, parameters.pageStyle)
     }
 
     private static func write(

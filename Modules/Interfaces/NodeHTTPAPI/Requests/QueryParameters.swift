@@ -29,11 +29,11 @@ struct QueryParameters {
         /// The parameters of an increment.
         static let post = common + [.increment, .ttl, .expires, .atomic]
         /// The parameters of a listing.
-        static let listing: [Name] = [.prefix, .after, .limit, .r, .pr, .timeout, .sloppy, .order] + range
+        static let listing: [Name] = [.prefix, .after, .limit, .r, .pr, .timeout, .sloppy, .resolve, .order] + range
         /// The parameters that only a listing in the order of the keys has.
         static let range: [Name] = [.start, .end, .reverse, .values, .changes]
         /// The parameters of a feed.
-        static let feed: [Name] = [.prefix, .cursor, .wait, .limit]
+        static let feed: [Name] = [.prefix, .cursor, .wait, .limit, .resolve]
 
         /// Whether the value has any bytes, like a key. All other values are text.
         var hasBytes: Bool { self == .prefix || self == .start || self == .end }
@@ -145,6 +145,8 @@ struct QueryParameters {
 
     /// The parameters that select keys.
     var listing: ListingParameters { givenListing ?? ListingParameters() }
+
+    var pageStyle: PageStyle { PageStyle(resolution: resolution, note: listing.note) }
 
     /// Returns the action, or `standard` if none was given.
     func action<Action: RawRepresentable<String> & CaseIterable>(or standard: Action?) throws(Problem) -> Action {

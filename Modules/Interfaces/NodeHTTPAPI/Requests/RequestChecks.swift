@@ -13,7 +13,7 @@ extension RequestHead {
         }
         if let transferEncoding {
             guard !isOld else { throw .invalid("Transfer-Encoding", "not allowed in HTTP/1.0") }
-            guard transferEncoding.trimmed.lowercased() == "chunked" else {
+            guard transferEncoding.lowercased() == "chunked" else {
                 throw Problem(
                     .notImplemented, "unknown-coding", "the only supported transfer coding is chunked")
             }
@@ -39,7 +39,7 @@ extension RequestHead {
     /// Returns the declared length of the body. One over the limit is rejected before any of the body is read.
     func bodyLength(limit: Int) throws(Problem) -> Int? {
         guard let contentLength else { return nil }
-        guard let length = Int(contentLength.trimmed), length >= 0 else {
+        guard let length = Int(contentLength), length >= 0 else {
             throw .invalid("Content-Length", "must be a number of bytes")
         }
         guard length <= limit else { throw .tooLarge("the body", limit: limit) }
@@ -49,6 +49,6 @@ extension RequestHead {
     /// Returns whether an unread body may be too long to skip.
     func mayHaveLongBody(limit: Int) -> Bool {
         // After `Expect: 100-continue` a client may send its body or not: what follows could be a body or a request.
-        expectsContinue || transferEncoding != nil || contentLength.flatMap { Int($0.trimmed) } ?? 0 > limit
+        expectsContinue || transferEncoding != nil || contentLength.flatMap { Int($0) } ?? 0 > limit
     }
 }

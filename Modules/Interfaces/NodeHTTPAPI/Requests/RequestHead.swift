@@ -2,7 +2,8 @@ import NIOHTTP1
 
 /// The head of a request: its request line, and the fields that this API uses, read in one pass.
 ///
-/// The values of a repeated field are joined by commas (RFC 9110, section 5.2).
+/// The values of a repeated field are joined by commas, and blanks after a value are not part of it (RFC 9110, sections
+/// 5.2 and 5.5).
 struct RequestHead {
     let method: HTTPMethod
     let target: Target
@@ -29,6 +30,8 @@ struct RequestHead {
     private(set) var traceState: String?
     private(set) var transferEncoding: String?
     private(set) var upgrade: String?
+    /// Whether the request has a mark of browsers: `Sec-Fetch-Mode`, or a `User-Agent` that begins like theirs.
+    private(set) var isFromBrowser: Bool = false
     /// A field that begins with `X-Toystore-` but is not known: usually a misspelled one.
     private(set) var unknownField: String?
 
@@ -47,8 +50,10 @@ struct RequestHead {
     }
 
     private mutating func read(_ name: String, _ value: String) {
-        func take(_ expected: StaticString, _ field: inout String?) {
+        func take(_ expected: StaticString, _ field: inout String?, keepingBlanks: Bool = false) {
             guard name.isField(expected) else { return }
+            let hasBlanks: Bool = value.utf8.last == UInt8(ascii: " ") || value.utf8.last == UInt8(ascii: "\t")
+            let value: String = hasBlanks && !keepingBlanks ? String(value.trimmed) : value
             field = field.map { "\($0), \(value)" } ?? value
         }
         switch name.utf8.count {
@@ -60,7 +65,8 @@ struct RequestHead {
         case 7: take("upgrade", &upgrade)
         case 8: take("if-match", &ifMatch)
         case 10:
-            take("connection", &connection)
+            take("connection", &connection, keepingBlanks: true)
+            if name.isField("user-agent"), value.utf8.starts(with: "Mozilla/".utf8) { isFromBrowser = true }
             take("tracestate", &traceState)
         case 11: take("traceparent", &traceParent)
         case 12: take("content-type", &contentType)
@@ -69,11 +75,13 @@ struct RequestHead {
             take("content-range", &contentRange)
             take("if-none-match", &ifNoneMatch)
             take("last-event-id", &lastEventID)
-        case 14: take("content-length", &contentLength)
+        case 14:
+            take("content-length", &contentLength)
+            if name.isField("sec-fetch-mode") { isFromBrowser = true }
         case 16:
             take("content-encoding", &contentEncoding)
             // Not in any standard, but NIO's decoder treats it like Connection, so this has to as well.
-            take("proxy-connection", &connection)
+            take("proxy-connection", &connection, keepingBlanks: true)
         case 17: take("transfer-encoding", &transferEncoding)
         case 18: take("x-toystore-context", &context)
         case 29: take("access-control-request-method", &requestedMethod)
