@@ -292,7 +292,7 @@ let package = Package(
                 "NodeDashboard", "NodeGate", "KeyQueries",
             ]),
         module("RedisCommands", in: "Interfaces", ["StateMachines", "Causality", "Coordinator", "Consensus"]),
-        tests("RedisCommands", ["StateMachines", "Coordinator"], excluding: ["Cases"]),
+        tests("RedisCommands", ["StateMachines", "Causality", "Coordinator"], excluding: ["Cases"]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Foundation/CLua"),
         module("RedisScripts", in: "Interfaces", ["CLua", "StateMachines", "Coordinator", "RedisCommands", nioPosix]),
@@ -322,7 +322,7 @@ let package = Package(
                 "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore", "Backup",
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
-                "NodeSecurity", "LoadControl", "CSystemMemory",
+                "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands",
             ]),
         tests(
             "NodeRuntime",
@@ -426,7 +426,7 @@ let package = Package(
                 "StateMachines", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC", "ClusterClient",
                 "ProcessOutput",
                 "Backup", "Ring", "ReplicaHandoff", "Storage", "PosixDisk", "AccessControl", "ClusterSecrets",
-                "NodeSecurity", "Hashing", "KeyQueries", nioLocks, argumentParser,
+                "NodeSecurity", "Hashing", "KeyQueries", "RedisCommands", heap, nioLocks, argumentParser,
             ]),
         // Not toystoreTests, which is ToystoreTests where case does not count in a file's name.
         .testTarget(

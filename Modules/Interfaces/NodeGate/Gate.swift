@@ -14,6 +14,8 @@ package final class Gate: Sendable {
     /// Returns why an operation is refused, or `nil` to admit it. It is called on any thread, mostly on event loops, so
     /// it must return at once.
     package typealias Policy = @Sendable (ClientOperation, RequestContext) -> GateRefusal?
+    /// Returns why the value of a write must not be stored, or `nil` if it may. It is called like a ``Policy``.
+    package typealias ValueCheck = @Sendable (PutRequest) -> String?
 
     let node: any NodeService
     /// Returns the node's terms. It is `nil` for a service of another program, which cannot run atomic operations.
@@ -25,13 +27,15 @@ package final class Gate: Sendable {
     /// The line of all requests without a connection.
     private let ownLine: WaitingLine?
     private let policy: Policy?
+    private let valueCheck: ValueCheck?
     private let isClosed = Atomic(false)
 
     /// Creates a gate in front of a node. Without a policy, it admits everything until it is closed.
     package init(
         before node: any NodeService, policy: Policy? = nil, reception: (any Reception)? = nil,
-        traffic: Traffic? = nil, writeTerms: (@Sendable () -> WriteTerms)? = nil
+        traffic: Traffic? = nil, writeTerms: (@Sendable () -> WriteTerms)? = nil, valueCheck: ValueCheck? = nil
     ) {
+        self.valueCheck = valueCheck
         self.traffic = traffic
         ownLine = traffic.map { WaitingLine(into: $0, on: nil) }
         self.node = node
@@ -68,9 +72,17 @@ package final class Gate: Sendable {
 
     /// Admits a request for one key.
     package func admit(_ request: Request, in context: RequestContext) throws(GateRefusal) -> AdmittedRequest {
-        try admit(ClientOperation(request), in: context)
+        try check(request, in: context)
         return AdmittedRequest(
             request: isOwnNode ? request : try understandable(request), context: context, gate: self)
+    }
+
+    /// Admits a request for one key that the caller then passes to the node itself.
+    package func check(_ request: Request, in context: RequestContext) throws(GateRefusal) {
+        try admit(ClientOperation(request), in: context)
+        // Clients of the Redis port cannot choose a media type.
+        guard context.interface != .redis, case .put(let put) = request, let flaw = valueCheck?(put) else { return }
+        throw .unsupported(flaw)
     }
 
     /// Whether a Toystore node is behind the gate, rather than a service of another program.
@@ -91,7 +103,7 @@ package final class Gate: Sendable {
         _ request: Request, in context: RequestContext, completion: @escaping @Sendable (Response) -> Void
     ) {
         do {
-            try admit(ClientOperation(request), in: context)
+            try check(request, in: context)
             enqueue(isOwnNode ? request : try understandable(request), in: context, completion: completion)
         } catch {
             completion(.failed(error.failure))

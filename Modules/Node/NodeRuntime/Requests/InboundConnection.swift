@@ -212,7 +212,11 @@ final class InboundConnection: RPCConnectionDelegate {
             let arrival = Clock.now()
             let event = try ShardEvent(question: frame, over: id, time: shard.commonTime, trace: &trace)
             if case .request(let request, _) = event {
-                guard admit(ClientOperation(request), of: frame) else { return }
+                do {
+                    try service.gate.check(request, in: client)
+                } catch {
+                    return fail(frame, error.failure)
+                }
                 return enter(request, id: frame.requestID, trace: trace, at: arrival)
             }
             shard.tracing?.begin(event, with: trace)

@@ -10,6 +10,7 @@ import NodeGate
 import NodeMetrics
 import NodeSecurity
 import RPC
+import RedisCommands
 import ReplicaHandoff
 import RequestTracing
 import Ring
@@ -137,7 +138,7 @@ struct NodeAssembly {
                     $0.ring.replicas(of: PartitionID(index: 0)).ownerCount
                 }
                 return WriteTerms(owners: owners, write: write, timeout: timeout)
-            })
+            }, valueCheck: { $0.flawOfCollection })
     }
 
     private func openGossipPort(

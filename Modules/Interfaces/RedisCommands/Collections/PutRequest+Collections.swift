@@ -1,0 +1,40 @@
+import Causality
+import Coordinator
+import StateMachines
+
+extension PutRequest {
+    /// Why commands could not read the value, if it has the media type of a collection; otherwise `nil`.
+    package var flawOfCollection: String? {
+        switch (atomic?.change, content) {
+        case (.set(let bytes, let type, _)?, _), (nil, .value(let bytes, let type)):
+            ValueKind(contentType: type).flaw(of: bytes)
+        default:
+            nil
+        }
+    }
+}
+
+extension ValueKind {
+    fileprivate func flaw(of json: ByteBuffer) -> String? {
+        let form: String
+        switch self {
+        case .string, .unknown: return nil
+        case .hash: form = #"an object of strings, such as {"name":"Ada"}"#
+        case .list, .set: form = #"an array of strings, such as ["a","b"]"#
+        case .sortedSet: form = #"an object of scores, such as {"a":1.5}"#
+        }
+        do {
+            let reader: CollectionReader = try CollectionReader(json, of: self)
+            for index in 0..<reader.count {
+                if self == .sortedSet, index % 2 == 1 {
+                    _ = try reader.score(at: index)
+                } else {
+                    _ = try reader.string(at: index)
+                }
+            }
+            return nil
+        } catch {
+            return "the value has the media type of a Redis \(rawValue), so it must be JSON: \(form)"
+        }
+    }
+}
