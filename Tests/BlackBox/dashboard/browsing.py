@@ -85,6 +85,13 @@ def links_name_any_bytes(page):
         assert page.evaluate("navigator.clipboard.readText()") == page.url.partition("#")[0] + fragment
 
 
+def invisible_characters_of_keys_are_shown(page):
+    for key in ("seen/\u202egpj.exe", "seen/a ", "seen/a b", "seen/a\u00a0b"):
+        operate(page, "put", key.encode(), value=b"1")
+    go_to(page, "#keys?prefix=seen/")
+    expect_keys(page, ["seen%2fa%20", "seen/a b", "seen%2fa%c2%a0b", "seen%2f%e2%80%aegpj.exe"])
+
+
 def an_open_key_follows_its_changes(page):
     go_to(page, "#keys/followed")
     expect(page.locator("#values-title")).to_contain_text("has no value")
@@ -239,6 +246,7 @@ def a_long_key_and_its_list_fit_a_phone(page):
 CHECKS = (
     keys_are_listed_in_order_and_in_pages,
     links_name_any_bytes,
+    invisible_characters_of_keys_are_shown,
     an_open_key_follows_its_changes,
     an_update_keeps_the_edits,
     a_live_list_shows_keys_that_come_and_go,

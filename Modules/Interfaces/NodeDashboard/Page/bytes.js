@@ -27,11 +27,14 @@ export function percentDecoded(text) {
   return Uint8Array.from(parts.flatMap((part, index) => (index % 2 ? parseInt(part, 16) : [...toBytes(part)])));
 }
 
-/** Returns the `name` of a key as one would type it in a single line, and the `encoding` of that. */
+/** What a reader cannot see or tell from a plain space, and what changes the order of the text around it. */
+const illegible = /^ | $|(?! )[\p{Cc}\p{Cf}\p{Z}\p{Default_Ignorable_Code_Point}]/u;
+
+/** Returns the `name` of a key as one would read and type it in a single line, and the `encoding` of that. */
 export function spelling(key) {
   const text = toText(key);
-  const isTypeable = text !== null && !/[\r\n]/.test(text);
-  return isTypeable ? { name: text, encoding: "text" } : { name: percentEncoded(key), encoding: "percent" };
+  const isLegible = text !== null && !illegible.test(text);
+  return isLegible ? { name: text, encoding: "text" } : { name: percentEncoded(key), encoding: "percent" };
 }
 
 /** Returns the bytes that `spelling` has turned into a name. */
