@@ -30,11 +30,13 @@ struct Delete: Verb {
     }
 
     func run(on console: Console) async throws(CommandFailure) {
-        let key = try keyEncoding.decode(key ?? prefix ?? "")
-        guard prefix == nil else {
-            let deletion = PrefixDeletion(prefix: key, isConfirmed: yes, options: write.options, cluster: cluster)
+        if let prefix {
+            let deletion = PrefixDeletion(
+                prefix: try keyEncoding.decode(prefix: prefix, on: console), isConfirmed: yes, options: write.options,
+                cluster: cluster)
             return try await deletion.run(on: console)
         }
+        let key = try keyEncoding.decode(key ?? "")
         let report = try await KeyWrite(of: key, conditions, write).perform(nil, in: cluster, on: console)
         if report.atomic == false { console.remark(ConditionOptions.notAtomic) }
         if cluster.json { try console.write(report.json, effect: " The key is deleted.") }

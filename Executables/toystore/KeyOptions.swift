@@ -53,6 +53,14 @@ extension KeyEncoding {
         }
     }
 
+    /// Returns the prefix that is written in this way, and warns if it looks like a pattern.
+    func decode(prefix: String, on console: Console) throws(CommandFailure) -> Key {
+        if prefix.contains("*") {
+            console.remark("toystore: a prefix is not a pattern, so its * stands for an asterisk in the keys.\n")
+        }
+        return try decode(prefix)
+    }
+
     private static func percentDecoded(_ text: String) -> ByteBuffer? {
         var bytes = ByteBuffer()
         var rest = Array(text.utf8)[...]
@@ -96,8 +104,16 @@ struct Key {
         return text
     }
 
-    /// The key in quotes; percent-encoded unless it is printable, because any client may have chosen it.
-    var quoted: String { "“\(printableText ?? percentEncoded)”" }
+    /// The key as text; `nil` unless a person can tell all of its characters, and their order, from what is shown.
+    var legibleText: String? {
+        guard let text = printableText, !text.unicodeScalars.contains(where: \.isInvisible),
+            text.utf8.first != UInt8(ascii: " "), text.utf8.last != UInt8(ascii: " ")
+        else { return nil }
+        return text
+    }
+
+    /// The key in quotes; percent-encoded unless it is legible, because any client may have chosen it.
+    var quoted: String { "“\(legibleText ?? percentEncoded)”" }
 
     /// The key with `%` and two hexadecimal digits for each byte that is not a graphic character of ASCII.
     var percentEncoded: String {
@@ -106,5 +122,16 @@ struct Key {
             if graphic.contains(byte), byte != UInt8(ascii: "%") { return String(UnicodeScalar(byte)) }
             return (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
         }.joined()
+    }
+}
+
+extension Unicode.Scalar {
+    /// Whether it shows as nothing or as a plain space, or changes the order of the text around it.
+    var isInvisible: Bool {
+        switch properties.generalCategory {
+        case .format, .lineSeparator, .paragraphSeparator: true
+        case .spaceSeparator: self != " "
+        default: properties.isDefaultIgnorableCodePoint
+        }
     }
 }

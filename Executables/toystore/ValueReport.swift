@@ -23,26 +23,31 @@ struct ValueReport: Encodable {
     let context: String
     /// The newest first.
     let values: [Value]
+    /// Whether the last write was a delete or has expired, although there are values. Absent if not.
+    let hidden: Bool?
     /// In a line of `toystore watch`, the cursor from which it can be resumed.
     var cursor: String?
     private let quotedKey: String
     private let sizes: [Int]
 
     private enum CodingKeys: CodingKey {
-        case key, keyBase64, context, values, cursor
+        case key, keyBase64, context, values, hidden, cursor
     }
 
-    init(key: Key, _ read: ReadResult) {
+    /// Creates the report of a read, by default with all of its values.
+    init(key: Key, _ read: ReadResult, values chosen: [StoredValue]? = nil) {
+        let chosen: [StoredValue] = chosen ?? read.values
+        hidden = !chosen.isEmpty && read.latest == nil ? true : nil
         self.key = key.text
         keyBase64 = key.base64
         quotedKey = key.quoted
         context = read.context.context.isEmpty ? "" : read.context.text
-        values = read.values.map { value in
+        values = chosen.map { value in
             Value(
                 value: Data(value.bytes.readableBytesView).base64EncodedString(), contentType: value.contentType,
                 written: Self.time(value.written.milliseconds), expires: value.expiry.map(Self.time))
         }
-        sizes = read.values.map(\.bytes.readableBytes)
+        sizes = chosen.map(\.bytes.readableBytes)
     }
 
     /// The siblings of a key for which one value was expected, and what to do about them.

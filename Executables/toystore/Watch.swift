@@ -10,8 +10,8 @@ struct Watch: Verb {
         usage: "toystore watch [<options>] (<key> | --prefix <prefix> [--existing])",
         discussion: """
             Runs until it is interrupted, and continues at another member if its node fails. The latest state of each \
-            changed key is printed at least once; states in between may be left out, and an expiry is not a change. A \
-            line is “value”, the key and its values, or “absent” and a key that is deleted or has no value.
+            changed key is printed at least once; states in between may be left out. A line is “value”, the key and \
+            its values, or “absent” and a key that is deleted, has expired or has no value.
 
             With a key, the first line is its present state, unless there is a --cursor. With a prefix, the command \
             exits with 1 if it could miss changes, as after a pause that is longer than the nodes' --feed-history.
@@ -23,6 +23,10 @@ struct Watch: Verb {
     @Option(help: "Watch all keys that begin with this; '' for all keys.") var prefix: String?
     @Flag(help: "First print the keys that exist, and then their changes without a gap.") var existing: Bool = false
     @Option(help: "Resume after the line of --json that has this cursor.") var cursor: String?
+    @Flag(help: "Print only the last write of each key, as get --latest and Redis clients read it.")
+    var latest: Bool = false
+    @Flag(help: "Print nothing when a value expires. This saves one listing of the prefix.")
+    var ignoreExpiry: Bool = false
     @Option(help: "Stop after this many lines.") var count: Int?
     @Option(help: "How the key or the prefix is written, and how keys are printed.")
     var keyEncoding: KeyEncoding = .text
@@ -39,9 +43,13 @@ struct Watch: Verb {
     }
 
     func run(on console: Console) async throws(CommandFailure) {
+        let subject: Key =
+            if let key { try keyEncoding.decode(key) } else {
+                try keyEncoding.decode(prefix: prefix ?? "", on: console)
+            }
         // Pages no longer than the count, so that each run gets beyond the cursor with which it began.
         var request: ChangesRequest = ChangesRequest(
-            prefix: try keyEncoding.decode(key ?? prefix ?? "").bytes, cursor: cursor.flatMap(ChangeCursor.init(text:)),
+            prefix: subject.bytes, cursor: cursor.flatMap(ChangeCursor.init(text:)),
             limit: min(count ?? .max, ListRequest.keyLimit))
         request.isExact = key != nil
         do {
@@ -49,12 +57,14 @@ struct Watch: Verb {
         } catch {
             throw CommandFailure(.usage, "\(error).")
         }
+        let lines: KeyLines = KeyLines(
+            encoding: keyEncoding, isJSON: cluster.json, isLatest: latest, isForTerminal: console.isTerminal)
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
             // A client that runs knows the other members.
             async let _ = bulk.client.run()
             var watch: WatchRun = WatchRun(
-                request, lines: KeyLines(encoding: keyEncoding, isJSON: cluster.json), count: count ?? .max, with: bulk,
-                on: console)
+                request, lines: lines, count: count ?? .max, expiries: ignoreExpiry ? nil : ExpirySchedule(),
+                with: bulk, on: console)
             try await watch.run(listsFirst: existing)
         }
     }

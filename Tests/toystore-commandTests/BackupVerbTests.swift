@@ -306,7 +306,7 @@ import Testing
     ) async throws {
         try await withClient { node, client in
             node.fail(write: number, with: (failure, isApplied))
-            var rewrite = Rewrite(prefix: ByteBuffer(), client: client, time: 1)
+            var rewrite = Rewrite(prefix: ByteBuffer(), client: client, time: 1, console: .system)
             try await rewrite.write([Self.cart])
             let restored = try await values(of: client)
             #expect(restored == ["a", "b", "c"] && rewrite.written == 1)
@@ -318,7 +318,7 @@ import Testing
             // The pause after this failure is where a cancellation would end the key.
             node.fail(write: 2, with: (.timeout(required: 2, available: 1, outcome: .unknown), false))
             let task = Task {
-                var rewrite = Rewrite(prefix: ByteBuffer(), client: client, time: 1)
+                var rewrite = Rewrite(prefix: ByteBuffer(), client: client, time: 1, console: .system)
                 try await rewrite.write([Self.cart])
             }
             while try await values(of: client).isEmpty {}
@@ -332,16 +332,47 @@ import Testing
     @Test func `a restore as writes says if a key has got only some of its values`() async throws {
         try await withClient { node, client in
             node.fail(write: 2, with: (.tooManySiblings(limit: 1), false))
-            var rewrite = Rewrite(prefix: ByteBuffer(), client: client, time: 1)
+            var rewrite = Rewrite(prefix: ByteBuffer(), client: client, time: 1, console: .system)
             let failure = await #expect(throws: CommandFailure.self) { try await rewrite.write([Self.cart]) }
             #expect(failure?.message.contains("has only its older values") == true)
         }
     }
 
+    /// Returns what a read finds after a restore as writes of concurrent writes, the oldest first.
+    private func rewritten(_ contents: Sibling.Content...) async throws -> ReadResult? {
+        var entry = TransferEntry(key: ByteBuffer(string: "k"), object: Object())
+        for (index, content) in contents.enumerated() {
+            entry.object.write(
+                content, timestamp: HybridTimestamp(milliseconds: UInt64(index)), seeing: .seen(CausalContext()),
+                as: ActorID(node: NodeID(high: 5, low: 5), epoch: 1))
+        }
+        var read: ReadResult?
+        try await withClient { _, client in
+            var console = Console.system
+            console.complain = { _ in }
+            var rewrite = Rewrite(prefix: ByteBuffer(), client: client, time: 1, console: console)
+            try await rewrite.write([entry])
+            read = try await client.get("k")
+        }
+        return read
+    }
+
+    @Test func `a restore as writes keeps a delete as the last write`() async throws {
+        let read = try await rewritten(.value(ByteBuffer(string: "a"), contentType: ""), .tombstone)
+        #expect(read?.values.map(\.text) == ["a"] && read?.latest == nil)
+    }
+
+    @Test func `a restore as writes brings back a malformed collection as a string`() async throws {
+        let type = "application/vnd.toystore.redis-list.v1+json"
+        let read = try await rewritten(
+            .value(ByteBuffer(string: "[]"), contentType: type), .value(ByteBuffer(string: "[,]"), contentType: type))
+        #expect(read?.values.map(\.text) == ["[,]", "[]"] && read?.values.map(\.contentType) == ["", type])
+    }
+
     @Test func `a restore as writes leaves a key alone that has one of the backup's values`() async throws {
         try await withClient { node, client in
             node.write("a", at: "cart", seconds: 1)
-            var rewrite = Rewrite(prefix: ByteBuffer(), client: client, time: 1)
+            var rewrite = Rewrite(prefix: ByteBuffer(), client: client, time: 1, console: .system)
             try await rewrite.write([Self.cart])
             let kept = try await values(of: client)
             #expect(kept == ["a"] && rewrite.present == 1)

@@ -43,6 +43,38 @@ import Testing
         }
     }
 
+    @Test func `a key whose last write is a delete stays so after an export and an import`() async throws {
+        var export = ""
+        try await StoringNode.run { node in
+            node.write("0", at: "k", seconds: 1)
+            node.deleteConcurrently("k", seconds: 2)
+            node.list { _ in ["k"] }
+            export = await node.toystore("export", "-").text
+            #expect(await node.toystore("get", "k", "--json").text.contains(#""hidden""#))
+        }
+        #expect(export.contains(#"{"hidden":true,"key":"k","values":[{"value":"MA==","writtenMilliseconds":1000}]}"#))
+        try await withFile(export.utf8) { file in
+            try await StoringNode.run { node in
+                node.fail(write: 2, with: (.storage("the disk is full", outcome: .notApplied), false))
+                #expect(await node.toystore("import", file).status == .cannotServe)
+                #expect(await node.toystore("import", file).text == "imported 1 key\n")
+                #expect(await node.toystore("import", file).text == "imported 0 keys; 1 already there\n")
+                #expect(await node.toystore("get", "k", "--latest").status == .no)
+                #expect(await node.toystore("get", "k").text == "0")
+            }
+        }
+    }
+
+    @Test func `an earlier value does not take the place of one that has expired since the export`() async throws {
+        let line = #"{"key":"k","values":[{"value":"MQ==","expiresMilliseconds":5},{"value":"MA=="}]}"#
+        try await withFile(line.utf8) { file in
+            try await StoringNode.run { node in
+                #expect(await node.toystore("import", file).text == "imported 1 key\n")
+                #expect(await node.toystore("get", "k", "--latest").status == .no)
+            }
+        }
+    }
+
     @Test(arguments: ["", "\u{FEFF}\r\n\n"])
     func `an empty file is not an export`(text: String) async throws {
         try await withFile(text.utf8) { file in

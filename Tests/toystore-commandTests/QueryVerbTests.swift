@@ -12,10 +12,10 @@ import Testing
         ChangeCursor(clusterID: 1, generation: .first, formerMembers: number)
     }
 
-    private static func state(_ key: String, _ value: String?) -> KeyState {
+    private static func state(_ key: String, _ value: String?, expiry: UInt64 = 0) -> KeyState {
         var object = Object()
         _ = object.write(
-            value.map { .value(ByteBuffer(string: $0), contentType: "") } ?? .tombstone,
+            value.map { .value(ByteBuffer(string: $0), contentType: "") } ?? .tombstone, expiry: expiry,
             timestamp: HybridTimestamp(milliseconds: 1000), seeing: .seen(CausalContext()),
             as: ActorID(node: NodeID(high: 1, low: 1), epoch: 1))
         return KeyState(key: ByteBuffer(string: key), object: object)
@@ -28,9 +28,9 @@ import Testing
         return .range(page)
     }
 
-    private static func changed(_ changes: KeyState..., cursor number: Int) -> QueryAnswer {
+    private static func changed(_ changes: KeyState..., cursor number: Int, time: UInt64 = 0) -> QueryAnswer {
         var page = ListedChanges(cursor: cursor(number))
-        page.changes = changes
+        (page.changes, page.time) = (changes, time)
         return .changes(page)
     }
 
@@ -86,7 +86,8 @@ import Testing
             node.answerQueries(with: [
                 Self.changed(cursor: 9), Self.changed(Self.state("a", "1"), cursor: 2), .resync("it is late"),
             ])
-            let output = await node.toystore("watch", "--prefix", "a", "--cursor", Self.cursor(1).text)
+            let output = await node.toystore(
+                "watch", "--prefix", "a", "--cursor", Self.cursor(1).text, "--ignore-expiry")
             #expect(output.status == .no && output.text == "value\ta\t1\n")
             #expect(output.complaint.contains("it is late") && output.complaint.contains("--existing"))
             guard case .changes(let feed) = node.keyQueries[1] else { throw CancellationError() }
@@ -109,6 +110,68 @@ import Testing
             for case .get(let get) in node.requests {
                 #expect(get.options.read == .quorum && get.options.sloppy == false)
             }
+        }
+    }
+
+    @Test func `a watch reads the keys that expire, also those from before its start, and waits no longer`()
+        async throws
+    {
+        try await StoringNode.run { node in
+            node.write("renewed", at: "c", seconds: 1)
+            node.answerQueries(with: [
+                Self.changed(cursor: 1), Self.changed(Self.state("a", "1", expiry: 3000), cursor: 2),
+                Self.listed(Self.state("b", "2", expiry: 2000), Self.state("c", "3", expiry: 2500)),
+                Self.changed(cursor: 3, time: 3000),
+            ])
+            let output = await node.toystore("watch", "--prefix", "", "--count", "4")
+            #expect(output.text == "value\ta\t1\nabsent\tb\nvalue\tc\trenewed\nabsent\ta\n")
+            guard case .changes(let feed)? = node.keyQueries.last else { throw CancellationError() }
+            #expect(feed.wait <= .seconds(2))
+        }
+    }
+
+    @Test func `a schedule has the last time of each key, and a limit`() {
+        let (a, b, c) = (ByteBuffer(string: "a"), ByteBuffer(string: "b"), ByteBuffer(string: "c"))
+        var schedule = ExpirySchedule(byteLimit: 600)
+        let accepted = [(5, a), (7, b), (1, c), (9, a)].map { schedule.set($0.0, for: $0.1) }
+        #expect(accepted == [true, true, false, true])
+        #expect(schedule.takeDue(at: 8, limit: 9).map(\.key) == [b])
+        schedule.set(1, for: c)
+        schedule.set(nil, for: a)
+        #expect(schedule.takeDue(at: 9, limit: 9).map(\.key) == [c] && schedule.earliest == nil)
+    }
+
+    @Test func `with --latest, a value with a later delete is neither listed nor watched`() async throws {
+        var hidden = Self.state("a", "1")
+        hidden.object.write(
+            .tombstone, timestamp: HybridTimestamp(milliseconds: 2000), seeing: .seen(CausalContext()),
+            as: ActorID(node: NodeID(high: 2, low: 2), epoch: 1))
+        try await StoringNode.run { node in
+            let listed = Self.listed(hidden, Self.state("b", "2"))
+            node.answerQueries(with: [listed, listed, Self.changed(hidden, cursor: 2)])
+            #expect(await node.toystore("keys", "--latest").text == "b\n")
+            let output = await node.toystore("watch", "--prefix", "", "--existing", "--latest", "--count", "2")
+            #expect(output.text == "value\tb\t2\nabsent\ta\n")
+        }
+    }
+
+    @Test func `a terminal shows the characters that a person could not see, and a pipe keeps them`() async throws {
+        try await StoringNode.run { node in
+            let listed = Self.listed(
+                Self.state("\u{202E}gpj.exe", "a\u{200B}"), Self.state("a ", "é"), Self.state("a é", ""))
+            node.answerQueries(with: [listed, listed])
+            let shown = await node.toystore("keys", "--values", terminal: true).text
+            #expect(shown == "%E2%80%AEgpj.exe\ta\\xE2\\x80\\x8B\na%20\té\na é\t\n")
+            #expect(await node.toystore("keys", "--values").text == "\u{202E}gpj.exe\ta\u{200B}\na \té\na é\t\n")
+            #expect(await node.toystore("get", "a\u{A0}").complaint.contains("“a%C2%A0”"))
+        }
+    }
+
+    @Test(arguments: [["keys"], ["watch"], ["export", "-"], ["delete"]])
+    func `a prefix that looks like a pattern gets a remark`(verb: [String]) async throws {
+        try await StoringNode.run { node in
+            let output = await toystoreProgram(verb + ["--prefix", "cfg/*", "--node", node.address])
+            #expect(output.complaint.contains("a prefix is not a pattern"))
         }
     }
 

@@ -128,6 +128,15 @@ final class StoringNode: Sendable {
         }
     }
 
+    /// Stores a delete that has seen nothing, written at the given time.
+    func deleteConcurrently(_ key: String, seconds: UInt64) {
+        objects.withLock { objects in
+            _ = objects[ByteBuffer(string: key), default: Object()].write(
+                .tombstone, timestamp: HybridTimestamp(milliseconds: seconds * 1000), seeing: .seen(CausalContext()),
+                as: ActorID(node: NodeID(high: 9, low: seconds), epoch: 1))
+        }
+    }
+
     /// Runs the program against this node.
     func toystore(
         _ arguments: String..., input: ByteBuffer = ByteBuffer(), terminal: Bool = false, answers: [String]? = nil

@@ -54,6 +54,7 @@ struct BackupRun: Sendable {
             case .ask(let requests):
                 step = session.membersAnswered(
                     await links.ask(all: requests, in: links.cluster) { renewals.note($1, to: $0) })
+                try links.checkAccess(to: requests.map(\.member))
                 renewals.keepOnly(thoseOf: session)
                 snapshotTime = ContinuousClock.now - began
             case .copy(let begun):

@@ -21,6 +21,8 @@ final class MemberLinks: Sendable {
     /// The address at which `--node` names the member that has described the cluster.
     private let reporterEndpoint: Endpoint?
     private let clients = Mutex<[Endpoint: ToystoreClient]>([:])
+    /// The members that have denied their last request.
+    private let denials = Mutex<[NodeID: ClientFailure]>([:])
 
     /// Gets the description of the cluster through `contact`, which is the client of `nodes`.
     init(through contact: ToystoreClient, of nodes: [Endpoint], timeout: Duration) async throws(ClientFailure) {
@@ -43,8 +45,12 @@ final class MemberLinks: Sendable {
         _ request: BackupRequest, in cluster: ClusterDescription, within limit: Duration? = nil
     ) async -> BackupResponse {
         let timeout = limit ?? timeout
+        denials.withLock { $0[request.member] = nil }
         do throws(ClientFailure) {
             return try await Self.send(request, through: try client(of: request.member, in: cluster), timeout: timeout)
+        } catch let failure where failure.isDenied {
+            denials.withLock { $0[request.member] = failure }
+            return .failed("\(failure)")
         } catch .unreachable(let nodes) {
             return .failed("it cannot be reached" + (nodes.first.map { " at \($0.endpoint)" } ?? ""))
         } catch .noAnswer {
@@ -69,6 +75,16 @@ final class MemberLinks: Sendable {
                 responses[index] = response
             }
             return responses
+        }
+    }
+
+    /// Throws if the member that `--node` names has denied its last request, or all of these members have. Another
+    /// attempt would not help then.
+    func checkAccess(to members: [NodeID]) throws(ClientFailure) {
+        let denied: [NodeID: ClientFailure] = denials.withLock { $0 }
+        let isUnanimous: Bool = members.allSatisfy { denied[$0] != nil }
+        if let denial = denied[cluster.reporter] ?? (isUnanimous ? members.first.flatMap { denied[$0] } : nil) {
+            throw denial
         }
     }
 

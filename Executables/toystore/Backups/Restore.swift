@@ -54,7 +54,7 @@ struct Restore: Verb {
             throw CommandFailure(.usage, "give only one of --as-writes, --revive and --no-revive.")
         }
         var prefix: ByteBuffer?
-        if let asWrites { prefix = try keyEncoding.decode(asWrites).bytes }
+        if let asWrites { prefix = try keyEncoding.decode(prefix: asWrites, on: console).bytes }
         Self.raiseDescriptorLimit()
         let report = try await cluster.withMembers(on: console, to: "restore \(directory)") { links in
             let backup = try CheckedBackup(at: directory, on: console)
@@ -102,7 +102,7 @@ struct Restore: Verb {
         _ backup: CheckedBackup, under prefix: ByteBuffer, through links: MemberLinks, on console: Console
     ) async throws -> RestoreReport {
         var batches = try BackupBatches(of: backup, on: console)
-        var rewrite = Rewrite(prefix: prefix, client: links.contact, time: links.cluster.time)
+        var rewrite = Rewrite(prefix: prefix, client: links.contact, time: links.cluster.time, console: console)
         try await Self.writing(on: console) {
             try await batches.forEach("restoring", at: rate) { batch in
                 // A signal lets the keys that have been begun get all of their values.

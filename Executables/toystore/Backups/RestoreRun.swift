@@ -49,6 +49,7 @@ struct RestoreRun {
             switch step {
             case .ask(let requests):
                 let responses = await links.ask(all: requests, in: session.cluster)
+                try links.checkAccess(to: requests.map(\.member))
                 step = session.membersAnswered(responses, at: Instant.zero.advanced(by: ContinuousClock.now - began))
             case .describe(let pause):
                 // Members do not announce that they are back, or have learned the ring.

@@ -2,6 +2,7 @@ import Causality
 import ClusterClient
 import Coordinator
 import NodeCore
+import RedisCommands
 import ReplicaHandoff
 import StateMachines
 
@@ -14,11 +15,13 @@ struct Rewrite {
     let client: ToystoreClient
     /// The time by which values have expired, in milliseconds since 1970.
     let time: UInt64
+    let console: Console
     /// The numbers of keys that were written, and that were left alone because they have a value.
     private(set) var written = 0
     private(set) var present = 0
 
-    init(prefix: ByteBuffer, client: ToystoreClient, time: UInt64) {
+    init(prefix: ByteBuffer, client: ToystoreClient, time: UInt64, console: Console) {
+        self.console = console
         self.prefix = prefix
         self.client = client
         self.time = time
@@ -32,11 +35,11 @@ struct Rewrite {
             var count = 0
             for (index, entry) in wanted.enumerated() {
                 if index >= Self.concurrency, try await group.next() == true { count += 1 }
-                group.addTask { [client, time] in
+                group.addTask { [client, time, console] in
                     try Task.checkCancellation()
                     // A task that is not cancelled, because the next run would leave a key with its older values alone.
                     let whole: Task<Bool, any Error> = Task {
-                        try await Self.writeIfAbsent(entry, at: time, through: BulkClient(client: client))
+                        try await Self.writeIfAbsent(entry, at: time, through: BulkClient(client: client), on: console)
                     }
                     return try await whole.value
                 }
@@ -50,10 +53,21 @@ struct Rewrite {
 
     /// Returns `false` if the key has a value.
     private static func writeIfAbsent(
-        _ entry: TransferEntry, at time: UInt64, through bulk: BulkClient
+        _ entry: TransferEntry, at time: UInt64, through bulk: BulkClient, on console: Console
     ) async throws(CommandFailure) -> Bool {
-        let writes = entry.restoringWrites(at: time)
+        var writes = entry.restoringWrites(at: time)
+        let malformed: [Int] = writes.indices.filter { writes[$0].flawOfCollection != nil }
+        for index in malformed {
+            // Release 0.4 has stored such values, and nodes now refuse them.
+            if case .value(let bytes, _) = writes[index].content {
+                writes[index].content = .value(bytes, contentType: "")
+            }
+        }
         guard var first = writes.first else { return false }
+        if entry.object.latest(at: time) == nil {
+            // The last write was a delete, or has expired. It has to stay the last one.
+            writes.append(PutRequest(key: entry.key, content: .tombstone))
+        }
         let purpose = "write \(Key(bytes: entry.key).quoted)"
         // A fallback knows nothing of the key, which would look like a delete.
         let read = GetRequest(key: entry.key, options: RequestOptions(sloppy: false))
@@ -67,6 +81,10 @@ struct Rewrite {
             return true
         }
         guard isWritten else { return false }
+        if !malformed.isEmpty {
+            console.remark(
+                "toystore: \(Key(bytes: entry.key).quoted) is a malformed collection, and is now a string.\n")
+        }
         for var put in writes.dropFirst() {
             // The values replace the tombstone, and are siblings of each other as they were before.
             (put.seeing, put.precondition, isSent) = (first.seeing, .none, false)

@@ -10,6 +10,8 @@ struct BulkClient: Sendable {
     private static let concurrency = 32
     /// The pauses before further attempts. Together, they outlast the detection of a failed node.
     static let pauses: [Duration] = [.milliseconds(50), .milliseconds(450), .seconds(1), .seconds(2)]
+    /// The number of failures in a row from which they are worth a remark.
+    static let notableFailures: Int = 5
 
     let client: ToystoreClient
 
@@ -27,6 +29,26 @@ struct BulkClient: Sendable {
                 guard error.isTransient, let pause = pauses.popFirst(), (try? await Task.sleep(for: pause)) != nil
                 else { throw CommandFailure(error.status, "cannot \(purpose()): \(error). \(error.advice)") }
             }
+        }
+    }
+
+    /// Runs `body` until it succeeds, or fails in a way that would end a feed.
+    func persist<Output>(
+        to purpose: String, on console: Console, _ body: (ToystoreClient) async throws(ClientFailure) -> Output
+    ) async throws(CommandFailure) -> Output {
+        var retries: FeedRetries = FeedRetries()
+        do throws(ClientFailure) {
+            while true {
+                do throws(ClientFailure) {
+                    return try await body(client)
+                } catch {
+                    try await retries.pause(after: error)
+                    guard retries.count == Self.notableFailures else { continue }
+                    console.remark("toystore: \(error). The watch keeps trying.\n")
+                }
+            }
+        } catch {
+            throw CommandFailure(error.status, "cannot \(purpose): \(error). \(error.advice)")
         }
     }
 

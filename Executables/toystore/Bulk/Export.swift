@@ -50,7 +50,7 @@ struct Export: Verb {
     }
 
     func run(on console: Console) async throws(CommandFailure) {
-        let prefix = try keyEncoding.decode(prefix).bytes
+        let prefix = try keyEncoding.decode(prefix: prefix, on: console).bytes
         let kind = try ExportTarget.Kind(of: file, resuming: resume)
         var report = Report()
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
@@ -120,6 +120,6 @@ struct Export: Verb {
         let read = try await bulk.attempt(to: "read \(key.quoted)") { (client) async throws(ClientFailure) in
             try await client.get(key.bytes, options: options)
         }
-        return read.values.isEmpty ? nil : ExportLine(key, read.values).jsonLine
+        return read.values.isEmpty ? nil : ExportLine(key, read.values, isHidden: read.latest == nil).jsonLine
     }
 }

@@ -6,7 +6,9 @@ extension ExportLine {
         private static let example = #"A line looks like {"key":"cart","values":[{"value":"bWlsaw=="}]}."#
         /// The fields of a line and of a value. An import makes new writes, so it has no use for `context` and for the
         /// times at which values were written.
-        private static let lineFields: Set = ["export", "checkpoint", "key", "keyBase64", "values", "context"]
+        private static let lineFields: Set = [
+            "export", "checkpoint", "key", "keyBase64", "values", "hidden", "context",
+        ]
         private static let valueFields: Set = [
             "value", "contentType", "written", "writtenMilliseconds", "expires", "expiresMilliseconds",
         ]
@@ -42,6 +44,7 @@ extension ExportLine {
             line.checkpoint = try fields.value("checkpoint", "the checkpoint of an export")
             line.key = try fields.value("key", "a string")
             line.keyBase64 = try fields.value("keyBase64", "Base64")
+            line.hidden = try fields.value("hidden", "true or false")
             if let values: [Fields] = try fields.value("values", "a list of objects") {
                 line.values = try values.map(Self.value)
                 for value in values { unknownFields.formUnion(value.names.subtracting(Self.valueFields)) }

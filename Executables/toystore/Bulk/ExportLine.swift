@@ -54,6 +54,9 @@ struct ExportLine: Encodable {
     var keyBase64: Data?
     /// The newest first.
     var values: [Value]?
+    /// Whether a delete, or a value that has expired, was written after the values, but concurrently. Readers of the
+    /// last write then find no value. Absent if not.
+    var hidden: Bool?
     var checkpoint: Checkpoint?
 
     /// The bytes of the key, if the line has one.
@@ -62,10 +65,11 @@ struct ExportLine: Encodable {
 
 extension ExportLine {
     /// Creates the line of a key.
-    init(_ key: Key, _ values: [StoredValue]) {
+    init(_ key: Key, _ values: [StoredValue], isHidden: Bool = false) {
         self.init()
         self.key = key.printableText
         if self.key == nil { keyBase64 = Data(key.bytes.readableBytesView) }
+        if isHidden { hidden = true }
         self.values = values.map {
             Value(
                 value: Data($0.bytes.readableBytesView), contentType: $0.contentType.isEmpty ? nil : $0.contentType,

@@ -87,7 +87,7 @@ struct ExportReader {
             let hasRoom = unknownFields[name] != nil || unknownFields.count < Self.unknownFieldLimit
             unknownFields[hasRoom ? name : Self.otherFields, default: 0] += 1
         }
-        return ImportedKey(line: file.lineCount, key: key, values: values)
+        return ImportedKey(line: file.lineCount, key: key, values: values, isHidden: parsed.line.hidden == true)
     }
 
     private mutating func follow(_ line: ExportLine) throws(CommandFailure) {

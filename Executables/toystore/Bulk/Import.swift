@@ -37,7 +37,8 @@ struct Import: Verb {
     func run(on console: Console) async throws(CommandFailure) {
         try ExpectedPath.export.check(file)
         var reader = ExportReader(
-            file: try LineFile(file, flags: O_RDONLY), prefix: try keyEncoding.decode(prefix).bytes, skippedLines: skip)
+            file: try LineFile(file, flags: O_RDONLY),
+            prefix: try keyEncoding.decode(prefix: prefix, on: console).bytes, skippedLines: skip)
         var report = ImportReport()
         defer { warn(of: reader.unknownFields, on: console) }
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in

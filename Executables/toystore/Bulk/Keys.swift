@@ -11,8 +11,8 @@ struct Keys: Verb {
         abstract: "List the keys that have a value.", usage: "toystore keys [--prefix <prefix>] [--sorted] [<options>]",
         discussion: """
             Prints one key on each line, in the order of their hashes, or with --sorted in that of their bytes. \
-            --from, --to, --reverse and --values imply --sorted. If a prefix has few keys, the members read no \
-            others. If too few replicas of a partition answer, the command fails rather than leave out keys.
+            --from, --to, --reverse, --values and --latest imply --sorted. If a prefix has few keys, the members \
+            read no others. If too few replicas of a partition answer, the command fails rather than leave out keys.
 
             \(KeyLines.discussion)
             """)
@@ -27,6 +27,7 @@ struct Keys: Verb {
     @Option(help: ArgumentHelp("Only keys below this one.", valueName: "key")) var to: String?
     @Flag(help: "Begin with the highest key. --from stays the lower end.") var reverse: Bool = false
     @Flag(help: "Print the values of each key after it.") var values: Bool = false
+    @Flag(help: "Use only the last write of each key, as get --latest and Redis clients do.") var latest: Bool = false
 
     @OptionGroup(title: "Read") var read: ReadOptions
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
@@ -37,9 +38,11 @@ struct Keys: Verb {
 
     func run(on console: Console) async throws(CommandFailure) {
         var left = limit ?? .max
-        let lines: KeyLines = KeyLines(encoding: keyEncoding, isJSON: cluster.json)
+        let lines: KeyLines = KeyLines(
+            encoding: keyEncoding, isJSON: cluster.json, isLatest: latest, isForTerminal: console.isTerminal)
         let request = ListRequest(
-            prefix: try keyEncoding.decode(prefix).bytes, limit: min(left, ListRequest.keyLimit), options: read.options)
+            prefix: try keyEncoding.decode(prefix: prefix, on: console).bytes, limit: min(left, ListRequest.keyLimit),
+            options: read.options)
         let range: RangeRequest? = try range(of: request)
         // Returns whether more lines are wanted.
         func write(_ page: [String]) throws(CommandFailure) -> Bool {
@@ -50,7 +53,8 @@ struct Keys: Verb {
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
             if let range {
                 try await bulk.forEachPage(from: range, on: console) { (page: RangePage) throws(CommandFailure) in
-                    try write(page.entries.map { lines.line(of: Key(bytes: $0.key), $0.read) })
+                    let entries: [RangePage.Entry] = page.entries.filter(lines.lists)
+                    return try write(entries.map { lines.line(of: Key(bytes: $0.key), values ? $0.read : nil) })
                 }
             } else {
                 try await bulk.forEachPage(from: request, on: console) { (page: KeyPage) async throws(CommandFailure) in
@@ -62,10 +66,11 @@ struct Keys: Verb {
 
     /// Returns the request in the order of the keys, or `nil` if no option asks for that order.
     private func range(of list: ListRequest) throws(CommandFailure) -> RangeRequest? {
-        guard sorted || reverse || values || from != nil || to != nil else { return nil }
+        guard sorted || reverse || values || latest || from != nil || to != nil else { return nil }
         return RangeRequest(
             prefix: list.prefix, start: try from.map(keyEncoding.decode)?.bytes,
-            end: try to.map(keyEncoding.decode)?.bytes, isReversed: reverse, includesValues: values, limit: list.limit,
+            end: try to.map(keyEncoding.decode)?.bytes, isReversed: reverse, includesValues: values || latest,
+            limit: list.limit,
             options: list.options)
     }
 }

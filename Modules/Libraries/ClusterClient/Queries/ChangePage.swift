@@ -17,13 +17,15 @@ public struct ChangePage: Sendable, Equatable {
     public let cursor: ChangeCursor
     /// Whether the next page should be requested at once, because the feed has not caught up.
     public let hasMore: Bool
+    /// The cluster's time by which values count as expired, in milliseconds since 1970.
+    package let time: UInt64
 
     /// Creates the page from a node's answer. Keys and values are copied out of the receive buffer.
     package init(_ listed: ListedChanges) {
         changes = listed.changes.map {
             Change(key: $0.key.detached, read: ReadResult($0.object, key: $0.key, wall: listed.time))
         }
-        (cursor, hasMore) = (listed.cursor, listed.hasMore)
+        (cursor, hasMore, time) = (listed.cursor, listed.hasMore, listed.time)
     }
 }
 

@@ -31,22 +31,17 @@ public struct ChangeSequence<Store: KeyValueStore>: AsyncSequence, Sendable {
     /// Why the feed has ended.
     public typealias Failure = FeedFailure
 
-    /// Gets each failure that the feed outlasts, with the number of failures in a row.
-    package typealias Observer = @Sendable (ClientFailure, _ count: Int) -> Void
-
     private let store: Store
     private let request: ChangesRequest
-    private let observer: Observer?
 
     /// Creates the feed that begins with a request, whose wait does not matter.
-    package init(_ request: ChangesRequest, in store: Store, observer: Observer? = nil) {
-        (self.store, self.request, self.observer) = (store, request, observer)
+    package init(_ request: ChangesRequest, in store: Store) {
+        (self.store, self.request) = (store, request)
     }
 
     /// An iterator over the changes. It ends after a failure.
     public struct AsyncIterator: AsyncIteratorProtocol {
         let store: Store
-        let observer: Observer?
         /// The request for the next page; `nil` after a failure.
         var request: ChangesRequest?
         var changes: ArraySlice<KeyChange> = []
@@ -58,7 +53,7 @@ public struct ChangeSequence<Store: KeyValueStore>: AsyncSequence, Sendable {
                 current.wait = current.cursor == nil ? .zero : .seconds(20)
                 current.isRepeated = true
                 let earliestRepeat: ContinuousClock.Instant = .now + FeedRetries.shortestPause
-                let page: ChangePage = try await Self.page(for: current, in: store, observer: observer)
+                let page: ChangePage = try await Self.page(for: current, in: store)
                 changes =
                     page.changes.enumerated().map { index, change in
                         let cursor: ChangeCursor? = index < page.changes.count - 1 ? current.cursor : nil
@@ -74,9 +69,7 @@ public struct ChangeSequence<Store: KeyValueStore>: AsyncSequence, Sendable {
             return changes.popFirst()
         }
 
-        private static func page(
-            for request: ChangesRequest, in store: Store, observer: Observer?
-        ) async throws(FeedFailure) -> ChangePage {
+        private static func page(for request: ChangesRequest, in store: Store) async throws(FeedFailure) -> ChangePage {
             var retries: FeedRetries = FeedRetries()
             while !Task.isCancelled {
                 let failure: ClientFailure
@@ -91,7 +84,6 @@ public struct ChangeSequence<Store: KeyValueStore>: AsyncSequence, Sendable {
                 } catch {
                     throw .failed(error)
                 }
-                observer?(failure, retries.count)
             }
             throw .failed(.cancelled(isSent: false))
         }
@@ -99,7 +91,7 @@ public struct ChangeSequence<Store: KeyValueStore>: AsyncSequence, Sendable {
 
     /// Returns an iterator that begins at the cursor, or else with its first call of `next`.
     public func makeAsyncIterator() -> AsyncIterator {
-        AsyncIterator(store: store, observer: observer, request: request)
+        AsyncIterator(store: store, request: request)
     }
 }
 
