@@ -6,11 +6,10 @@ import Testing
 @testable import Consensus
 
 @Suite struct ProgramEvaluationTests {
-    /// Does what the program names. The output has the value that it has found, and the work before it.
+    /// Does what the program names. The output has the value that it has found.
     private static let interpreter: ProgramInterpreter = { (program, state) throws(RequestFailure) in
         let found = state.value.map { "\(String(buffer: $0.bytes)):\($0.contentType):\($0.expiry)" } ?? "nothing"
-        let output = ByteBuffer(string: "\(found) after \(state.work)")
-        state.work += 1
+        let output = ByteBuffer(string: found)
         switch String(buffer: program) {
         case "read": break
         case "delete": state.value = nil
@@ -38,34 +37,34 @@ import Testing
         AtomicOperation(.program(ByteBuffer(string: text)), if: condition)
     }
 
-    @Test func `each program sees the value and the work of those before it`() {
+    @Test func `each program sees the value of those before it`() {
         var evaluation = evaluation(of: "a")
         #expect(
             ["b", "read", "delete", "read"].map { describe(evaluation.apply(program($0))) } == [
-                "wrote a:old:2000 after 0", "found b:new:1005 after 1", "wrote b:new:1005 after 2",
-                "found nothing after 3",
+                "wrote a:old:2000", "found b:new:1005", "wrote b:new:1005",
+                "found nothing",
             ])
         #expect(evaluation.object.siblings.map(\.content) == [.tombstone])
     }
 
     @Test func `a program that reads, or deletes what is not there, writes nothing`() {
         var (present, absent) = (evaluation(of: "a"), evaluation(of: nil))
-        #expect(describe(present.apply(program("read"))) == "found a:old:2000 after 0" && !present.hasWritten)
-        #expect(describe(absent.apply(program("delete"))) == "found nothing after 0" && !absent.hasWritten)
+        #expect(describe(present.apply(program("read"))) == "found a:old:2000" && !present.hasWritten)
+        #expect(describe(absent.apply(program("delete"))) == "found nothing" && !absent.hasWritten)
     }
 
-    @Test func `a program that fails or leaves too much writes nothing, but its work counts`() {
+    @Test func `a program that fails or leaves too much writes nothing`() {
         var evaluation = evaluation(of: "a")
         #expect(evaluation.apply(program("fail")) == .failed(.invalid("failed")))
         #expect(evaluation.apply(program("grow")) == .failed(.tooLarge(limit: 24)))
-        #expect(describe(evaluation.apply(program("read"))) == "found a:old:2000 after 2" && !evaluation.hasWritten)
+        #expect(describe(evaluation.apply(program("read"))) == "found a:old:2000" && !evaluation.hasWritten)
     }
 
     @Test func `a program runs only if its condition holds`() {
         var evaluation = evaluation(of: "a")
         #expect(evaluation.apply(program("b", if: .unchanged(since: CausalContext()))) == .failed(.preconditionFailed))
         let context = evaluation.object.context
-        #expect(describe(evaluation.apply(program("b", if: .unchanged(since: context)))) == "wrote a:old:2000 after 0")
+        #expect(describe(evaluation.apply(program("b", if: .unchanged(since: context)))) == "wrote a:old:2000")
     }
 
     @Test func `a program fails without an interpreter`() {

@@ -5,17 +5,12 @@ import StateMachines
 
 /// Runs the programs of the Redis port, on any number of threads. Each has its own Lua, from its first script on.
 package enum RedisInterpreter {
-    /// The size of the outputs of a batch from which its further programs are not run, in bytes. They all stay in
-    /// memory until the batch is committed.
-    static let batchByteLimit = Reply.byteLimit
-
     /// The default of `--script-time-limit`.
     package static let standardTimeLimit: Duration = Program.standardTimeLimit
     /// The interpreter with that limit.
     package static let run: ProgramInterpreter = limited(to: standardTimeLimit)
 
-    /// Returns a function that decodes and runs a `Program`, and returns the packed array of its replies. It adds their
-    /// size to the state's `work`.
+    /// Returns a function that decodes and runs a `Program`, and returns the packed array of its replies.
     ///
     /// - Parameter timeLimit: The processor time of one program.
     package static func limited(to timeLimit: Duration) -> ProgramInterpreter {
@@ -23,12 +18,9 @@ package enum RedisInterpreter {
             guard let program = try? Program(decoding: bytes) else {
                 throw .invalid("the node that coordinates this key cannot read the program: upgrade it")
             }
-            guard state.work < batchByteLimit else { throw .busy(retryAfterMilliseconds: 5) }
-            let output = try program.output(on: &state, within: timeLimit) { (script, context) throws(RequestFailure) in
+            return try program.output(on: &state, within: timeLimit) { (script, context) throws(RequestFailure) in
                 try engine().run(script, in: &context)
             }
-            state.work += output.readableBytes
-            return output
         }
     }
 

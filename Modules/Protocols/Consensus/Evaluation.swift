@@ -20,8 +20,6 @@ struct Evaluation {
     private let limits: SiblingLimits
     private let refusalOfGrowth: RequestFailure?
     private let interpreter: ProgramInterpreter?
-    /// What the programs have cost so far.
-    private var work = 0
 
     /// Begins with a copy, at a time in milliseconds since 1970. All writes get `timestamp`.
     init(
@@ -89,8 +87,7 @@ struct Evaluation {
         let value = old?.value.map {
             ProgramState.Value($0.bytes, contentType: $0.contentType, expiry: old?.expiry ?? 0)
         }
-        var state = ProgramState(value, wall: wall, valueByteLimit: limits.valueBytes, work: work)
-        defer { work = state.work }
+        var state = ProgramState(value, wall: wall, valueByteLimit: limits.valueBytes)
         let output = Sibling.Content.value(try interpreter(program, &state), contentType: "")
         outputByteCount += output.byteCount
         guard state.isWritten, state.value != nil || !object.isDeleted(at: wall) else {

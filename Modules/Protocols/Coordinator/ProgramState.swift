@@ -28,21 +28,17 @@ package struct ProgramState: Sendable {
     package let wall: UInt64
     /// The size in bytes beyond which the operation fails with the value that it leaves.
     package let valueByteLimit: Int
-    /// What the programs of the batch have cost so far, in units of the interpreter. It counts even if one fails.
-    package var work: Int
 
-    package init(_ value: Value?, wall: UInt64, valueByteLimit: Int, work: Int = 0) {
+    package init(_ value: Value?, wall: UInt64, valueByteLimit: Int) {
         self.value = value
         self.wall = wall
         self.valueByteLimit = valueByteLimit
-        self.work = work
     }
 }
 
 /// Runs a program, and returns its output. If it throws, nothing is written.
 ///
-/// The thread that writes to the store calls it, perhaps several times for one operation. So it has no effect but on
-/// the state, and ends soon.
+/// Any thread may call it, perhaps several times for one operation. So it has no effect but on the state.
 package typealias ProgramInterpreter =
     @Sendable (_ program: ByteBuffer, _ state: inout ProgramState) throws(RequestFailure) -> ByteBuffer
 

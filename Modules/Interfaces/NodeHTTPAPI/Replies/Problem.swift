@@ -173,6 +173,8 @@ extension Problem {
             self.limit = limit
         case .preconditionFailed:
             self.init(.preconditionFailed, "precondition-failed", detail)
+        case .invalid where failure == .timeIsDisputed:
+            self.init(.serviceUnavailable, "unavailable", detail)
         case .invalid:
             self = failure.denial.map { Problem(.forbidden, "denied", $0) } ?? Problem(.badRequest, "invalid", detail)
         case .storage:

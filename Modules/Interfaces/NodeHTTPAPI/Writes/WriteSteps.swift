@@ -144,6 +144,8 @@ struct WriteSteps {
     private func answer(_ failure: RequestFailure) -> Step {
         var problem = Problem(failure, of: put)
         switch failure {
+        case .timeIsDisputed:
+            break
         case .invalid(let reason) where write.increment != nil && !failure.refusesAtomicOperations:
             problem = Problem(.conflict, "cannot-increment", "the key cannot be incremented: \(reason)").notApplied()
         case .unavailable, .timeout, .storage:

@@ -30,7 +30,7 @@ extension Reply {
             case _ where failure.outcome == .unknown: .error("ERR outcome unknown: \(failure)")
             case .valueIsStructured: .wrongType
             case .busy: .error("TRYAGAIN not applied: \(failure)")
-            case .unavailable, .timeout: .error("CLUSTERDOWN not applied: \(failure)")
+            case .unavailable, .timeout, .timeIsDisputed: .error("CLUSTERDOWN not applied: \(failure)")
             case .tooLarge(let limit):
                 .error("ERR string exceeds maximum allowed size (\(limit) bytes, --max-value-size)")
             case .invalid: Reply(failure)

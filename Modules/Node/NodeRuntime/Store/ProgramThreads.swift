@@ -1,6 +1,6 @@
 import Consensus
+import Coordinator
 import NIOPosix
-import RedisScripts
 import StateMachines
 
 /// The threads that run the programs of atomic operations. A key has one run at a time, so a slow script delays
@@ -10,18 +10,20 @@ struct ProgramThreads: Sendable {
     private static let count: Int = 4
 
     private let threads: NIOThreadPool = NIOThreadPool(numberOfThreads: count)
+    private let interpreter: ProgramInterpreter
     private let time: ClusterTime
 
-    init(time: ClusterTime) {
+    init(_ interpreter: @escaping ProgramInterpreter, time: ClusterTime) {
+        self.interpreter = interpreter
         self.time = time
         threads.start()
     }
 
     /// Performs a run when it is its turn. After ``stop()``, `completion` is not called.
     func perform(_ run: BatchRun, completion: @escaping @Sendable (BatchRun.Result) -> Void) {
-        threads.submit { [time] state in
+        threads.submit { [interpreter, time] state in
             guard case .active = state else { return }
-            completion(run.perform(at: time.read(), interpreter: RedisInterpreter.run, clock: Clock.now))
+            completion(run.perform(at: time.read(), interpreter: interpreter, clock: Clock.now))
         }
     }
 

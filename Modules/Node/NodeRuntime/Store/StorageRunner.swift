@@ -1,4 +1,5 @@
 import Causality
+import Coordinator
 import LoadControl
 import NIOCore
 import NIOPosix
@@ -64,12 +65,13 @@ final class StorageRunner: Sendable {
     ) {
         self.traffic = traffic
         reader = store.reader
-        programs = ProgramThreads(time: time)
         self.engine = engine
         ring = home.ring
         var work = StoreQueue(ring: home.ring)
         // Any node can be the proposer for a Redis client of another one.
-        work.interpreter = RedisInterpreter.limited(to: scriptTimeLimit)
+        let interpreter: ProgramInterpreter = RedisInterpreter.limited(to: scriptTimeLimit)
+        work.interpreter = interpreter
+        programs = ProgramThreads(interpreter, time: time)
         if let limit = memory?.limit { work.admission.byteLimit = min(work.admission.byteLimit, limit.queueBytes) }
         queue = Mutex(Queue(work: work))
         membershipFile = home.membershipFile
