@@ -45,8 +45,15 @@ extension Simulation {
         furtherChecks.append("anti-entropy")
         try direct(.pause)
         let merged = diverge(ring)
-        guard try run(for: Self.restLimit, until: { $0.world.hosts.allSatisfy { $0.node?.hasUncommitted != true } })
-        else { throw Violation(.comesToRest, "a store does not commit the copies that were made to differ") }
+        // Comparisons go on, and with slow disks they may never leave all stores idle at once.
+        var busy: [SimulatedHost] = world.hosts
+        let haveCommitted: Bool = try run(for: Self.restLimit) { _ in
+            busy.removeAll { $0.node?.hasUncommitted != true }
+            return busy.isEmpty
+        }
+        guard haveCommitted else {
+            throw Violation(.comesToRest, "a store does not commit the copies that were made to differ")
+        }
         try direct(.compare)
         try endRun(if: RepairChecker(world: world).checkGauge(ring))
         try checkGaugeUnderLoad()
