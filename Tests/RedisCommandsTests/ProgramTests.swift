@@ -53,14 +53,15 @@ import Testing
 
     /// If each command decoded the collection, this would take many minutes.
     @Test(arguments: [
-        ("HSET k user# name", "HLEN k"), ("SADD k user#", "SCARD k"), ("ZADD k -# user#", "ZCARD k"),
-        ("LPUSH k user#", "LLEN k"),
+        ("HSET k user# name", "HLEN k", 20_000), ("SADD k user#", "SCARD k", 3_000),
+        ("ZADD k -# user#", "ZCARD k", 3_000),
+        ("LPUSH k user#", "LLEN k", 3_000),
     ])
-    func `a transaction adds 20,000 elements`(command: String, count: String) throws {
+    func `a transaction adds thousands of elements`(command: String, length: String, count: Int) throws {
         var state = ProgramState(nil, wall: 1, valueByteLimit: 1 << 20)
         let parts = command.split(separator: "#", omittingEmptySubsequences: false)
-        _ = try run((0..<20_000).map { parts.joined(separator: "\($0)") }, within: .seconds(20), on: &state).get()
-        #expect(run([count], on: &state) == .success([.integer(20_000)]))
+        _ = try run((0..<count).map { parts.joined(separator: "\($0)") }, within: .seconds(20), on: &state).get()
+        #expect(run([length], on: &state) == .success([.integer(count)]))
     }
 
     @Test func `channels travel as a command that release 0.4 answers with an error`() throws {

@@ -5,7 +5,7 @@
 
 #include "sandbox.h"
 
-static void expect_steps(lua_State *L, int64_t steps) { toystore_lua_expect_steps(sandbox_of(L), steps); }
+static void expect_steps(lua_State *L, int64_t steps) { require_time(sandbox_of(L), steps); }
 
 // Each of thousands of arguments can be a long string that is read as a number.
 static void guard_arguments(lua_State *L) {
@@ -23,7 +23,7 @@ static void guard_rep(lua_State *L) {
     lua.checklstring(L, 1, &length);
     int count = (int)lua.checkinteger(L, 2);
     if (count > 0) toystore_lua_reserve(L, count * length);
-    expect_steps(L, count / 2);
+    expect_steps(L, count);
 }
 
 static size_t starting_offset(lua_State *L, size_t length) {
@@ -95,7 +95,7 @@ static void guard_write(lua_State *L) {
 // A table with few entries can have any length, and a position can be negative.
 static void guard_shift(lua_State *L) {
     lua.checktype(L, 1, LUA_TTABLE);
-    expect_steps(L, 2 * ((int64_t)lua.objlen(L, 1) - (int)lua.optinteger(L, 2, INT_MAX)));
+    expect_steps(L, 4 * ((int64_t)lua.objlen(L, 1) - (int)lua.optinteger(L, 2, INT_MAX)));
 }
 
 static void guard_insert(lua_State *L) {

@@ -1,11 +1,13 @@
-// Finds out what cjson is about to allocate. It holds memory of malloc's meanwhile, so it cannot be ended at a limit.
+// Keeps cjson within the limits. It holds memory of malloc's while it runs, so a jump out of it would leak that.
+#include <string.h>
+
 #include "sandbox.h"
 
 enum {
     /// The longest number of cjson's, with a comma.
     number_text = 26,
-    /// What Lua needs for a table, for an element with room to grow, for a field beyond that, and for a string.
-    table_size = 96, element_size = 32, field_size = 16, string_size = 56,
+    /// About the most that Lua needs for a byte of JSON.
+    decoded_size = 48,
 };
 
 // A value may have cycles, or one table many times. So the sum is checked as it grows.
@@ -42,17 +44,20 @@ void toystore_lua_guard_encode(lua_State *L) {
 }
 
 void toystore_lua_guard_decode(lua_State *L) {
-    size_t count = 0;
-    const char *text = lua.type(L, 1) == LUA_TSTRING ? lua.tolstring(L, 1, &count) : "";
-    size_t size = count;
-    for (const char *end = text + count; text < end; text++) {
-        if (*text == '"') {
-            for (text++; text < end && *text != '"';) text += *text == '\\' && text + 1 < end ? 2 : 1;
-            size += string_size;
-            if (text == end) break;
-        }
-        size += *text == '{' || *text == '[' ? table_size : *text == ',' ? element_size : *text == ':' ? field_size : 0;
-    }
-    toystore_lua_reserve(L, size);
-    sandbox_of(L)->meter.must_finish = true;
+    toystore_lua *sandbox = sandbox_of(L);
+    struct meter *meter = &sandbox->meter;
+    if (lua.type(L, 1) != LUA_TSTRING) return;
+    meter->json = (char *)lua.tolstring(L, 1, &meter->json_size);
+    if (decoded_size * meter->json_size > memory_left(sandbox)) toystore_lua_collect(L);
+    meter->must_finish = true;
+}
+
+// Without the rest of its text, cjson fails by itself, and frees its memory. The script never sees the changed string,
+// because it is ended before its next instruction.
+void toystore_lua_watch_decoding(toystore_lua *sandbox, size_t size) {
+    bool lacks_memory = size > memory_left(sandbox);
+    if (!lacks_memory && toystore_lua_has_time(sandbox, 0)) return;
+    sandbox->outcome.status = lacks_memory ? toystore_lua_status_memory : toystore_lua_status_time;
+    memset(sandbox->meter.json, 0, sandbox->meter.json_size);
+    sandbox->meter.json = NULL;
 }

@@ -53,6 +53,7 @@ static void *obtain(toystore_lua *sandbox, size_t size) {
 void *toystore_lua_allocate(void *context, void *bytes, size_t size, size_t new_size) {
     toystore_lua *sandbox = context;
     if (new_size && new_size <= size && is_in_arena(&sandbox->heap, bytes)) return bytes;
+    if (sandbox->meter.json && new_size > size) toystore_lua_watch_decoding(sandbox, new_size);
     void *new_bytes = new_size ? obtain(sandbox, new_size) : NULL;
     if (size && new_size) memcpy(new_bytes, bytes, size < new_size ? size : new_size);
     release(&sandbox->heap, bytes, size);

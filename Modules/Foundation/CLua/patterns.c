@@ -26,7 +26,7 @@ static void count(struct search *search, size_t steps) {
     search->steps += steps;
     if (search->steps < search->next_check) return;
     // Lua will take all of these steps again, about four in 10 ns.
-    toystore_lua_expect_steps(search->sandbox, search->steps / 4);
+    require_time(search->sandbox, search->steps / 4);
     search->next_check = search->steps + steps_between_checks;
 }
 

@@ -27,13 +27,13 @@ static int64_t now(clockid_t clock) {
 
 // Processor time does not pass while the thread waits for a core, but reading it is a system call. The coarse clock
 // takes a few nanoseconds.
-void toystore_lua_expect_steps(toystore_lua *sandbox, int64_t steps) {
+bool toystore_lua_has_time(toystore_lua *sandbox, int64_t steps) {
     struct meter *meter = &sandbox->meter;
     int64_t time = now(CLOCK_MONOTONIC_COARSE);
-    if (steps <= (meter->safe_until - time) / nanoseconds_per_step && time < meter->safe_until) return;
+    if (steps <= (meter->safe_until - time) / nanoseconds_per_step && time < meter->safe_until) return true;
     int64_t left = meter->budget.deadline - now(CLOCK_THREAD_CPUTIME_ID);
-    if (left <= 0 || steps > left / nanoseconds_per_step) end_script(sandbox, toystore_lua_status_time);
     meter->safe_until = time + left;
+    return left > 0 && steps <= left / nanoseconds_per_step;
 }
 
 // Lua calls this before each instruction and each call of a function. One instruction can compare two long strings.
@@ -41,6 +41,8 @@ static void check_limits(lua_State *L, lua_Debug *event) {
     toystore_lua *sandbox = sandbox_of(L);
     struct meter *meter = &sandbox->meter;
     meter->must_finish = false;
+    meter->json = NULL;
+    if (sandbox->outcome.status != toystore_lua_status_returned) end_script(sandbox, sandbox->outcome.status);
     check_time(sandbox);
     if (event->call_depth > call_limit || meter->stack - (uintptr_t)__builtin_frame_address(0) > stack_limit) {
         end_script(sandbox, toystore_lua_status_depth);
@@ -62,6 +64,7 @@ static toystore_lua_outcome perform(
     meter->budget = budget;
     meter->safe_until = now(CLOCK_MONOTONIC_COARSE) + first_check;
     meter->must_finish = false;
+    meter->json = NULL;
     meter->stack = (uintptr_t)__builtin_frame_address(0);
     sandbox->outcome = (toystore_lua_outcome){.status = toystore_lua_status_returned};
     struct heap *heap = &sandbox->heap;
@@ -107,6 +110,7 @@ static int write_bytecode(lua_State *L, const void *bytes, size_t count, void *s
 
 /// Exports the result or the error on top of the stack.
 static void finish(toystore_lua *sandbox, bool has_failed) {
+    if (sandbox->outcome.status != toystore_lua_status_returned) return;
     if (has_failed) sandbox->outcome.status = toystore_lua_status_raised;
     toystore_lua_export(sandbox->state, lua.gettop(sandbox->state));
 }

@@ -13,6 +13,9 @@ struct meter {
     int64_t safe_until;
     /// Whether the running function holds memory of malloc's, which a jump out of it would leak.
     bool must_finish;
+    /// The text that the running function decodes, or NULL.
+    char *json;
+    size_t json_size;
     /// The address of the first frame on the C stack.
     uintptr_t stack;
 };
@@ -61,11 +64,16 @@ static inline size_t memory_left(const toystore_lua *sandbox) {
     return used < limit ? limit - used : 0;
 }
 
-/// Ends the script unless it has time left for some steps of about 10 ns, during which nothing can interrupt it.
-void toystore_lua_expect_steps(toystore_lua *sandbox, int64_t steps);
+/// Returns whether the script has time left for some steps of about 10 ns.
+bool toystore_lua_has_time(toystore_lua *sandbox, int64_t steps);
+
+/// Ends the script unless it has time left for some steps, during which nothing can interrupt it.
+static inline void require_time(toystore_lua *sandbox, int64_t steps) {
+    if (!toystore_lua_has_time(sandbox, steps)) end_script(sandbox, toystore_lua_status_time);
+}
 
 /// Ends the script if its time is up.
-static inline void check_time(toystore_lua *sandbox) { toystore_lua_expect_steps(sandbox, 0); }
+static inline void check_time(toystore_lua *sandbox) { require_time(sandbox, 0); }
 
 /// Prepares for going through a table at a depth. One that was emptied is slow to traverse.
 static inline void make_room(toystore_lua *sandbox, lua_State *L, int depth) {
@@ -132,6 +140,8 @@ void toystore_lua_install_guards(lua_State *L);
 
 void toystore_lua_guard_encode(lua_State *L);
 void toystore_lua_guard_decode(lua_State *L);
+/// Stops a decoding that is about to allocate, if the script is at a limit.
+void toystore_lua_watch_decoding(toystore_lua *sandbox, size_t size);
 
 // msgpack.c, struct.c
 

@@ -39,7 +39,7 @@ package struct Program: Equatable, Sendable {
     package typealias ScriptRunner = (Script, inout Context) throws(RequestFailure) -> Reply
 
     /// The default of `--script-time-limit`. It is well below that of `--timeout`, so that a client gets the error.
-    package static let standardTimeLimit: Duration = .seconds(1)
+    package static let standardTimeLimit: Duration = .seconds(2)
 
     package var steps: [Step]
     /// The prefixes of the channels to which its scripts may publish; `nil` if its sender does not expect messages.
