@@ -48,7 +48,7 @@ import Testing
                 redis-strict: "off"
                 redis-multi: batches
                 redis-flush: numbered
-                script-time-limit: "1s"
+                script-time-limit: "2s"
                 allow-origin: []
                 allow-host: []
                 # event-loops: one fewer than the usable cores

@@ -121,7 +121,7 @@ let goldenHelp = """
                               the keys of other clients. (default: numbered)
       --script-time-limit <duration>
                               The processor time of a script or a transaction of a Redis client. Keep
-                              it below the timeout. (default: 1s)
+                              it below the timeout. (default: 2s)
       --allow-origin <url>    An origin whose web pages may use the node, such as https://example.org;
                               may be repeated.
       --allow-host <name>     Another host name by which HTTP requests may address the node; may be
