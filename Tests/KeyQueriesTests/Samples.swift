@@ -15,8 +15,6 @@ extension QueryAnswer: Message {}
 extension MemberQuestion: Message {}
 extension MemberAnswer: Message {}
 extension ChannelMessage: Message {}
-extension ScriptQuestion: Message {}
-extension ScriptAnswer: Message {}
 
 extension Message {
     var bytes: [UInt8] {
@@ -146,11 +144,7 @@ enum Samples {
         (MemberAnswer.failed, "06"),
     ]
 
-    private static let channels: [(any Message, String)] = [
-        (ChannelMessage(channel: a, payload: b), "0161 0162"),
-        (ScriptQuestion.find(digest: a), "01 0161"), (ScriptQuestion.flush, "02"),
-        (ScriptAnswer(source: nil), "00"), (ScriptAnswer(source: b), "01 0162"),
-    ]
+    private static let channels: [(any Message, String)] = [(ChannelMessage(channel: a, payload: b), "0161 0162")]
 }
 
 /// Returns a value after a change.

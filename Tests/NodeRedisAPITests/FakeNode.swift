@@ -12,7 +12,7 @@ import Tracing
 
 /// A node that keeps objects in a dictionary, and can hold requests back.
 // Unchecked, because a test uses its node on one thread.
-final class FakeNode: NodeService, QueryService, ScriptService, @unchecked Sendable {
+final class FakeNode: NodeService, QueryService, @unchecked Sendable {
     let valueByteLimit = 1 << 20
     var objects: [ByteBuffer: Object] = [:]
     var failures: [ByteBuffer: RequestFailure] = [:]
@@ -39,9 +39,6 @@ final class FakeNode: NodeService, QueryService, ScriptService, @unchecked Senda
     /// Whether the completions of messages wait in ``heldMessages``.
     var isHoldingMessages = false
     private(set) var heldMessages: [@Sendable (Result<Int, RequestFailure>) -> Void] = []
-    /// What its interfaces have asked about scripts. Each of them stands for a member.
-    private(set) var scriptQuestions: [ScriptQuestion] = []
-    private var keepers: [Keeper] = []
     private var receivers: [Receiver] = []
     private var writes: UInt16 = 0
     private var keysWithVotes: Set<ByteBuffer> = []
@@ -142,15 +139,6 @@ final class FakeNode: NodeService, QueryService, ScriptService, @unchecked Senda
     @discardableResult
     func deliver(_ payload: ByteBuffer, to channel: String) -> Int {
         receivers.reduce(0) { $0 + $1(ChannelMessage(channel: ByteBuffer(string: channel), payload: payload)) }
-    }
-
-    func setKeeper(_ keeper: @escaping Keeper) {
-        keepers.append(keeper)
-    }
-
-    func ask(_ question: ScriptQuestion, completion: @escaping @Sendable (ByteBuffer?) -> Void) {
-        scriptQuestions.append(question)
-        completion(keepers.compactMap { $0(question) }.first)
     }
 
     // The Redis interface uses none of these.

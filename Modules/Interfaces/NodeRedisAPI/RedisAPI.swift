@@ -63,7 +63,6 @@ public final class RedisAPI: Sendable {
         waitingMessages = UnreadAnswers(limit: 2 * mailboxByteLimit)
         subscriptions = SubscriptionTable(byteLimit: configuration.inputByteLimit / 4, within: waitingMessages)
         gate.addReceiver { [subscriptions] in subscriptions.deliver($0) }
-        gate.scripts?.setKeeper { [scripts] in scripts.answer($0) }
     }
 
     /// Creates a server for this interface.

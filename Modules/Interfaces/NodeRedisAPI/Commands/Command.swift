@@ -1,6 +1,5 @@
 import Coordinator
 import KeyQueries
-import NIOCore
 import NodeCore
 import RedisCommands
 
@@ -39,8 +38,6 @@ enum Command {
         case serve(Request, then: (Response, inout Transaction) -> Command)
         /// Runs a program without a key, which needs no other node. It yields an array of replies, or an error.
         case evaluate(Program, then: (Reply) -> Command)
-        /// Asks the other members about scripts. It yields the source that one of them has.
-        case scripts(ScriptQuestion, then: (ByteBuffer?, inout Session) -> Command)
         /// Publishes a message. Without a next round, later commands wait only until it begins.
         case publish(ChannelMessage, then: ((Reply) -> Command)?)
         /// Changes the connection's subscriptions. Their confirmations take the place of the reply.

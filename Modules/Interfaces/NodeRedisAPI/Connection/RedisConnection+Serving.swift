@@ -60,9 +60,6 @@ extension RedisConnection {
             api.gate.serve(request, in: client, completion: resume)
         case .evaluate(let program, let next):
             api.evaluate(program, completion: resumption(on: eventLoop, next))
-        case .scripts(let question, let next):
-            let resume = resumption(on: eventLoop) { (source: ByteBuffer?) in next(source, &self.session) }
-            if let members = api.gate.scripts { members.ask(question, completion: resume) } else { resume(nil) }
         case .publish(let message, let next):
             publish(message, by: client.caller, on: eventLoop) { reply in
                 self.pipeline.finishQuery(with: next?(reply) ?? .reply(reply))

@@ -1,9 +1,7 @@
-import KeyQueries
 import NIOCore
 import Synchronization
 
-/// The sources of the scripts that clients have sent to this node, or that it has got from other members, by their
-/// SHA-1. Thread-safe.
+/// The sources of the scripts that clients have sent to this node, by their SHA-1. Thread-safe.
 ///
 /// When it is full, it forgets the oldest. Clients answer `NOSCRIPT` by sending the source again.
 final class KnownScripts: Sendable {
@@ -37,17 +35,6 @@ final class KnownScripts: Sendable {
             while entries.byteCount > Self.byteLimit, let oldest = entries.order.popFirst() {
                 entries.byteCount -= (entries.sources.removeValue(forKey: oldest)?.readableBytes ?? 0) + Self.overhead
             }
-        }
-    }
-
-    /// Answers another member.
-    func answer(_ question: ScriptQuestion) -> ByteBuffer? {
-        switch question {
-        case .find(let digest):
-            return source(of: String(buffer: digest))
-        case .flush:
-            removeAll()
-            return nil
         }
     }
 

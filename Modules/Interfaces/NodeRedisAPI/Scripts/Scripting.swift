@@ -1,4 +1,3 @@
-import KeyQueries
 import NIOCore
 import RedisCommands
 import RedisScripts
@@ -6,9 +5,8 @@ import RedisScripts
 /// The arguments of `EVAL` and its variants, and `SCRIPT`.
 ///
 /// A script travels to its key's proposer as its source, so only the node that the client talks to has to know it.
-/// If that node does not, it asks the other members first.
 struct Scripting {
-    private static let digestLength = ScriptQuestion.digestLength
+    private static let digestLength = 40
     private static let noScript = CommandError("No matching script. Please use EVAL.", code: "NOSCRIPT")
 
     let cache: KnownScripts
@@ -35,44 +33,23 @@ struct Scripting {
         return Array(arguments[3..<3 + count])
     }
 
-    /// Returns the digests that a command names, and that this node does not know.
-    func unknownDigests(in arguments: [ByteBuffer], of name: CommandName) -> ArraySlice<ByteBuffer> {
-        switch name {
-        case .evalsha, .evalshaReadOnly: arguments[1...1].filter(isUnknown)[...]
-        case .script where arguments[1].keyword == "exists": arguments[2...].filter(isUnknown)[...]
-        default: []
-        }
-    }
-
-    /// Returns the rounds that ask the other members for some scripts, and then go on with a command.
-    func fetch(_ digests: ArraySlice<ByteBuffer>, then next: @escaping (inout Session) -> Command) -> Command {
-        guard let digest = digests.first else { preconditionFailure("no script is to be fetched") }
-        let question = ScriptQuestion.find(digest: ByteBuffer(string: String(buffer: digest).lowercased()))
-        let query = Command.Query.scripts(question) { source, session in
-            // It is stored under the digest that it really has.
-            if let source { _ = try? load(source) }
-            return digests.count > 1 ? fetch(digests.dropFirst(), then: next) : next(&session)
-        }
-        return .query(query)
-    }
-
     /// `SCRIPT`
-    func manage(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
+    func manage(_ arguments: [ByteBuffer]) throws(CommandError) -> Reply {
         switch (arguments[1].keyword, arguments.count) {
         case ("load", 3):
-            return .reply(.string(try load(arguments[2])))
+            return .string(try load(arguments[2]))
         case ("exists", 3...):
-            return .reply(.array(arguments[2...].map { .flag(source(named: $0) != nil) }))
+            return .array(arguments[2...].map { .flag(source(named: $0) != nil) })
         case ("flush", _):
             guard arguments.count == 2 || arguments.count == 3 && ["async", "sync"].contains(arguments[2].keyword)
             else { throw CommandError("SCRIPT FLUSH only support SYNC|ASYNC option") }
             cache.removeAll()
-            return .query(.scripts(.flush) { _, _ in .reply(.ok) })
+            return .ok
         case ("kill", 2):
             // A script ends by itself at its limit, and holds up only its own key.
             throw CommandError("No scripts in execution right now.", code: "NOTBUSY")
         default:
-            return .reply(try CommandName.script.help(arguments))
+            return try CommandName.script.help(arguments)
         }
     }
 
@@ -85,19 +62,14 @@ struct Scripting {
         return digest
     }
 
-    private func isUnknown(_ digest: ByteBuffer) -> Bool {
-        source(named: digest) == nil && digest.readableBytes == Self.digestLength
-            && digest.readableBytesView.allSatisfy { Character(Unicode.Scalar($0)).isHexDigit }
-    }
-
     private func source(named digest: ByteBuffer) -> ByteBuffer? {
         digest.readableBytes == Self.digestLength ? cache.source(of: String(buffer: digest).lowercased()) : nil
     }
 }
 
 extension Program.Script {
-    /// Whether it is refused for its keys. One that publishes may have channels among them, and is ended only if it
-    /// uses a second key.
+    /// Whether it is refused for its keys. One that publishes may have channels among them, and is ended only if it uses
+    /// a second key.
     var hasSeveralKeys: Bool { keys.contains { $0 != keys[0] } && !mayPublish }
 }
 

@@ -87,7 +87,6 @@ extension ControlRunner: PeerConnectionsDelegate {
         guard frame.flags.contains(.reply) else { return }
         guard frame.kind != .member else { return queries.handle(.answered(frame, by: peer)) }
         guard frame.kind != .channel else { return channels.receive(frame, from: peer) }
-        guard frame.kind != .script else { return scripts.receive(frame, from: peer) }
         var flaw: String?
         let outcome = calls.answered(frame, by: peer, knowing: machine.membership, flaw: &flaw)
         if let flaw { observers.observe(.unreadable("\(peer): \(flaw)")) }
@@ -110,7 +109,6 @@ extension ControlRunner: PeerConnectionsDelegate {
         handle(.lost(peer))
         queries.handle(.lost(peer))
         channels.lost(peer)
-        scripts.lost(peer)
         finishBatch()
     }
 }

@@ -36,7 +36,6 @@ final class ControlRunner: @unchecked Sendable {
     var calls = ControlCalls()
     private(set) lazy var queries: QueryRunner = QueryRunner(of: self, seed: .random(in: 0 ... .max))
     var channels: ChannelRelay = ChannelRelay()
-    var scripts: ScriptRelay = ScriptRelay()
     /// The callers that wait for the statistics of another node, by the number of their request.
     var statisticsRequests: [UInt64: @Sendable (NodeStatistics?) -> Void] = [:]
     /// The same for reports about copies.
@@ -186,7 +185,6 @@ final class ControlRunner: @unchecked Sendable {
             self.listings.values.forEach { $0(.failure(.stopped)) }
             self.listings = [:]
             self.channels.stop()
-            self.scripts.stop()
             return self.pushPullClient.take()
         }
         try? await stopping.get()?.close()
@@ -217,7 +215,7 @@ final class ControlRunner: @unchecked Sendable {
         peers?.flush()
         guard !isStopped else { return }
         let deadline = machine.nextDeadline.orEarlier(calls.nextDeadline).orEarlier(queries.nextDeadline).orEarlier(
-            channels.nextDeadline.orEarlier(scripts.nextDeadline))
+            channels.nextDeadline)
         timer.arm(at: deadline, now: Clock.now(), on: eventLoop) { self.expire() }
     }
 
@@ -259,7 +257,6 @@ final class ControlRunner: @unchecked Sendable {
         carryOutEffects(at: now)
         queries.expire(at: now)
         channels.expire(at: now)
-        scripts.expire(at: now)
         finishBatch()
     }
 }

@@ -58,36 +58,12 @@ extension LocalNodeService: QueryService {
     }
 }
 
-extension LocalNodeService: ScriptService {
-    func ask(_ question: ScriptQuestion, completion: @escaping @Sendable (ByteBuffer?) -> Void) {
-        inBatch {
-            $0.scripts.ask(question, in: $0.machine.view, over: $0.peers, completion: completion)
-        } stopped: {
-            completion(nil)
-        }
-    }
-
-    func setKeeper(_ keeper: @escaping Keeper) {
-        inBatch {
-            $0.scripts.keeper = keeper
-        } stopped: {
-        }
-    }
-}
-
 /// What reaches the queries and the channels from other threads.
 extension ControlRunner {
     func receive(query event: QueryEvent) {
         eventLoop.execute {
             self.queries.handle(event)
             self.finishBatch()
-        }
-    }
-
-    func answer(_ question: ScriptQuestion, for caller: ControlCaller) {
-        eventLoop.execute {
-            let answer: ScriptAnswer = ScriptAnswer(source: self.scripts.keeper?(question))
-            self.answer(caller, kind: .script) { buffer, _ in answer.encode(into: &buffer) }
         }
     }
 

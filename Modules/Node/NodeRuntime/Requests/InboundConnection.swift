@@ -200,7 +200,6 @@ final class InboundConnection: RPCConnectionDelegate {
         case .member where isPeer:
             return control.receive(query: .asked(try MemberQuestion(decoding: &payload), by: caller))
         case .channel where isPeer: return control.deliver(try ChannelMessage(decoding: &payload), for: caller)
-        case .script where isPeer: return control.answer(try ScriptQuestion(decoding: &payload), for: caller)
         default: break
         }
         switch try RequestRoute(to: frame.kind, ofPeer: isPeer) {

@@ -33,6 +33,4 @@ extension FrameKind {
     package static let channel: FrameKind = FrameKind(rawValue: 29)
     /// A `BackupRequest` of the command line; answered by a `BackupResponse`. The module `Backup` has both.
     public static let backup = FrameKind(rawValue: 30)
-    /// A `ScriptQuestion` between nodes; answered by a `ScriptAnswer`. The module `KeyQueries` has both.
-    package static let script: FrameKind = FrameKind(rawValue: 31)
 }
