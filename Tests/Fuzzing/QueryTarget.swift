@@ -10,6 +10,8 @@ extension KeyQuery: Message {}
 extension MemberQuestion: Message {}
 extension MemberAnswer: Message {}
 extension ChannelMessage: Message {}
+extension RedisQuestion: Message {}
+extension RedisAnswer: Message {}
 extension QueryAnswer: Message {
     /// A failure is always written with its extension fields, and is also read without them.
     var isCanonical: Bool { if case .failed = self { false } else { true } }
@@ -55,6 +57,8 @@ extension FuzzTarget {
             ]),
             message([MemberAnswer.scanned(scanned), .read(page), .tail([key], position), .differentView(.zero), .busy]),
             message([ChannelMessage(channel: key, payload: key)]),
+            message([RedisQuestion.channels(prefix: key), .subscribers(of: [key]), .patterns, .host]),
+            message([RedisAnswer([RedisAnswer.Entry(name: key, count: 2)])]),
             FuzzTarget(texts: [cursor.text, next.text], run: readCursor),
             // The bytes of a cursor, which get a valid checksum.
             FuzzTarget(seeds: [cursor.text, next.text].compactMap(Base64URL.decode)) { input in

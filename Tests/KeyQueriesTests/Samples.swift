@@ -15,6 +15,8 @@ extension QueryAnswer: Message {}
 extension MemberQuestion: Message {}
 extension MemberAnswer: Message {}
 extension ChannelMessage: Message {}
+extension RedisQuestion: Message {}
+extension RedisAnswer: Message {}
 
 extension Message {
     var bytes: [UInt8] {
@@ -144,7 +146,13 @@ enum Samples {
         (MemberAnswer.failed, "06"),
     ]
 
-    private static let channels: [(any Message, String)] = [(ChannelMessage(channel: a, payload: b), "0161 0162")]
+    private static let channels: [(any Message, String)] = [
+        (ChannelMessage(channel: a, payload: b), "0161 0162"),
+        (RedisQuestion.channels(prefix: a), "01 0161"), (RedisQuestion.subscribers(of: [a, b]), "02 02 0161 0162"),
+        (RedisQuestion.patterns, "03"), (RedisQuestion.host, "04"),
+        (RedisAnswer([RedisAnswer.Entry(name: a, count: 3)]), "01 01 0161 03"),
+        (RedisAnswer(Array(repeating: RedisAnswer.Entry(name: a, count: 1), count: 1 << 17)), "00"),
+    ]
 }
 
 /// Returns a value after a change.

@@ -87,6 +87,7 @@ extension ControlRunner: PeerConnectionsDelegate {
         guard frame.flags.contains(.reply) else { return }
         guard frame.kind != .member else { return queries.handle(.answered(frame, by: peer)) }
         guard frame.kind != .channel else { return channels.receive(frame, from: peer) }
+        guard frame.kind != .redis else { return channels.polls.receive(frame, from: peer) }
         var flaw: String?
         let outcome = calls.answered(frame, by: peer, knowing: machine.membership, flaw: &flaw)
         if let flaw { observers.observe(.unreadable("\(peer): \(flaw)")) }

@@ -27,12 +27,17 @@ struct ChannelRelay {
     static let queueLimit: Int = 16 << 20
 
     var receivers: [QueryService.Receiver] = []
+    /// The questions about the subscribers of the members, which use the same connections.
+    var polls: RedisPolls = RedisPolls()
     private var calls: PeerCalls<UInt64> = PeerCalls(capacity: 1 << 16)
     private var publications: [UInt64: Publication] = [:]
     private var openByteCount: Int = 0
     private var lastNumber: UInt64 = 0
 
-    var nextDeadline: Instant? { calls.nextDeadline }
+    var nextDeadline: Instant? {
+        guard let own = calls.nextDeadline else { return polls.nextDeadline }
+        return min(own, polls.nextDeadline ?? own)
+    }
 
     /// Passes a message to this node's subscribers, and returns their number.
     func deliver(_ message: ChannelMessage) -> Int {
@@ -73,15 +78,18 @@ struct ChannelRelay {
     }
 
     mutating func lost(_ node: NodeID) {
+        polls.lost(node)
         for call in calls.lost(node) { endCall(of: call.purpose, subscribers: 0) }
     }
 
     mutating func expire(at now: Instant) {
+        polls.expire(at: now)
         for call in calls.expire(at: now) { endCall(of: call.purpose, subscribers: 0) }
     }
 
     /// Answers all publishers, and releases the receivers.
     mutating func stop() {
+        polls.stop()
         for publication in publications.values { publication.completion(.success(publication.subscribers)) }
         self = ChannelRelay()
     }

@@ -7,7 +7,7 @@ import StateMachines
 import Synchronization
 import WireFormat
 
-extension LocalNodeService: QueryService {
+extension LocalNodeService: QueryService, PollService {
     func begin(
         _ query: KeyQuery, reading reader: @escaping Reader, completion: @escaping @Sendable (QueryAnswer) -> Void
     ) -> OpenQuery {
@@ -40,6 +40,21 @@ extension LocalNodeService: QueryService {
         }
     }
 
+    func poll(_ question: RedisQuestion, completion: @escaping @Sendable (PollResult) -> Void) {
+        inBatch {
+            $0.channels.polls.begin(question, in: $0.machine.view, over: $0.peers, completion: completion)
+        } stopped: {
+            completion(PollResult(failure: .stopped))
+        }
+    }
+
+    func addRespondent(_ respondent: @escaping Respondent) {
+        inBatch {
+            $0.channels.polls.respondents.append(respondent)
+        } stopped: {
+        }
+    }
+
     /// Ends the queries of all clients, because the node stops.
     func endQueries() {
         inBatch {
@@ -64,6 +79,13 @@ extension ControlRunner {
         eventLoop.execute {
             self.queries.handle(event)
             self.finishBatch()
+        }
+    }
+
+    func answer(_ question: RedisQuestion, for caller: ControlCaller) {
+        eventLoop.execute {
+            let answer: RedisAnswer = self.channels.polls.answer(question)
+            self.answer(caller, kind: .redis) { buffer, _ in answer.encode(into: &buffer) }
         }
     }
 

@@ -199,6 +199,7 @@ final class InboundConnection: RPCConnectionDelegate {
         case .keys: return try queries.begin(frame, for: caller, in: client) { fail(frame, $0) }
         case .member where isPeer:
             return control.receive(query: .asked(try MemberQuestion(decoding: &payload), by: caller))
+        case .redis where isPeer: return control.answer(try RedisQuestion(decoding: &payload), for: caller)
         case .channel where isPeer: return control.deliver(try ChannelMessage(decoding: &payload), for: caller)
         default: break
         }

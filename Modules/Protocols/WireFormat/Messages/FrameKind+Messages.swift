@@ -33,4 +33,6 @@ extension FrameKind {
     package static let channel: FrameKind = FrameKind(rawValue: 29)
     /// A `BackupRequest` of the command line; answered by a `BackupResponse`. The module `Backup` has both.
     public static let backup = FrameKind(rawValue: 30)
+    /// A `RedisQuestion` between nodes; answered by a `RedisAnswer`. The module `KeyQueries` has both.
+    package static let redis: FrameKind = FrameKind(rawValue: 32)
 }
