@@ -69,6 +69,18 @@ import VirtualDisk
         #expect(draft.gap == nil && draft.page(before: nil, at: time).keys == [ByteBuffer(string: keys[2])])
     }
 
+    @Test func `a listing of last writes leaves out a value that a later delete hides`() throws {
+        let cluster = try VirtualCluster.resting(3)
+        let keys = try Self.write(2, in: cluster)
+        cluster.run(.seconds(1))
+        let delete = PutRequest(key: ByteBuffer(string: keys[0]), content: .tombstone, seeing: .seen(CausalContext()))
+        _ = try cluster.ask(.put(delete), of: 0)
+        var request = ListRequest()
+        #expect(try cluster.keys(request, of: 1) == keys)
+        request.isOfLastWrites = true
+        #expect(try cluster.keys(request, of: 1) == [keys[1]])
+    }
+
     @Test func `a listing needs a read quorum, and names the members that are missing`() throws {
         let cluster = try VirtualCluster.resting(3)
         let keys = try Self.write(10, in: cluster)

@@ -20,6 +20,8 @@ public struct ListRequest: Hashable, Sendable {
     /// The number of low bits that the client's cursors lack. If it can, the page ends where they are 0, even if that
     /// exceeds the limit. It is not sent over RPC.
     package var cursorShift = 0
+    /// Whether a key is listed only if its last write is a value that has not expired. It is not sent over RPC.
+    package var isOfLastWrites = false
 
     /// Creates a request, by default for the first page of all keys.
     public init(

@@ -94,6 +94,7 @@ struct PageDraft: ListingDraft {
         }
         var live: [(token: UInt64, key: ByteBuffer)] = []
         for (key, object) in merged where !object.isDeleted(at: time) {
+            if request.isOfLastWrites, object.latest(at: time) == nil { continue }
             let token = ring.tokenSpace.token(of: key).value
             if tokens.contains(token) { live.append((token, key)) }
         }
