@@ -40,7 +40,7 @@ restart 3
 fails_over "$earlier" 2
 
 ends "$overrun" 120
-grep -q '^-ERR .* the rest of it was not executed' "$folder/overrun.log" ||
+grep -q '^-REFUSED .* the rest of it was not executed' "$folder/overrun.log" ||
     fail "a pipeline that is too large does not end with the reason" "$folder/overrun.log"
 says mapped 'a Redis connection is closed: more than' 5
 echo "phpredis and node-redis scan each key once, and redis-py fails over"

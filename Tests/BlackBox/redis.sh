@@ -48,7 +48,7 @@ prints '^1$' cli 2 del cart
 prints ' 404 ' curl -si "$url/v1/kv/cart"
 prints 'interface="redis"' curl -s "$url/metrics"
 prints '^toystore_redis_refused_commands_total [1-9]' curl -s "$url/metrics"
-says n1 'logged only once: MSETNX is not supported' 5
+says n1 'logged only once an hour: MSETNX is not supported' 5
 curl -s -m 30 --data-binary $'SET page written\r\n' "http://127.0.0.1:$redis_port/" && fail "an HTTP request is answered"
 prints '^0$' cli 1 exists page
 prints '^toystore_redis_dropped_connections_total.reason="malformed". [1-9]' curl -s "$url/metrics"

@@ -89,7 +89,7 @@ import Testing
     @Test func `a program has a limit on its size`() throws {
         let field = "$1048576\r\n" + String(repeating: "x", count: 1 << 20) + "\r\n"
         let reply = try connect().send(text: "*5\r\n$4\r\nSREM\r\n$1\r\na\r\n" + field + field + field)
-        #expect(reply.hasPrefix("-ERR the arguments for one key have 3145") && node.objects.isEmpty)
+        #expect(reply.hasPrefix("-REFUSED the arguments for one key have 3145") && node.objects.isEmpty)
     }
 
     @Test func `a delete is atomic after all if an atomic write follows its read`() throws {
@@ -111,10 +111,10 @@ import Testing
         (RequestFailure.busy(retryAfterMilliseconds: 1), "TRYAGAIN not applied"),
         (.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied), "CLUSTERDOWN not applied"),
         (.timeout(required: 2, available: 1, outcome: .notApplied), "CLUSTERDOWN not applied"),
-        (.storage("full", outcome: .notApplied), "ERR not applied"),
-        (.unavailable(required: 2, available: 1, missing: [], outcome: .unknown), "ERR outcome unknown"),
-        (.timeout(required: 2, available: 1, outcome: .unknown), "ERR outcome unknown"),
-        (.storage("full", outcome: .unknown), "ERR outcome unknown"),
+        (.storage("full", outcome: .notApplied), "REFUSED not applied"),
+        (.unavailable(required: 2, available: 1, missing: [], outcome: .unknown), "UNCERTAIN outcome unknown"),
+        (.timeout(required: 2, available: 1, outcome: .unknown), "UNCERTAIN outcome unknown"),
+        (.storage("full", outcome: .unknown), "UNCERTAIN outcome unknown"),
     ])
     func `an error begins with its outcome, and an unknown one has no code that clients retry`(
         failure: RequestFailure, beginning: String
@@ -128,8 +128,8 @@ import Testing
         node.failures[ByteBuffer(string: "b")] = .timeout(required: 2, available: 1, outcome: .unknown)
         let connection = try connect()
         node.isHolding = true
-        connection.send("DEL a b")
-        #expect((connection.release() + connection.release()).hasPrefix("-ERR some keys may have been written"))
+        connection.send("MSET a 1 b 1")
+        #expect((connection.release() + connection.release()).hasPrefix("-UNCERTAIN some keys may have been written"))
     }
 
     @Test func `a value that expires while the node serves its read is returned, with no time to live`() throws {

@@ -9,7 +9,7 @@ import Testing
 
 @Suite struct ChannelGrantTests {
     /// Takes a token for the prefix of the keys that it may read and write.
-    private final class Guest: Visitor, Reception {
+    final class Guest: Visitor, Reception {
         private let login = Mutex(Requester(.stranger, at: ""))
         let isEncrypted = true
         var caller: Requester { login.withLock { $0 } }
@@ -48,6 +48,12 @@ import Testing
     @Test func `a transaction with a denied message writes nothing`() {
         #expect(connection.send("MULTI", "SET a 1", "PUBLISH b 1", "EXEC").contains("-EXECABORT"))
         #expect(connection.node.objects.isEmpty)
+    }
+
+    @Test(arguments: ["SET b 1", "GET b", "MSET a 1 b 1", "EVAL return 1 b", "PUBLISH b 1"])
+    func `a denied command of a transaction gets its error when it is queued, as in Redis`(command: String) {
+        let replies = connection.send("MULTI", "MSET a b", command, "EXEC").split(separator: "|")
+        #expect(replies.map { $0.prefix { $0 != " " } } == ["+OK", "+QUEUED", "-NOPERM", "-EXECABORT"])
     }
 
     @Test func `another login gets only the messages that it may read`() {

@@ -1,7 +1,10 @@
 import ConnectionAdmission
 import Coordinator
+import KeyQueries
 import NIOCore
 import NIOEmbedded
+import NodeGate
+import StateMachines
 import Testing
 
 @testable import NodeRedisAPI
@@ -51,6 +54,28 @@ func push(_ words: String..., count: Int? = nil, type: String = "*") -> String {
         #expect(publisher.send("PUBLISH a 1") == ":0|")
     }
 
+    @Test func `PUBSUB tells about the subscribers of all members, or fails`() {
+        func answer(_ names: String...) -> PollResult {
+            PollResult(answers: [.zero: RedisAnswer(names.map { .init(name: ByteBuffer(string: $0), count: 2) })])
+        }
+        subscriber.send("HELLO 3", "SUBSCRIBE a", "PSUBSCRIBE p* q*")
+        node.otherAnswers = answer("a", "b")
+        #expect(subscriber.send("PUBSUB NUMSUB b a c") == "*6|$1|b|:2|$1|a|:3|$1|c|:0|")
+        #expect(subscriber.send("PUBSUB CHANNELS [ax]", "PUBSUB CHANNELS [bx]") == "*1|$1|a|*1|$1|b|")
+        node.otherAnswers = answer("q*", "r*")
+        #expect(subscriber.send("PUBSUB NUMPAT") == ":3|")
+        node.otherAnswers = answer(String(repeating: "x", count: RedisAnswer.byteLimit))
+        #expect(subscriber.send("PUBSUB CHANNELS").hasPrefix("-REFUSED there are too many"))
+        node.otherAnswers.failure = .unavailable(required: 2, available: 1, missing: [], outcome: .notApplied)
+        #expect(subscriber.send("PUBSUB NUMSUB a").hasPrefix("-CLUSTERDOWN "))
+    }
+
+    @Test(arguments: ["SUBSCRIBE a __keyevent@0__:expired", "PSUBSCRIBE __keyspace@*__:a", "PSUBSCRIBE __key*__:*"])
+    func `keyspace notifications are refused`(command: String) {
+        #expect(subscriber.send(command).hasPrefix("-REFUSED a subscription to keyspace notifications"))
+        #expect(subscriber.api.subscriptions.channelCount + subscriber.api.subscriptions.patternCount == 0)
+    }
+
     @Test func `a subscriber of RESP3 gets pushes, and can send any command`() {
         subscriber.send("HELLO 3")
         #expect(subscriber.send("SUBSCRIBE a", "PING") == push("subscribe", "a", count: 1, type: ">") + "+PONG|")
@@ -81,7 +106,7 @@ func push(_ words: String..., count: Int? = nil, type: String = "*") -> String {
         node.heldMessages[1](.success(2))
         #expect(publisher.replies() == "")
         node.heldMessages[0](.failure(.invalid("no")))
-        #expect(publisher.replies().wholeMatch(of: /-ERR .*no\|:2\|/) != nil)
+        #expect(publisher.replies().wholeMatch(of: /-REFUSED .*no\|:2\|/) != nil)
     }
 
     @Test func `a transaction publishes after its writes`() {
@@ -106,7 +131,7 @@ func push(_ words: String..., count: Int? = nil, type: String = "*") -> String {
         node.isHoldingMessages = true
         publisher.send("MULTI", "INCR k", "PUBLISH a 1", "EXEC")
         node.heldMessages[0](.failure(.busy(retryAfterMilliseconds: 1)))
-        #expect(publisher.replies().hasPrefix("*2|:1|-ERR the other commands have run"))
+        #expect(publisher.replies().hasPrefix("*2|:1|-REFUSED the other commands have run"))
     }
 
     @Test func `a subscriber is never idle, and leaves nothing behind`() throws {
@@ -182,25 +207,25 @@ func push(_ words: String..., count: Int? = nil, type: String = "*") -> String {
 
     @Test func `names, messages and subscriptions have limits`() throws {
         let long = String(repeating: "n", count: 4097)
-        #expect(subscriber.send("SUBSCRIBE a \(long)") == "-ERR the name of a channel has at most 4096 bytes|")
+        #expect(subscriber.send("SUBSCRIBE a \(long)") == "-REFUSED the name of a channel has at most 4096 bytes|")
         #expect(subscriber.send("PSUBSCRIBE \(long)").hasPrefix("-ERR a pattern has at most"))
         let large = String(repeating: "m", count: 1 << 20 + 1)
         let reply = publisher.send(text: "*3\r\n$7\r\nPUBLISH\r\n$1\r\na\r\n$\(large.count)\r\n\(large)\r\n")
         publisher.wait(.milliseconds(1))
-        #expect((reply + publisher.replies()).hasPrefix("-ERR the message has 1048577 bytes"))
+        #expect((reply + publisher.replies()).hasPrefix("-REFUSED the message has 1048577 bytes"))
 
         var configuration = RedisAPIConfiguration()
         configuration.inputByteLimit = 4 * 800
         let small = try TestConnection(configuration: configuration)
-        #expect(small.send("SUBSCRIBE a b c").contains(push("subscribe", "b", count: 2) + "-ERR the subscriptions"))
+        #expect(small.send("SUBSCRIBE a b c").contains(push("subscribe", "b", count: 2) + "-REFUSED the subscriptions"))
         #expect(small.send("UNSUBSCRIBE a", "SUBSCRIBE c").hasSuffix(push("subscribe", "c", count: 2)))
     }
 
     @Test func `only patterns that can meet the same message share a limit`() {
         let tail = "*" + String(repeating: "x", count: 250)
-        #expect(!subscriber.send("PSUBSCRIBE a\(tail) ab\(tail) abc\(tail) abcd\(tail)").contains("-ERR"))
-        #expect(subscriber.send("PSUBSCRIBE abcde\(tail)").hasPrefix("-ERR this node has too many patterns"))
-        #expect(!subscriber.send("PSUBSCRIBE b\(tail) abcde*").contains("-ERR"))
+        #expect(!subscriber.send("PSUBSCRIBE a\(tail) ab\(tail) abc\(tail) abcd\(tail)").contains("-REFUSED"))
+        #expect(subscriber.send("PSUBSCRIBE abcde\(tail)").hasPrefix("-REFUSED this node has too many patterns"))
+        #expect(!subscriber.send("PSUBSCRIBE b\(tail) abcde*").contains("-REFUSED"))
     }
 
     @Test func `the receiver does not keep its interface alive`() throws {

@@ -1,4 +1,8 @@
+import Coordinator
+import KeyQueries
+import NIOCore
 import NodeCore
+import NodeGate
 import StateMachines
 import Testing
 
@@ -11,7 +15,7 @@ import Testing
 
     init() {
         node.members = Self.members(3)
-        // None of these commands may wait for other members.
+        // None of these commands may wait for the status of other members.
         node.areMembersFrozen = true
     }
 
@@ -56,6 +60,22 @@ import Testing
                 == "*1|*3|:0|:16383|*4|$9|a.example|:6379|$40|\(Self.zeros)01|*0|")
     }
 
+    @Test func `a client with TLS gets the names that the members advertise`() throws {
+        let other = NodeID(high: 0, low: 2)
+        node.members[1].id = other.description
+        node.otherAnswers.answers[other] = RedisAnswer([.init(name: ByteBuffer(string: "n2.example"), count: 0)])
+        var configuration = RedisAPIConfiguration()
+        configuration.host = "n1.example"
+        let connection = try TestConnection(
+            to: node, configuration: configuration, reception: ChannelGrantTests.Guest())
+        let slots = connection.send("AUTH a", "CLUSTER SLOTS")
+        #expect(["|n1.example|", "|n2.example|:7402|", "|10.0.0.3|:7402|"].allSatisfy { slots.contains($0) })
+        // The member does not answer any more.
+        (node.otherAnswers, node.wall) = (PollResult(), node.wall + 60_000)
+        #expect(connection.send("CLUSTER NODES").contains(" n2.example:7402@0 "))
+        #expect(try !TestConnection(to: node, configuration: configuration).send("CLUSTER SLOTS").contains("example"))
+    }
+
     @Test func `a node that is cut off fails its state, and sends clients to the others`() throws {
         let connection = try TestConnection(to: node)
         #expect(connection.send("CLUSTER INFO").contains("|cluster_state:ok|"))
@@ -79,9 +99,11 @@ import Testing
         #expect(connection.send("CLUSTER SLOTS").hasPrefix("*1|*4|:0|:16383|"))
     }
 
-    @Test func `INFO has the keys without waiting for another member`() throws {
+    @Test func `INFO has the keys even if a short listing gets no answer`() throws {
+        node.listResponse = .failure(.timeout(required: 2, available: 1, outcome: .notApplied))
         let info = try TestConnection(to: node).send("INFO")
         #expect(info.contains("|db0:keys=5,") && info.contains("|cluster_enabled:1|"))
+        #expect(node.listRequests.map(\.options.timeout) == [250_000_000])
     }
 
     @Test(arguments: ["CLIENT SETNAME web1(SE.Redis-v2.6.70)", "CLIENT SETINFO lib-name SE.Redis"])

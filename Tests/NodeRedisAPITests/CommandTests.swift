@@ -79,7 +79,8 @@ import Testing
 
     @Test func `a command that has written some keys does not invite a retry`() throws {
         node.failures[ByteBuffer(string: "b")] = .busy(retryAfterMilliseconds: 1)
-        #expect(try TestConnection(to: node).send("MSET a 1 b 2").hasPrefix("-ERR some keys may have been written"))
+        #expect(
+            try TestConnection(to: node).send("MSET a 1 b 2").hasPrefix("-UNCERTAIN some keys may have been written"))
     }
 
     @Test func `a long pipeline pauses, so that the event loop serves other sockets`() throws {
@@ -101,7 +102,9 @@ import Testing
         let codes: [(RequestFailure, String)] = [
             (.busy(retryAfterMilliseconds: 1), "-TRYAGAIN "),
             (.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied), "-CLUSTERDOWN "),
-            (.unavailable(required: 2, available: 1, missing: [], outcome: .unknown), "-ERR "),
+            (.unavailable(required: 2, available: 1, missing: [], outcome: .unknown), "-UNCERTAIN "),
+            (.timeout(required: 2, available: 1, outcome: .notApplied), "-CLUSTERDOWN "),
+            (.storage("full", outcome: .notApplied), "-REFUSED "),
         ]
         for (failure, code) in codes {
             node.failures[ByteBuffer(string: "b")] = failure
@@ -128,7 +131,7 @@ import Testing
         node.listResponse = .success(KeyPage(keys: ["u:1", "u:22"].map { ByteBuffer(string: $0) }, next: .max << 11))
         #expect(connection.send("SCAN 7 MATCH u:? COUNT 5000") == "*2|$16|9007199254740991|*1|$3|u:1|")
         var expected = ListRequest(prefix: ByteBuffer(string: "u:"), cursor: 7 << 11, limit: 1000)
-        expected.cursorShift = 11
+        (expected.cursorShift, expected.isOfLastWrites) = (11, true)
         #expect(node.listRequests == [expected])
     }
 
@@ -146,17 +149,18 @@ import Testing
         #expect(connection.send("SCAN 1 COUNT 1") == "*2|$1|2|*2|$1|a|$1|b|")
         #expect(node.listRequests.map(\.cursor) == [2048, 2050])
         node.listResponse = .success(KeyPage(next: 1))
-        #expect(connection.send("SCAN 0").hasPrefix("-ERR too many keys have nearly the same token"))
+        #expect(connection.send("SCAN 0").hasPrefix("-REFUSED too many keys have nearly the same token"))
     }
 
     @Test func `the service of another program gets only the requests that it has always got`() throws {
         let client = try TestConnection(isOfAnotherProgram: true)
         client.node.isHolding = true
-        client.send("GETSET a 1", "DEL b")
+        client.send("GETSET a 1")
+        try TestConnection(to: client.node, isOfAnotherProgram: true).send("DEL b")
         #expect(client.node.held.map { if case .get = $0.request { true } else { false } } == [true, true])
         let other = try TestConnection(isOfAnotherProgram: true)
         #expect(other.send("SET a 1", "GETSET a 2", "DEL a") == "+OK|$1|1|:1|")
-        #expect(other.send("INCR a") == "-ERR the service behind this port has no atomic operations|")
+        #expect(other.send("INCR a") == "-REFUSED the service behind this port has no atomic operations|")
     }
 
     @Test(arguments: [("*b", 5000, false), ("*b", 100, true), ("", 5000, true)])
@@ -179,19 +183,17 @@ import Testing
         #expect(response == .success(KeyPage(keys: keys.suffix(pattern.isEmpty ? 2 : 1))))
     }
 
-    @Test func `without a listing, the number of keys is extrapolated from the members that answer`() throws {
+    @Test func `without a listing, DBSIZE fails, and INFO extrapolates from the members that answer`() throws {
         let connection = try TestConnection(to: node)
         let missing = [MissingMember(id: .zero, name: "n2")]
         node.listResponse = .failure(.unavailable(required: 2, available: 1, missing: missing, outcome: .notApplied))
-        #expect(connection.send("DBSIZE").hasPrefix("-CLUSTERDOWN "))
         node.members = [(true, 61), (true, 59), (false, 0), (true, 60)].map { answered, keys in
             MemberStatus(
                 id: "", name: "", address: "", http: "", zone: "", weight: 100, state: "up", reachable: answered,
                 partitionsOwned: 6, partitionsHeld: 6, answered: answered, keys: keys, bytes: 0, hintsPending: 0,
                 version: "")
         }
-        #expect(connection.send("DBSIZE") == ":80|")
-        #expect(connection.send("SELECT 1", "DBSIZE").hasPrefix("+OK|-CLUSTERDOWN "))
+        #expect(connection.send("DBSIZE").hasPrefix("-CLUSTERDOWN "))
         #expect(connection.send("INFO keyspace") == "$45|# Keyspace|db0:keys=80,expires=0,avg_ttl=0||")
     }
 }

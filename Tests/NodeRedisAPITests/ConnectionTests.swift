@@ -157,15 +157,17 @@ import Testing
         #expect(connection.send("DEL large") == ":1|")
     }
 
-    @Test func `input beyond the shared limit ends the connection and is released`() throws {
+    @Test(arguments: [(1000, "-REFUSED "), (10_000, "-TRYAGAIN ")])
+    func `input beyond the shared limit ends the connection and is released`(limit: Int, code: String) throws {
         var configuration = RedisAPIConfiguration()
-        configuration.inputByteLimit = 1000
+        configuration.inputByteLimit = limit
         let connection = try TestConnection(configuration: configuration)
+        connection.api.inputBytes.store(limit - 1, ordering: .relaxed)
         let start = "*2\r\n$4\r\nECHO\r\n$100000\r\n" + String(repeating: "x", count: 70_000)
-        #expect(connection.send(text: start).hasPrefix("-TRYAGAIN "))
+        #expect(connection.send(text: start).hasPrefix(code))
         connection.wait(.seconds(1))
         let held = connection.api.inputBytes.load(ordering: .relaxed)
-        #expect(held == 0 && connection.api.connections.count == 0)
+        #expect(held == limit - 1 && connection.api.connections.count == 0)
     }
 
     @Test func `a new connection displaces an idle one but not a busy one`() throws {

@@ -12,7 +12,7 @@ import Tracing
 
 /// A node that keeps objects in a dictionary, and can hold requests back.
 // Unchecked, because a test uses its node on one thread.
-final class FakeNode: NodeService, QueryService, @unchecked Sendable {
+final class FakeNode: NodeService, QueryService, PollService, @unchecked Sendable {
     let valueByteLimit = 1 << 20
     var objects: [ByteBuffer: Object] = [:]
     var failures: [ByteBuffer: RequestFailure] = [:]
@@ -39,6 +39,9 @@ final class FakeNode: NodeService, QueryService, @unchecked Sendable {
     /// Whether the completions of messages wait in ``heldMessages``.
     var isHoldingMessages = false
     private(set) var heldMessages: [@Sendable (Result<Int, RequestFailure>) -> Void] = []
+    /// What a poll gets besides the answer of this node.
+    var otherAnswers = PollResult()
+    private var respondents: [Respondent] = []
     private var receivers: [Receiver] = []
     private var writes: UInt16 = 0
     private var keysWithVotes: Set<ByteBuffer> = []
@@ -107,6 +110,7 @@ final class FakeNode: NodeService, QueryService, @unchecked Sendable {
         let keys = rest.prefix(pageSize).filter { key in
             key.readableBytesView.starts(with: request.prefix.readableBytesView)
                 && objects[key]?.isDeleted(at: wall) == false
+                && (!request.isOfLastWrites || objects[key]?.latest(at: wall) != nil)
         }
         completion(.success(KeyPage(keys: keys, next: rest.dropFirst(pageSize).first.map(token))))
     }
@@ -123,6 +127,16 @@ final class FakeNode: NodeService, QueryService, @unchecked Sendable {
         completion(
             ClusterStatus(
                 cluster: "toys", epoch: 1, partitions: 8, replicas: 3, self: "01", members: members, transfers: []))
+    }
+
+    func addRespondent(_ respondent: @escaping Respondent) {
+        respondents.append(respondent)
+    }
+
+    func poll(_ question: RedisQuestion, completion: @escaping @Sendable (PollResult) -> Void) {
+        var result = otherAnswers
+        result.answers[actor.node] = RedisAnswer(respondents.flatMap { $0(question) })
+        completion(result)
     }
 
     func addReceiver(_ receiver: @escaping Receiver) {

@@ -1,5 +1,7 @@
+import Causality
 import Coordinator
 import NIOCore
+import NodeCore
 import Testing
 
 @testable import NodeRedisAPI
@@ -27,7 +29,8 @@ import Testing
         connection.send("SELECT 15", "SET a 1")
         #expect(Array(node.objects.keys) == [ByteBuffer(bytes: [0xFF] + Array("db15/a".utf8))])
         #expect(
-            connection.send("GET " + String(repeating: "x", count: 4091)) == "-ERR a key must have 1 to 4090 bytes|")
+            connection.send("GET " + String(repeating: "x", count: 4091)) == "-REFUSED a key must have 1 to 4090 bytes|"
+        )
     }
 
     @Test(arguments: [0, 1])
@@ -58,6 +61,40 @@ import Testing
         #expect(sizes(at: connection) == left.map { ":\($0)|" })
     }
 
+    @Test func `a key whose last write is a delete is not listed, and a flush deletes its hidden value`() throws {
+        let connection = try TestConnection(to: node)
+        connection.send("SELECT 1", "SET a 1")
+        let key = try #require(node.objects.keys.first)
+        node.serve(.put(PutRequest(key: key, content: .tombstone, seeing: .seen(CausalContext()))), via: .http) { _ in }
+        #expect(node.objects[key]?.isDeleted(at: node.wall) == false)
+        #expect(connection.send("GET a", "KEYS *", "SCAN 0", "DBSIZE", "RANDOMKEY") == "$-1|*0|*2|$1|0|*0|:0|$-1|")
+        #expect(connection.send("INFO stats").contains("|keyspace_hits:0|"))
+        #expect(connection.send("FLUSHDB") == "+OK|" && node.objects[key]?.isDeleted(at: node.wall) == true)
+    }
+
+    @Test func `INFO counts the keys of each database, and divides the members' count by a sample`() throws {
+        let connection = try connect()
+        node.pageSize = 1000
+        connection.send("DEL a b c")
+        #expect(
+            connection.send("INFO").matches(of: /db\d+:keys=\d+/).map(\.0) == [
+                "db0:keys=2", "db1:keys=5", "db10:keys=5",
+            ])
+        node.listResponse = .success(
+            KeyPage(keys: Array(node.objects.keys.filter { Database.of($0) != .zero }), next: 1))
+        node.members = [
+            MemberStatus(
+                id: "", name: "", address: "", http: "", zone: "", weight: 100, state: "up", reachable: true,
+                partitionsOwned: 8, partitionsHeld: 8, answered: true, keys: 600, bytes: 0, hintsPending: 0, version: ""
+            )
+        ]
+        for _ in 0..<2 {
+            #expect(
+                connection.send("INFO").matches(of: /db\d+:keys=\d+/).map(\.0) == ["db1:keys=300", "db10:keys=300"])
+        }
+        #expect(node.listRequests.count == 2)
+    }
+
     @Test func `a flush that cannot delete a key fails`() throws {
         let connection = try connect(flushesAll: true)
         node.failures[ByteBuffer(string: "c")] = .busy(retryAfterMilliseconds: 1)
@@ -68,7 +105,7 @@ import Testing
         let connection = try connect(flushesAll: true)
         node.firstListResponses = [.success(KeyPage(keys: [ByteBuffer(string: "a")], next: 1 << 60))]
         node.listResponse = .failure(.busy(retryAfterMilliseconds: 1))
-        #expect(connection.send("FLUSHDB").hasPrefix("-ERR some keys may have been written"))
+        #expect(connection.send("FLUSHDB").hasPrefix("-UNCERTAIN some keys may have been written"))
     }
 
     @Test func `no command reads pages without end`() throws {
@@ -78,7 +115,7 @@ import Testing
         #expect(connection.send("RANDOMKEY").contains("use SCAN"))
         node.listResponse = .success(
             KeyPage(keys: Array(repeating: ByteBuffer(string: "a"), count: 1000), next: 1 << 60))
-        #expect(connection.send("KEYS *").hasPrefix("-ERR KEYS returns at most 100000 keys"))
+        #expect(connection.send("KEYS *").hasPrefix("-REFUSED KEYS returns at most 100000 keys"))
         #expect(connection.send("DBSIZE") == ":\(KeyCount.pageLimit * 1000 * 16)|")
     }
 

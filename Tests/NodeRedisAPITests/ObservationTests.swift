@@ -38,7 +38,7 @@ import Tracing
     @Test func `a sampled command for keys has a span without its arguments, in which the node serves it`() throws {
         node.failures[ByteBuffer(string: "busy")] = .invalid("secret")
         try traced().send("set secret secret", "PING", "GET busy", "DEL secret", "secret")
-        #expect(summaries == ["SET answered", "GET ERR", "DEL answered"])
+        #expect(summaries == ["SET answered", "GET REFUSED", "DEL answered"])
         #expect(!"\(spans.finishedSpans.map(\.attributes))".contains("secret"))
         let ids = spans.finishedSpans.map(\.spanID)
         #expect(node.contexts.map { $0?.inMemorySpanContext?.spanID } == ids + ids.suffix(1))
@@ -73,7 +73,7 @@ import Tracing
         connection.send("RENAME secret b", "rename a b", "CONFIG SET a b", "frob secret", "s3cret", "GET", "FLUSHALL")
         connection.send("MULTI", "INCR a", "INCR b", "EXEC")
         let subjects = seen.withLock { $0.lines }.map {
-            $0.split(separator: "once: ")[1].split(separator: " is not")[0]
+            $0.split(separator: "an hour: ")[1].split(separator: " is not")[0]
         }
         #expect(subjects == ["RENAME", "CONFIG SET", "FROB", "FLUSHALL", "MULTI with several keys and INCR"])
         #expect(seen.withLock { $0.count == 7 && !$0.lines.joined().contains("secret") })
@@ -82,6 +82,20 @@ import Tracing
         }
         connection.send("BLPOP a 0")
         #expect(seen.withLock { $0.lines.count } == RefusalLog.unknownLimit + 1)
+    }
+
+    @Test func `a refusal is logged for each library and each script, and again after an hour`() throws {
+        let lines = Mutex([String]())
+        var configuration = RedisAPIConfiguration()
+        configuration.warn = { line in lines.withLock { $0.append(line) } }
+        let connection = try TestConnection(configuration: configuration)
+        connection.send("EVAL return 2 a b", "EVAL return 2 c d", "EVAL 'return 1' 2 a b")
+        connection.send("CLIENT SETINFO lib-name redis-py", "CLIENT SETINFO lib-ver 8.2", "EVAL return 2 a b")
+        connection.node.wall += 3_600_000
+        connection.send("EVAL return 2 a b")
+        let seen = lines.withLock { $0 }
+        #expect(seen.map { $0.contains("(redis-py 8.2)") } == [false, false, true, true])
+        #expect(seen.count { $0.contains("e0e1f9fabfc9d4800c877a703b823ac0578ff8db") } == 1)
     }
 
     @Test func `no command is both served and left out`() {

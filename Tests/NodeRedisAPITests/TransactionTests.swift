@@ -68,12 +68,13 @@ import Testing
         _ = execute("INCR a", "INCR b", on: connection)
         for _ in 0..<3 { connection.release() }
         node.put("b", "7")
-        #expect(connection.release().hasPrefix("-ERR a watched key has changed"))
+        #expect(connection.release().hasPrefix("-UNCERTAIN a watched key has changed"))
     }
 
     @Test func `a failure of one key does not hide that another was written`() throws {
         node.failures[ByteBuffer(string: "b")] = .tooLarge(limit: 1)
-        #expect(execute("SET a 1", "SET b 1", on: try connect()).hasPrefix("-ERR some keys may have been written"))
+        #expect(
+            execute("SET a 1", "SET b 1", on: try connect()).hasPrefix("-UNCERTAIN some keys may have been written"))
     }
 
     @Test func `a key that was written, deleted and reaped since it was watched aborts`() throws {
@@ -122,7 +123,7 @@ import Testing
         #expect(connection.send("WATCH a").hasPrefix("-CLUSTERDOWN "))
         node.hasMajority = true
         #expect(execute("INCR a", on: connection) == "*-1|")
-        #expect(connection.send("WATCH ''").hasPrefix("-ERR a key must have"))
+        #expect(connection.send("WATCH ''").hasPrefix("-REFUSED a key must have"))
         #expect(execute("INCR a", on: connection).hasPrefix("-EXECABORT ") && node.objects.isEmpty)
     }
 
@@ -158,12 +159,8 @@ import Testing
         #expect(connection.send("SCRIPT EXISTS \(digest)") == "*1|:1|")
     }
 
-    @Test func `the elements of the replies for several keys count, even if they have no bytes`() {
-        let reads = Array(repeating: KeyOperation(reading: .siblings, of: ByteBuffer(), options: .init()), count: 9)
-        let command = PendingCommand(.keys(reads, .assembled { _ in .ok }), version: .resp2, byteCount: 0)
-        let result = Reply.array(Array(repeating: .null, count: 1 << 20))
-        while command.hasOperationsToBegin { command.finishOperation(at: command.beginOperation(), with: result) }
-        #expect(command.reply?.isError == true)
+    @Test func `the elements of a reply count, even if they have no bytes`() {
+        #expect(Reply.array([.array(Array(repeating: .null, count: 1000))]).heldByteCount > 8000)
     }
 
     @Test func `the queue and the watched keys are bounded`() throws {
@@ -177,6 +174,6 @@ import Testing
         #expect(connection.send("EXEC").contains("a MULTI of more than") && node.objects.isEmpty)
         #expect(connection.api.inputBytes.load(ordering: .relaxed) == 0)
         let keys = (0...Transaction.watchLimit).map(String.init).joined(separator: " ")
-        #expect(connection.send("WATCH \(keys)").hasPrefix("-ERR a connection watches at most"))
+        #expect(connection.send("WATCH \(keys)").hasPrefix("-REFUSED a connection watches at most"))
     }
 }

@@ -1,5 +1,6 @@
 public import ConnectionAdmission
 import Coordinator
+import KeyQueries
 public import NIOCore
 public import NodeCore
 import NodeGate
@@ -19,6 +20,9 @@ public final class RedisAPI: Sendable {
     let turns: TurnsByLoop = TurnsByLoop()
     let scripts = KnownScripts()
     let refusals: RefusalLog
+    let hostNames: HostNames
+    let databaseSizes = DatabaseSizes()
+    let replyBudget: ReplyBudget
     let subscriptions: SubscriptionTable
     /// The budget of the messages that wait for all subscribers. Once they are written, they are unread answers.
     let waitingMessages: UnreadAnswers
@@ -58,11 +62,17 @@ public final class RedisAPI: Sendable {
         // The protocol cannot carry a trace context.
         self.tracer = tracer?.drawsSamples == true ? tracer : nil
         self.observer = observer
-        refusals = RefusalLog(warn: configuration.warn, count: configuration.countRefusal)
+        refusals = RefusalLog(warn: configuration.warn, count: configuration.countRefusal, wallClock: wallClock)
+        replyBudget = ReplyBudget(within: connections.unreadAnswers, valueByteLimit: service.valueByteLimit)
         mailboxByteLimit = max(connections.unreadAnswers.limit / 4, 2 * service.valueByteLimit + Mailbox.allowance)
         waitingMessages = UnreadAnswers(limit: 2 * mailboxByteLimit)
         subscriptions = SubscriptionTable(byteLimit: configuration.inputByteLimit / 4, within: waitingMessages)
+        hostNames = HostNames(advertising: configuration.host)
         gate.addReceiver { [subscriptions] in subscriptions.deliver($0) }
+        gate.addRespondent { [subscriptions, host = hostNames.own] question in
+            guard question == .host, let host else { return subscriptions.entries(for: question) }
+            return [RedisAnswer.Entry(name: ByteBuffer(string: host), count: 0)]
+        }
     }
 
     /// Creates a server for this interface.

@@ -24,6 +24,8 @@ public struct RedisAPIConfiguration: Sendable {
     /// The address that clients of Redis Cluster are told to use, behind a port mapping or a proxy. Without it, they
     /// get the address of their connection, and those of the other members.
     public var advertised: Endpoint?
+    /// The name or the address at which other nodes reach this one.
+    package var host: String?
     /// Whether every write is an atomic operation that never gives way, and every read is strict.
     package var isStrict = false
     /// Whether any transaction may have several keys, and is then atomic only for each.

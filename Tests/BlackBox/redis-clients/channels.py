@@ -38,7 +38,7 @@ def messages(local, remote, what):
         expect([remote.publish("news", b"\xff\r\n"), remote.publish("other", "")], [2, 0], f"{what}, PUBLISH")
         expect(receive(subscription, 2), [(kind, b"news", b"\xff\r\n") for kind in ("message", "pmessage")], what)
         expect(
-            [local.pubsub_channels("n*"), local.pubsub_numsub("news"), local.pubsub_numpat()],
+            [remote.pubsub_channels("n*"), remote.pubsub_numsub("news"), remote.pubsub_numpat()],
             [[b"news"], [(b"news", 1)], 1],
             f"{what}, PUBSUB",
         )

@@ -1,4 +1,3 @@
-import ConnectionAdmission
 import Coordinator
 import KeyQueries
 import NIOCore
@@ -16,9 +15,6 @@ enum SubscriptionChange {
 
 /// Checks the arguments of the commands for channels, and the grants that they need.
 struct ChannelCommands {
-    /// The most steps of matching for one `PUBSUB CHANNELS`, which runs on the event loop.
-    private static let stepLimit: Int = 16 << 20
-
     let api: RedisAPI
     let caller: Requester?
 
@@ -26,43 +22,23 @@ struct ChannelCommands {
     func message(_ arguments: [ByteBuffer]) throws(CommandError) -> ChannelMessage {
         let (size, limit): (Int, Int) = (arguments[2].readableBytes, api.gate.valueByteLimit)
         guard size <= limit else {
-            throw CommandError("the message has \(size) bytes, and the limit is \(limit) (--max-value-size)")
+            throw CommandError(.refused, "the message has \(size) bytes, and the limit is \(limit) (--max-value-size)")
         }
         return ChannelMessage(channel: try Self.channel(arguments[1]), payload: arguments[2])
     }
 
     /// `SUBSCRIBE channel …`, `PSUBSCRIBE pattern …`. If one of them is invalid or denied, it subscribes to none.
-    func subscription(_ arguments: [ByteBuffer], toPatterns: Bool) throws(CommandError) -> SubscriptionChange {
-        guard arguments.count - 1 <= PatternIndex.countLimit || !toPatterns else {
-            throw CommandError("PSUBSCRIBE takes at most \(PatternIndex.countLimit) patterns")
+    func topics(_ arguments: [ByteBuffer], arePatterns: Bool) throws(CommandError) -> [Topic] {
+        guard arguments.count - 1 <= PatternIndex.countLimit || !arePatterns else {
+            throw CommandError(.refused, "PSUBSCRIBE takes at most \(PatternIndex.countLimit) patterns")
         }
         var topics: [Topic] = []
         for name in arguments.dropFirst().lazy.map(\.detached) {
-            let topic: Topic = try toPatterns ? .pattern(ChannelPattern(name)) : .channel(Self.channel(name))
+            let topic: Topic = try arePatterns ? .pattern(ChannelPattern(name)) : .channel(Self.channel(name))
             try admit(topic.operation)
             topics.append(topic)
         }
-        return .add(topics)
-    }
-
-    /// `PUBSUB CHANNELS [pattern]`, `PUBSUB NUMSUB [channel …]`, `PUBSUB NUMPAT`
-    func inspect(_ arguments: [ByteBuffer]) throws(CommandError) -> Reply {
-        switch (arguments[1].keyword, arguments.count) {
-        case ("channels", 2...3):
-            return try channels(matching: ChannelPattern(arguments.dropFirst(2).first ?? ByteBuffer(string: "*")))
-        case ("numsub", _):
-            var counts: [Reply] = []
-            for name in arguments.dropFirst(2) {
-                try admit(Topic.channel(name).operation)
-                counts += [.bulk(name), .integer(api.subscriptions.subscriberCount(of: name))]
-            }
-            return .array(counts)
-        case ("numpat", 2):
-            try admit(ClientOperation(.status))
-            return .integer(api.subscriptions.patternCount)
-        default:
-            return try CommandName.pubsub.help(arguments)
-        }
+        return topics
     }
 
     /// Throws for every refusal, because a gate that is closed does not look at the grants.
@@ -73,29 +49,22 @@ struct ChannelCommands {
             switch error {
             case .denied(let reason): throw CommandError(reason, code: "NOPERM")
             case .stopping: throw CommandError("this node is stopping: use another one", code: "CLUSTERDOWN")
-            case .unsupported(let reason): throw CommandError(reason)
+            case .unsupported(let reason): throw CommandError(.refused, reason)
             }
         }
     }
 
-    /// Like `KEYS`, it needs a grant for the pattern's literal prefix.
-    private func channels(matching pattern: ChannelPattern) throws(CommandError) -> Reply {
-        try admit(Topic.pattern(pattern).operation)
-        let candidates: [ByteBuffer] = api.subscriptions.channels.filter { $0.begins(with: pattern.prefix) }
-        let byteCount: Int = candidates.reduce(0) { $0 + $1.readableBytes }
-        guard byteCount * pattern.cost <= Self.stepLimit else {
-            throw CommandError("there are too many channels for this pattern: give it a longer literal prefix")
-        }
-        guard byteCount <= Mailbox.allowance || api.connections.unreadAnswers.haveRoom else {
-            throw CommandError("too many replies of this node are unread; try again later", code: "TRYAGAIN")
-        }
-        return .array(candidates.filter(pattern.matches).map(Reply.bulk))
-    }
-
-    private static func channel(_ name: ByteBuffer) throws(CommandError) -> ByteBuffer {
+    /// Returns an argument if it is not too long for a channel.
+    static func channel(_ name: ByteBuffer) throws(CommandError) -> ByteBuffer {
         guard name.readableBytes <= RequestLimits.keyBytes else {
-            throw CommandError("the name of a channel has at most \(RequestLimits.keyBytes) bytes")
+            throw CommandError(.refused, "the name of a channel has at most \(RequestLimits.keyBytes) bytes")
         }
         return name
     }
+}
+
+extension Refusal {
+    static let notifications = Refusal(
+        "a subscription to keyspace notifications",
+        because: "Toystore does not publish changes or expiries of keys. Read the feed at /v1/changes")
 }

@@ -1,3 +1,4 @@
+import KeyQueries
 import NIOCore
 import RedisCommands
 import StateMachines
@@ -20,16 +21,23 @@ struct PatternIndex {
     private var lengths: [(length: Int, count: Int)] = []
     private(set) var count: Int = 0
 
+    /// All patterns, in no order.
+    var entries: [RedisAnswer.Entry] {
+        byPrefix.values.joined().map { RedisAnswer.Entry(name: $0.pattern.text, count: $0.mailboxes.count) }
+    }
+
     mutating func add(_ mailbox: Mailbox, to pattern: ChannelPattern) throws(CommandError) {
         if let index = index(of: pattern) {
             byPrefix[pattern.prefix]?[index].mailboxes.insert(mailbox)
             return
         }
         guard count < Self.countLimit else {
-            throw CommandError("the clients of a node subscribe to at most \(Self.countLimit) different patterns")
+            throw CommandError(
+                .refused, "the clients of a node subscribe to at most \(Self.countLimit) different patterns")
         }
         guard pattern.cost == 0 || pattern.cost + cost(near: pattern.prefix) <= Self.costLimit else {
             throw CommandError(
+                .refused,
                 "this node has too many patterns that may match the same channels: "
                     + "use a longer literal prefix, or a pattern whose only wildcard is a final *")
         }

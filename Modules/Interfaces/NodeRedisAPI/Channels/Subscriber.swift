@@ -33,7 +33,7 @@ final class Subscriber {
         let isPattern: Bool = if case .pattern = topic { true } else { false }
         guard (isPattern ? patterns[topic.name] : channels[topic.name]) == nil else { return }
         guard count < Self.topicLimit else {
-            throw CommandError("a connection subscribes to at most \(Self.topicLimit) channels and patterns")
+            throw CommandError(.refused, "a connection subscribes to at most \(Self.topicLimit) channels and patterns")
         }
         try table.add(mailbox, to: topic)
         if isPattern { patterns[topic.name] = topic } else { channels[topic.name] = topic }

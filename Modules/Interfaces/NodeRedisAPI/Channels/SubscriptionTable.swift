@@ -19,6 +19,13 @@ enum Topic: Sendable {
         }
     }
 
+    /// Whether it is meant for the keyspace notifications of Redis, so that its subscriber would wait in vain.
+    var isOfNotifications: Bool {
+        var beginnings = ["__keyspace@", "__keyevent@"]
+        if case .pattern = self { beginnings += ["__key*", "__keyspace*", "__keyevent*"] }
+        return beginnings.contains { name.readableBytesView.starts(with: $0.utf8) }
+    }
+
     /// What the gate has to admit for a subscriber.
     var operation: ClientOperation {
         switch self {
@@ -54,18 +61,31 @@ final class SubscriptionTable: Sendable {
         (self.byteLimit, self.budget) = (byteLimit, budget)
     }
 
-    /// The channels that have subscribers, in no order.
-    var channels: [ByteBuffer] { state.withLock { Array($0.channels.keys) } }
     var channelCount: Int { state.withLock { $0.channels.count } }
     var patternCount: Int { state.withLock { $0.patterns.count } }
 
-    func subscriberCount(of channel: ByteBuffer) -> Int { state.withLock { $0.channels[channel]?.count ?? 0 } }
+    /// Returns the channels or the patterns that a question is about, in no order.
+    func entries(for question: RedisQuestion) -> [RedisAnswer.Entry] {
+        state.withLock { state in
+            let channels: [ByteBuffer]
+            switch question {
+            case .channels(let prefix): channels = state.channels.keys.filter { $0.begins(with: prefix) }
+            case .subscribers(let names): channels = names
+            case .patterns: return state.patterns.entries
+            case .host: return []
+            }
+            return channels.compactMap { name in
+                state.channels[name].map { RedisAnswer.Entry(name: name, count: $0.count) }
+            }
+        }
+    }
 
     /// Adds a subscription that does not exist yet.
     func add(_ mailbox: Mailbox, to topic: Topic) throws(CommandError) {
         try state.withLock { (state) throws(CommandError) in
             guard state.byteCount + topic.byteCount <= byteLimit else {
                 throw CommandError(
+                    .refused,
                     "the subscriptions of this node's clients take \(byteLimit) bytes, which is the limit: "
                         + "end some, or use another node")
             }

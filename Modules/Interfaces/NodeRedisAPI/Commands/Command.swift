@@ -1,6 +1,7 @@
 import Coordinator
 import KeyQueries
 import NodeCore
+import NodeGate
 import RedisCommands
 
 /// What a node has to do next for a command.
@@ -40,6 +41,8 @@ enum Command {
         case evaluate(Program, then: (Reply) -> Command)
         /// Publishes a message. Without a next round, later commands wait only until it begins.
         case publish(ChannelMessage, then: ((Reply) -> Command)?)
+        /// Asks the Redis ports of all members.
+        case poll(RedisQuestion, then: (PollResult) -> Command)
         /// Changes the connection's subscriptions. Their confirmations take the place of the reply.
         case change(SubscriptionChange)
     }

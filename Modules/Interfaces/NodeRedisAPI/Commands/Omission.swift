@@ -18,7 +18,8 @@ enum Omission: CaseIterable {
         case .shardChannels:
             "Toystore passes every message to all nodes. Use PUBLISH and SUBSCRIBE"
         case .tracking:
-            "Toystore does not track which keys a client has read. Turn off the client's cache"
+            "Toystore does not track which keys a client has read. Turn off the client's cache "
+                + "(in rueidis: DisableCache, and ForceSingleClient for commands with several keys)"
         case .insides:
             "Toystore does not store values in the formats of Redis. Copy them with the commands of their type"
         case .administration:
@@ -68,16 +69,19 @@ struct Refusal: Error, Equatable {
     /// What is refused. It never quotes a key or a value, because it is logged.
     let subject: String
     let reason: String
+    let code: ErrorCode
 
-    init(_ subject: String, because reason: String) {
+    init(_ subject: String, because reason: String, code: ErrorCode = .refused) {
         self.subject = subject
         self.reason = reason
+        self.code = code
     }
 
     /// Creates the refusal of a command or a subcommand, or returns `nil` if that is not an ``Omission``.
     init?(ofOmitted name: String) {
         guard let omission = Omission.byCommand[name] else { return nil }
-        self.init(name.uppercased().split(separator: "|").joined(separator: " "), because: omission.reason)
+        let subject = name.uppercased().split(separator: "|").joined(separator: " ")
+        self.init(subject, because: omission.reason, code: omission == .severalKeys ? .severalKeys : .refused)
     }
 
     var message: String { "\(subject) is not supported: \(reason)" }

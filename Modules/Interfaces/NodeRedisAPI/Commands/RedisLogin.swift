@@ -24,6 +24,8 @@ struct RedisLogin {
     /// Whether the node has a secret.
     var isRequired: Bool { caller != nil }
 
+    var isEncrypted: Bool { visitor?.isEncrypted == true }
+
     /// Throws unless the connection has logged in, or may use this command before that.
     mutating func admit(commandNamed name: ByteBuffer) throws(CommandError) {
         guard let visitor, case .stranger = caller?.principal else { return }
@@ -36,7 +38,7 @@ struct RedisLogin {
             caller = visitor.caller
         } catch {
             isShutOut = true
-            throw CommandError("\(error): use rediss://, or redis-cli --tls")
+            throw CommandError(.refused, "\(error): use rediss://, or redis-cli --tls")
         }
     }
 
@@ -45,6 +47,26 @@ struct RedisLogin {
     func check(_ command: Command) throws(CommandError) {
         guard case .keys(let operations, _) = command, operations.count > 1 else { return }
         for operation in operations { try check(ClientOperation(operation.request)) }
+    }
+
+    /// Throws if the gate would deny a command of a transaction, as Redis does when that is queued.
+    func check(queued command: KnownCommand, _ arguments: [ByteBuffer], in database: Database) throws(CommandError) {
+        guard isRequired else { return }
+        var (names, kind): ([ByteBuffer], ClientOperation.Kind) = ([], .put)
+        switch command {
+        case .value(let command, _):
+            let step = command.keyStep > 0 ? command.keyStep : arguments.count
+            names = stride(from: 1, to: arguments.count, by: step).map { arguments[$0] }
+            if !command.isWrite { kind = .get }
+        case .other(.publish):
+            try check(ClientOperation(.publish, of: .key(arguments[1])))
+        case .other(let name):
+            if name.runsScript { names = (try? Scripting.keys(in: arguments)) ?? [] }
+        }
+        for key in names.compactMap({ try? database.key(named: $0) }) {
+            // The writes of a transaction are atomic.
+            try check(ClientOperation(kind, of: .key(key), alsoReads: kind == .put))
+        }
     }
 
     /// Throws if the gate denies an operation.

@@ -4,37 +4,28 @@ import RedisCommands
 
 extension Reply {
     static let wrongType = Reply.error(CommandError.wrongType.text)
-    static let malformedOutput = Reply.error("ERR outcome unknown: the key's coordinator has sent a malformed reply")
+    static let malformedOutput = Reply(.uncertain, "outcome unknown: the key's coordinator has sent a malformed reply")
 
     /// Decodes the output of a program: an array with the reply to each step.
     init(output: ByteBuffer?) {
         self = output.flatMap { try? Reply(unpacking: $0) } ?? .malformedOutput
     }
 
-    /// Creates the error for a failed request. Clients retry after the codes `TRYAGAIN` and `CLUSTERDOWN`, so only
-    /// requests without an effect get them.
+    /// Creates the error for a failed request.
     init(_ failure: RequestFailure) {
-        self =
-            switch failure {
-            case .busy: .error("TRYAGAIN \(failure)")
-            case .invalid where failure.isDenied: .error("NOPERM \(failure.denial ?? "")")
-            case .unavailable(_, _, _, .notApplied): .error("CLUSTERDOWN \(failure)")
-            default: .error("ERR \(failure)")
-            }
+        self = failure.denial.map { .error("NOPERM \($0)") } ?? Reply(ErrorCode(failure), "\(failure)")
     }
 
     /// Creates the error for a failed atomic operation, which begins with its outcome unless Redis has a text for it.
     init(ofAtomicOperation failure: RequestFailure) {
         self =
             switch failure {
-            case _ where failure.outcome == .unknown: .error("ERR outcome unknown: \(failure)")
+            case _ where failure.outcome == .unknown: Reply(.uncertain, "outcome unknown: \(failure)")
             case .valueIsStructured: .wrongType
-            case .busy: .error("TRYAGAIN not applied: \(failure)")
-            case .unavailable, .timeout: .error("CLUSTERDOWN not applied: \(failure)")
             case .tooLarge(let limit):
-                .error("ERR string exceeds maximum allowed size (\(limit) bytes, --max-value-size)")
+                Reply(.refused, "string exceeds maximum allowed size (\(limit) bytes, --max-value-size)")
             case .invalid: Reply(failure)
-            default: .error("ERR not applied: \(failure)")
+            default: Reply(ErrorCode(failure), "not applied: \(failure)")
             }
     }
 

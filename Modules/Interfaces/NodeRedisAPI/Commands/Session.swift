@@ -47,7 +47,7 @@ struct Session {
         let keyword = arguments[0].keyword
         guard let known = KnownCommand.named(keyword) else {
             if let refusal = Refusal(ofOmitted: keyword) { return refuse(refusal) }
-            api.refusals.note(unknown: keyword)
+            api.refusals.note(unknown: keyword, of: client)
             return reject(.unknownCommand(arguments))
         }
         guard known.accepts(argumentCount: arguments.count) else {
@@ -96,18 +96,17 @@ struct Session {
         case .script: .reply(try Scripting(cache: api.scripts).manage(arguments))
 
         case .publish: .query(.publish(try channels.message(arguments), then: nil))
-        case .subscribe, .psubscribe:
-            .query(.change(try channels.subscription(arguments, toPatterns: name == .psubscribe)))
+        case .subscribe, .psubscribe: try subscribe(arguments, toPatterns: name == .psubscribe)
         case .unsubscribe, .punsubscribe:
             .query(.change(.remove(Array(arguments.dropFirst()), arePatterns: name == .punsubscribe)))
-        case .pubsub: .reply(try channels.inspect(arguments))
+        case .pubsub: try SubscriptionQuestions.command(arguments)
 
-        case .info: ServerInfo.command(arguments, at: api, port: client.endpoint.port)
+        case .info: ServerInfo.command(arguments, at: api, port: client.endpoint.port, for: login.caller)
         case .time: .reply(ServerFacts.time(api.wallClock()))
         case .config: .reply(try ServerFacts.parameters(arguments, of: api))
         case .slowlog, .latency: .reply(try ServerFacts.emptyLog(name, arguments))
         case .command: .reply(try CommandCatalogue.reply(to: arguments))
-        case .cluster: try ClusterTopology.command(arguments, of: client, api.configuration)
+        case .cluster: try ClusterTopology.command(arguments, of: client, isEncrypted: login.isEncrypted, at: api)
         case .readonly, .readwrite: .reply(.ok)
 
         case .ping: .reply(try ping(arguments))
@@ -131,10 +130,10 @@ struct Session {
 
     /// Returns an error that Redis does not have. Inside a transaction it waits for `EXEC`, because a client that gets
     /// it earlier may never end the transaction.
-    private mutating func refuse(_ refusal: Refusal) -> Command {
+    private mutating func refuse(_ refusal: Refusal, script: ByteBuffer? = nil) -> Command {
         guard transaction.isOpen else {
-            api.refusals.note(refusal)
-            return .reply(.error("ERR \(refusal.message)"))
+            api.refusals.note(refusal, of: client, script: script)
+            return .reply(Reply(refusal.code, refusal.message))
         }
         transaction.note(refusal)
         return .reply(Transaction.queued)
@@ -143,6 +142,11 @@ struct Session {
     // MARK: Transactions and scripts
 
     private mutating func queue(_ command: KnownCommand, _ arguments: [ByteBuffer]) -> Command {
+        do {
+            try login.check(queued: command, arguments, in: client.database)
+        } catch {
+            return reject(error)
+        }
         transaction.queue(command, arguments, byteLimit: api.configuration.commandByteLimit)
         return .reply(Transaction.queued)
     }
@@ -160,11 +164,11 @@ struct Session {
             if let refusal = ended.refusal { throw refusal }
             for (command, arguments) in ended.commands {
                 add(command, arguments, to: &plan)
-                try plan.checkSize()
+                try plan.checkSize(memoryLimit: api.configuration.inputByteLimit)
             }
             return try plan.command(allowsAnyKeys: api.configuration.runsTransactionsPerKey)
         } catch {
-            api.refusals.note(error)
+            api.refusals.note(error, of: client)
             throw Transaction.discarded(because: error.message)
         }
     }
@@ -202,7 +206,8 @@ struct Session {
 
     private mutating func evaluate(_ name: CommandName, _ arguments: [ByteBuffer]) throws(CommandError) -> Command {
         let script = try Scripting(cache: api.scripts).script(name, arguments)
-        return script.hasSeveralKeys ? refuse(.scriptWithSeveralKeys) : try router.command(running: script)
+        guard !script.hasSeveralKeys else { return refuse(.scriptWithSeveralKeys, script: script.source) }
+        return try router.command(running: script)
     }
 
     // MARK: Channels
@@ -211,6 +216,11 @@ struct Session {
 
     /// Whether the client could not tell the replies to most commands from messages.
     private var isOnlySubscriber: Bool { subscriber != nil && client.version == .resp2 }
+
+    private mutating func subscribe(_ arguments: [ByteBuffer], toPatterns: Bool) throws(CommandError) -> Command {
+        let topics = try channels.topics(arguments, arePatterns: toPatterns)
+        return topics.contains(where: \.isOfNotifications) ? refuse(.notifications) : .query(.change(.add(topics)))
+    }
 
     /// Notes that the connection's subscriptions have changed.
     mutating func update(_ subscriber: Subscriber) {

@@ -45,6 +45,9 @@ struct CommandParser {
     /// The number of bytes that have not been returned as commands yet.
     var byteCount: Int { input.readableBytes }
 
+    /// Whether the rest of a skipped command is still to come.
+    var isSkipping: Bool { skipped != (0, 0) }
+
     mutating func append(_ bytes: ByteBuffer) {
         guard input.readableBytes > 0 else { return input = bytes }
         if input.readerIndex > input.readableBytes {

@@ -1,18 +1,17 @@
 import Coordinator
-import KeyQueries
+import NIOCore
 import NodeGate
 import RedisCommands
 
 /// A command from when it is parsed until its reply is written.
 final class PendingCommand {
-    /// The maximum size of the values in one reply, in bytes. It only applies to commands with several keys.
-    static let valueByteLimit = 64 << 20
-
     /// The version of the protocol at this point of the pipeline.
     let version: ProtocolVersion
+    /// Where the command begins in the input of its connection.
+    let position: Int
     /// The memory that the arguments and the operations of the first round take, in bytes.
     private(set) var requestBytes: Int
-    /// The size of the values that have been read for the reply, in bytes.
+    /// The memory that the reply takes, or what has been collected for it, in bytes.
     private(set) var replyBytes = 0
     private(set) var reply: Reply?
     /// Whether the connection has to end instead of sending the reply.
@@ -23,6 +22,10 @@ final class PendingCommand {
     private(set) var isBarrier = false
     /// Whether this is a `PUBLISH` that the node has got.
     private(set) var isPublishing: Bool = false
+    /// Whether a request or a message has had an effect, or may have.
+    private(set) var mayHaveWritten = false
+    /// Whether a write has failed, and may still take effect.
+    var hasUnsettledWrite = false
     /// The span, if the command is traced and has not been answered.
     var span: CommandSpan?
     /// The login at this point of the pipeline; `nil` if the node has no secret.
@@ -36,24 +39,25 @@ final class PendingCommand {
     private var sum = 0
     private var error: String?
     private var hasWritten = false
-    private var mayHaveWritten = false
 
-    init(_ command: Command, version: ProtocolVersion, byteCount: Int) {
+    init(_ command: Command, version: ProtocolVersion, byteCount: Int, position: Int) {
         self.version = version
+        self.position = position
         requestBytes = byteCount
         begin(command)
-        requestBytes += operations.count * MemoryLayout<KeyOperation>.stride
+        for index in operations.indices { requestBytes += operations[index].byteCount }
     }
 
     /// Begins the next round.
     func begin(_ command: Command) {
         switch command {
         case .reply(.error(let text)) where hasWritten && Reply.error(text).invitesRetry:
-            reply = Self.partialFailure(text)
+            begin(.reply(Self.partialFailure(text)))
         case .reply(let reply):
-            (self.reply, replyBytes) = (reply, reply.valueByteCount)
+            (self.reply, replyBytes, query, results) = (reply, reply.heldByteCount, nil, [])
         case .query(let query):
             (self.query, isBarrier) = (query, true)
+            if case .list(let listing, _) = query { replyBytes = listing.keptByteCount }
         case .keys(let operations, let combination):
             (self.operations, self.combination) = (operations, combination)
             (begunCount, finishedCount) = (0, 0)
@@ -65,15 +69,21 @@ final class PendingCommand {
         }
     }
 
-    /// Returns the message if this is a `PUBLISH` that has not begun. Later commands need not wait for it any more.
-    func beginPublishing() -> ChannelMessage? {
-        guard case .publish(let message, then: nil) = query else { return nil }
-        (query, isBarrier, isPublishing) = (nil, false, true)
-        return message
+    /// Notes that the node has got the message of this round. Later commands need not wait for a last round.
+    func beginPublishing(isLastRound: Bool) {
+        (isBarrier, isPublishing, mayHaveWritten) = (!isLastRound, isLastRound, true)
     }
+
+    var hasFailed: Bool { error != nil }
 
     /// Whether there are operations to begin. After an error, the remaining ones are left out.
     var hasOperationsToBegin: Bool { error == nil && begunCount < operations.count }
+
+    var operationsToBegin: ArraySlice<KeyOperation> { error == nil ? operations[begunCount...] : [] }
+
+    var nextOperation: (kind: OperationOrder.Kind, key: ByteBuffer) {
+        (operations[begunCount].kind, operations[begunCount].request.key)
+    }
 
     /// Returns the index of the next operation, which counts as begun from now on.
     func beginOperation() -> Int {
@@ -102,24 +112,22 @@ final class PendingCommand {
     }
 
     private static func partialFailure(_ error: String) -> Reply {
-        .error("ERR some keys may have been written, and another failed: \(error)")
+        Reply(.uncertain, "some keys may have been written, and another failed: \(error)")
     }
 
     private func record(_ result: Reply, at index: Int) {
-        // The elements of an array take memory even if they are empty.
-        let size = if case .array = result { result.packedByteLimit } else { result.valueByteCount }
         switch (result, combination) {
+        case _ where hasFailed:
+            break
         case (.error(let text), _):
-            error = error ?? text
+            (error, results, replyBytes) = (text, [], text.utf8.count)
         case (.integer(let count), .sum):
             sum += count
         case (_, .any), (_, .sum):
-            replyBytes += size
-        case _ where replyBytes + size > Self.valueByteLimit:
-            error = error ?? "ERR the values have more than \(Self.valueByteLimit) bytes together: ask for fewer keys"
+            replyBytes = result.heldByteCount
         default:
             results[index] = result
-            replyBytes += size
+            replyBytes += result.heldByteCount
         }
     }
 }

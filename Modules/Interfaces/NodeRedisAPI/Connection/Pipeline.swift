@@ -9,9 +9,11 @@ import RedisCommands
 /// The commands of one connection that have no reply on the wire yet. It decides what may begin, and does no I/O.
 ///
 /// - Replies leave in the order of the commands.
-/// - Operations on the same key run one after the other, in the order of the commands. Others overlap.
+/// - Operations on the same key run one after the other, in the order of the commands. Others overlap as far
+///   as the ``OperationOrder`` allows.
 /// - A query runs alone, and no command begins while an earlier one may take another round.
 /// - A `PUBLISH` waits for all earlier commands except other ones of its kind, whose order the node keeps.
+/// - A read whose result does not fit behind the earlier replies is repeated once those have been sent.
 struct Pipeline {
     /// An operation of a command.
     struct Step: Equatable {
@@ -22,7 +24,8 @@ struct Pipeline {
         var request: Request { command.operations[index].request }
         var key: ByteBuffer { request.key }
         var caller: Requester? { command.caller }
-        var mayReturnValue: Bool { command.operations[index].mayReturnValue }
+        /// Whether the step is a write that can return a value. The size of that has to be checked beforehand.
+        var mayReturnOldValue: Bool { command.operations[index].mayReturnOldValue }
 
         static func == (left: Step, right: Step) -> Bool { left.command === right.command && left.index == right.index }
 
@@ -37,6 +40,8 @@ struct Pipeline {
         case serve(Step)
         case ask(Command.Query)
         case publish(ChannelMessage, PendingCommand)
+        /// Something has been cancelled, so a command may have its reply.
+        case reply
     }
 
     /// The bounds of the number of commands, and of operations, that are in progress.
@@ -45,19 +50,32 @@ struct Pipeline {
     static let byteTarget = 4 << 20
 
     private var commands = Deque<PendingCommand>()
+    /// The index of the first command that may have operations to begin.
+    private var nextIndex = 0
     private var operations: KeyOrder = KeyOrder()
+    private var order: OperationOrder
+    /// The reads that have to be repeated. They count as in progress.
+    private var deferred: [Step] = []
+    private let budget: ReplyBudget
     /// The size of the largest recent value, which fades with each result. The first guess allows 16 operations.
     private var expectedValueBytes = byteTarget / 16
     /// The memory that the commands take without their replies, in bytes.
     private(set) var requestBytes = 0
-    /// The size of the values in the replies, in bytes.
+    /// The memory that the replies take, in bytes.
     private(set) var replyBytes = 0
+    /// The number of bytes that the connection has received.
+    private(set) var inputPosition = 0
 
     /// The version of the last reply that was written. A later `HELLO` may have been parsed already.
     private(set) var writtenVersion: ProtocolVersion = .resp2
 
     /// The reads that have found a value, and those that have not, since the connection has last reported them.
     var lookups = (hits: 0, misses: 0)
+
+    init(within budget: ReplyBudget, allowsBulkLoads: Bool) {
+        self.budget = budget
+        order = OperationOrder(allowsBulkLoads: allowsBulkLoads)
+    }
 
     var isEmpty: Bool { commands.isEmpty }
 
@@ -70,8 +88,7 @@ struct Pipeline {
     /// Whether another command may be appended.
     var hasRoom: Bool {
         guard let last = commands.last else { return true }
-        return !last.isBarrier && !last.hasOperationsToBegin && commands.count < window
-            && requestBytes + replyBytes < Self.byteTarget
+        return !last.isBarrier && commands.count < window && requestBytes + replyBytes < Self.byteTarget
     }
 
     /// The size of a value is not known before it is read, so fewer reads run at once if recent values were large.
@@ -81,71 +98,178 @@ struct Pipeline {
             Self.windowLimits.upperBound)
     }
 
+    /// Notes that input has arrived, which may have the rest of a command that was refused before it was read.
+    mutating func noteInput(of byteCount: Int, continuesRefusedCommand: Bool) {
+        inputPosition += byteCount
+        if continuesRefusedCommand { order.extendFailures(to: inputPosition) }
+    }
+
     mutating func append(_ command: PendingCommand) {
         commands.append(command)
         requestBytes += command.requestBytes
         replyBytes += command.replyBytes
+        checkReply(of: command, grownFrom: 0)
     }
 
-    /// Returns the next thing that may begin.
-    mutating func nextWork() -> Work? {
-        guard let command = commands.last else { return nil }
-        if command.isBarrier {
-            if commands.dropLast().allSatisfy(\.isPublishing), let message = command.beginPublishing() {
-                return .publish(message, command)
-            }
-            if commands.count == 1, let query = command.query.take() { return .ask(query) }
+    /// Appends a command that was refused before it was read. It counts as a write, because it is large.
+    mutating func append(refused command: PendingCommand) {
+        append(command)
+        noteUnsettledWrite(of: command, isUncertain: false)
+    }
+
+    /// Returns the next thing that may begin, given the size of the large replies that the socket has not taken.
+    mutating func nextWork(unsentBytes: Int) -> Work? {
+        guard let last = commands.last else { return nil }
+        if unsentBytes == 0, let index = deferred.firstIndex(where: { $0.command === commands.first }) {
+            return .serve(deferred.remove(at: index))
         }
-        while command.hasOperationsToBegin, operations.count < window {
-            let step = Step(command: command, index: command.beginOperation())
-            if operations.append(step) { return .serve(step) }
+        if let query = last.query, let work = begin(query, of: last) { return work }
+        while operations.count < window {
+            let command = commands[nextIndex]
+            guard command.hasOperationsToBegin else {
+                guard command !== last else { break }
+                nextIndex += 1
+                continue
+            }
+            let (kind, key) = command.nextOperation
+            let decision = order.decide(on: kind, of: key, at: command.position) { [commands, nextIndex] in
+                Self.count(of: $0, waitingIn: commands[nextIndex...])
+            }
+            switch decision {
+            case .wait:
+                return nil
+            case .cancel(let error):
+                change(command) { $0.finishOperation(at: $0.beginOperation(), with: error) }
+                return .reply
+            case .begin:
+                let step = Step(command: command, index: command.beginOperation())
+                if operations.append(step) { return .serve(step) }
+            }
         }
         return nil
     }
 
+    /// Returns the number of operations of a kind that wait in a row, as far as that matters for a bulk load.
+    private static func count(of kind: OperationOrder.Kind, waitingIn commands: Slice<Deque<PendingCommand>>) -> Int {
+        let waiting = commands.lazy.flatMap(\.operationsToBegin).prefix(4 * OperationOrder.bulkLength)
+        return waiting.prefix { $0.kind == kind || $0.kind.mayAccompany }.count { $0.kind == kind }
+    }
+
+    private mutating func begin(_ query: Command.Query, of command: PendingCommand) -> Work? {
+        guard case .publish(let message, let next) = query else {
+            return commands.count == 1 ? command.query.take().map(Work.ask) : nil
+        }
+        guard next == nil ? commands.dropLast().allSatisfy(\.isPublishing) : commands.count == 1 else { return nil }
+        command.query = nil
+        if let error = order.cancellation(at: command.position) {
+            change(command) { $0.begin(.reply(error)) }
+            return .reply
+        }
+        command.beginPublishing(isLastRound: next == nil)
+        return next == nil ? .publish(message, command) : .ask(query)
+    }
+
     /// Handles the response to a step's request, which was sent at a time in milliseconds since 1970. Returns the step
     /// that has the next request for the same key.
-    mutating func receive(_ response: Response, for step: Step, sentAt sent: UInt64, now: () -> UInt64) -> Step? {
-        let command = step.command
-        if case .found(let object) = response {
-            // The values are in memory even if the reply does not have them.
-            expectedValueBytes = max(expectedValueBytes, object.valueByteCount)
+    mutating func receive(
+        _ response: Response, for step: Step, sentAt sent: UInt64, now: () -> UInt64, unsentBytes: Int
+    ) -> Step? {
+        let (command, index) = (step.command, step.index)
+        var valueBytes = 0
+        if case .found(let object) = response { valueBytes = object.valueByteCount }
+        // The values are in memory even if the reply does not have them.
+        expectedValueBytes = max(expectedValueBytes, valueBytes)
+        guard let whole = command.operations[index].receive(response, sentAt: sent, now: now) else { return step }
+        let size = whole.packedByteLimit
+        expectedValueBytes = max(size, expectedValueBytes - expectedValueBytes / 8)
+        guard let result = admit(whole, of: size, for: step, unsentBytes: unsentBytes) else {
+            deferred.append(step)
+            return nil
         }
-        guard let result = command.operations[step.index].receive(response, sentAt: sent, now: now) else { return step }
-        if let isHit = command.operations[step.index].isHit {
+        if let isHit = command.operations[index].isHit {
             if isHit { lookups.hits += 1 } else { lookups.misses += 1 }
         }
-        replyBytes -= command.replyBytes
-        command.finishOperation(at: step.index, with: result)
-        replyBytes += command.replyBytes
-        expectedValueBytes = max(result.valueByteCount, expectedValueBytes - expectedValueBytes / 8)
+        if let outcome = command.operations[index].unsettledOutcome {
+            noteUnsettledWrite(of: command, isUncertain: outcome == .unknown)
+        }
+        order.finishOperation()
+        change(command) { $0.finishOperation(at: index, with: result.detached(fromValuesOf: valueBytes)) }
         return operations.remove(step)
+    }
+
+    /// Returns a step's result if there is room for it, otherwise an error, or `nil` if the step has to be repeated.
+    private func admit(_ result: Reply, of size: Int, for step: Step, unsentBytes: Int) -> Reply? {
+        guard !ReplyBudget.isSmall(size, beside: replyBytes), !step.command.hasFailed else { return result }
+        let (operation, isFirst) = (step.command.operations[step.index], step.command === commands.first)
+        let verdict = budget.verdict(onReplyOf: step.command.replyBytes + size, isOfWrite: operation.mayHaveWritten)
+        let backlog = unsentBytes + (isFirst ? 0 : replyBytes)
+        return switch verdict {
+        case .fits: operation.isRead && backlog >= Self.byteTarget ? nil : result
+        case _ where operation.mayHaveWritten: ReplyBudget.dropped
+        case .never: budget.tooLarge
+        case .later: operation.isRead && (backlog > 0 || !isFirst) ? nil : ReplyBudget.noRoom
+        }
+    }
+
+    private mutating func noteUnsettledWrite(of command: PendingCommand, isUncertain: Bool) {
+        let isFirst = !exchange(&command.hasUnsettledWrite, with: true)
+        order.noteFailure(isUncertain: isUncertain, isFirst: isFirst, at: command.position)
     }
 
     /// Goes on with the command whose query has been answered.
     mutating func finishQuery(with next: Command) {
         guard let command = commands.first else { return }
+        let earlierBytes = command.replyBytes
+        change(command) { $0.begin(next) }
+        checkReply(of: command, grownFrom: earlierBytes)
+    }
+
+    /// Makes a command fail if there is no room for what it has got without an operation.
+    private mutating func checkReply(of command: PendingCommand, grownFrom earlierBytes: Int) {
+        guard !ReplyBudget.isSmall(command.replyBytes - earlierBytes, beside: 0), !command.mayHaveWritten else {
+            return
+        }
+        let verdict = budget.verdict(onReplyOf: command.replyBytes)
+        guard verdict != .fits else { return }
+        let error = verdict == .never ? budget.tooLarge : ReplyBudget.noRoom
+        change(command) { $0.begin(.reply(error)) }
+    }
+
+    /// Changes a command, and keeps ``replyBytes`` up to date.
+    private mutating func change(_ command: PendingCommand, _ body: (PendingCommand) -> Void) {
         replyBytes -= command.replyBytes
-        command.begin(next)
+        body(command)
         replyBytes += command.replyBytes
+    }
+
+    /// Gives a `PUBLISH` its reply.
+    mutating func finishPublishing(_ command: PendingCommand, with reply: Reply) {
+        change(command) { $0.begin(.reply(reply)) }
     }
 
     /// Removes the command of a query that has written its own output.
     mutating func finishQueryWithoutReply() {
-        requestBytes -= commands.popFirst()?.requestBytes ?? 0
+        removeFirst()
     }
 
     /// Removes the first command and writes its reply, if it has one. Returns that reply.
     mutating func writeNextReply(into output: inout ByteBuffer) -> Reply? {
         guard let command = commands.first, let reply = command.reply, !command.endsConnection else { return nil }
         command.span.take()?.end(with: reply)
-        output.reserveCapacity(minimumWritableBytes: command.replyBytes + 32)
+        output.reserveCapacity(minimumWritableBytes: reply.packedByteLimit + 32)
         reply.encode(as: command.version, into: &output)
         writtenVersion = command.version
-        commands.removeFirst()
+        removeFirst()
+        return reply
+    }
+
+    private mutating func removeFirst() {
+        guard let command = commands.popFirst() else { return }
+        nextIndex = max(nextIndex - 1, 0)
         requestBytes -= command.requestBytes
         replyBytes -= command.replyBytes
-        return reply
+        if command.hasUnsettledWrite { order.noteAnsweredFailure(at: inputPosition) }
+        if commands.isEmpty { order.pause(at: inputPosition) }
     }
 
     /// Ends the spans of all commands, because they will not be answered.

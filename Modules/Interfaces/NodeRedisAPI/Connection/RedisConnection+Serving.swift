@@ -10,10 +10,6 @@ import RedisScripts
 import StateMachines
 
 extension RedisConnection {
-    /// The size up to which a value is returned even if the budget for unread replies is used up, in bytes. So clients
-    /// that leave large replies unread do not make the reads of all other Redis clients fail.
-    private static let smallValueBytes = 4 << 10
-
     /// A request that the node is serving.
     // Unchecked, because other threads only pass it back to its event loop.
     private struct Call: @unchecked Sendable {
@@ -37,7 +33,9 @@ extension RedisConnection {
         case .ask(let query):
             ask(query, on: eventLoop)
         case .publish(let message, let command):
-            publish(message, by: command.caller, on: eventLoop) { command.begin(.reply($0)) }
+            publish(message, by: command.caller, on: eventLoop) { self.pipeline.finishPublishing(command, with: $0) }
+        case .reply:
+            break
         }
     }
 
@@ -72,6 +70,12 @@ extension RedisConnection {
             publish(message, by: client.caller, on: eventLoop) { reply in
                 self.pipeline.finishQuery(with: next?(reply) ?? .reply(reply))
             }
+        case .poll(let question, let next):
+            do {
+                try api.gate.poll(question, in: client, completion: resumption(on: eventLoop, next))
+            } catch {
+                pipeline.finishQuery(with: next(PollResult(failure: error.failure)))
+            }
         case .change(let change):
             apply(change, on: eventLoop)
         }
@@ -86,6 +90,7 @@ extension RedisConnection {
             eventLoop.execute {
                 let (connection, next) = bound.value
                 connection.pipeline.finishQuery(with: next(answer))
+                connection.chargeLargeAmounts()
                 connection.advanceSoon()
             }
         }
@@ -109,22 +114,23 @@ extension RedisConnection {
     private func receive(_ response: Response, to call: Call) {
         guard let context else { return }
         noteRefusal(in: response)
-        let fits = hasRoom(for: response) || !call.step.mayReturnValue
+        let fits = hasRoom(for: response) || !call.step.mayReturnOldValue
         if fits, call.isProbe { return passToGate(call.step, isProbe: false, on: context.eventLoop) }
         let response = fits ? response : .failed(.busy(retryAfterMilliseconds: 1000))
-        if let next = pipeline.receive(response, for: call.step, sentAt: call.sent, now: api.wallClock) {
-            startWork(.serve(next), on: context.eventLoop)
-        }
+        let next = pipeline.receive(
+            response, for: call.step, sentAt: call.sent, now: api.wallClock, unsentBytes: unsentBytes)
+        chargeLargeAmounts()
+        if let next { startWork(.serve(next), on: context.eventLoop) }
         advanceSoon()
     }
 
     private func noteRefusal(in response: Response) {
         guard case .failed(let failure) = response, failure.refusesAtomicOperations else { return }
-        api.refusals.note(Refusal("an atomic command", because: "\(failure)"))
+        api.refusals.note(Refusal("an atomic command", because: "\(failure)"), of: session.client)
     }
 
     private func hasRoom(for response: Response) -> Bool {
         guard !api.connections.unreadAnswers.haveRoom, case .found(let object) = response else { return true }
-        return object.siblings.allSatisfy { ($0.value?.readableBytes ?? 0) <= Self.smallValueBytes }
+        return object.siblings.allSatisfy { ($0.value?.readableBytes ?? 0) <= ReplyBudget.smallValueBytes }
     }
 }

@@ -1,6 +1,7 @@
 import ConnectionAdmission
 import NIOCore
 import NodeCore
+import RedisCommands
 import StateMachines
 import Synchronization
 
@@ -52,16 +53,44 @@ extension RedisConnection {
         }
     }
 
+    /// Charges what has grown much within a turn, before other connections take more of the same budget.
+    func chargeLargeAmounts() {
+        if pipeline.requestBytes > Self.inputAllowance { chargeInput() }
+        if pipeline.replyBytes > ReplyBudget.smallValueBytes, let now = context?.eventLoop.now {
+            chargeReplies(at: now)
+        }
+    }
+
+    /// Returns the error for a command whose operations do not fit into the budget. They can take a hundred times the
+    /// bytes of their keys.
+    func refusal(ofOperationsOf byteCount: Int, forCommandOf size: Int) -> Reply? {
+        guard byteCount > Self.inputAllowance else { return nil }
+        let limit = api.configuration.inputByteLimit
+        guard size + byteCount <= limit else {
+            return Reply(
+                .refused, "the command would take more than \(limit) bytes of memory: send fewer keys at a time")
+        }
+        // The budget has the bytes of the command already, unless they have arrived in this turn.
+        let total = api.inputBytes.load(ordering: .relaxed) - usage.inputBytes + inputByteCount + size + byteCount
+        return total <= limit ? nil : Reply(.tryAgain, "the commands of all clients take too much memory")
+    }
+
+    private var inputByteCount: Int { parser.byteCount + pipeline.requestBytes + session.transaction.byteCount }
+
     private func chargeInput() {
-        let bytes = max(
-            parser.byteCount + pipeline.requestBytes + session.transaction.byteCount - Self.inputAllowance, 0)
+        let bytes = max(inputByteCount - Self.inputAllowance, 0)
         let growth = bytes - usage.inputBytes
         guard growth != 0 else { return }
         usage.inputBytes = bytes
         let total = api.inputBytes.add(growth, ordering: .relaxed).newValue
         if growth > 0, total > api.configuration.inputByteLimit, phase == .open {
             api.observer?(.dropped(.memory))
-            fail(with: "TRYAGAIN the commands of all clients take too much memory; connect again later")
+            let limit = api.configuration.inputByteLimit
+            fail(
+                with: bytes > limit
+                    ? Reply(
+                        .refused, "the commands of this connection take more than \(limit) bytes: send smaller ones")
+                    : Reply(.tryAgain, "the commands of all clients take too much memory; connect again later"))
         }
     }
 
@@ -69,7 +98,7 @@ extension RedisConnection {
         // Asking the channel takes time, and below its high watermark it holds little.
         let wasBehind = usage.stall.isBehind
         let buffered = wasBehind || !isWritable || phase == .closing ? context?.channel.bufferedByteCount ?? 0 : 0
-        account.setUnread(buffered + pipeline.replyBytes)
+        account.setUnread(max(buffered, writingBytes) + pipeline.replyBytes)
         usage.stall.observe(buffered: buffered, at: now)
         if usage.stall.isBehind, !wasBehind { armTimer() }
     }
@@ -99,7 +128,7 @@ extension RedisConnection {
         api.configuration.warn("a Redis connection is closed: \(reason)")
         usage.hasOverrun = true
         usage.stall.restart(at: now)
-        fail(with: "ERR \(reason)")
+        fail(with: Reply(.refused, reason))
         armTimer()
     }
 

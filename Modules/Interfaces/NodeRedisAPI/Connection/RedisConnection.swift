@@ -33,6 +33,8 @@ final class RedisConnection: ChannelDuplexHandler {
     static let burstLimit = 16_384
     /// The largest buffer for replies that a connection keeps while it has none, in bytes.
     private static let keptOutputBytes: Int = 2 << 10
+    /// The size from which a buffer of replies counts as a whole until the socket has taken its last byte.
+    private static let largeOutputBytes: Int = 64 << 10
     private static let noOutput: ByteBuffer = ByteBuffer()
 
     let api: RedisAPI
@@ -44,14 +46,16 @@ final class RedisConnection: ChannelDuplexHandler {
     private(set) var phase = Phase.open
     private(set) var parser: CommandParser
     var session: Session
-    var pipeline = Pipeline()
+    var pipeline: Pipeline
     var usage = Usage()
     private let turns: ConnectionTurns
     var output = ByteBuffer()
+    /// The memory of the large buffers that the channel has not finished writing, in bytes.
+    private(set) var writingBytes: Int = 0
     /// Whether the parser has returned all complete commands.
     private(set) var needsInput = true
     /// The error that follows the last reply.
-    private var finalError: String?
+    private var finalError: Reply?
     /// That of the channel, which takes long to ask.
     private(set) var isWritable: Bool = true
     private var inputIsClosed = false
@@ -69,10 +73,14 @@ final class RedisConnection: ChannelDuplexHandler {
         turns = api.turns.of(channel.eventLoop)
         parser = CommandParser(
             argumentLimit: api.configuration.argumentLimit, byteLimit: api.configuration.commandByteLimit)
+        pipeline = Pipeline(within: api.replyBudget, allowsBulkLoads: !api.configuration.isStrict)
         let id = api.acceptedConnections.add(1, ordering: .relaxed).newValue
         let client = Client(id: id, from: Endpoint(channel.remoteAddress), to: Endpoint(channel.localAddress))
         session = Session(of: client, at: api, visitor: visitor)
     }
+
+    /// The size of the large replies that the socket has not taken, in bytes. There is a turn when it gets less.
+    var unsentBytes: Int { writingBytes + (output.readableBytes > Self.largeOutputBytes ? output.readableBytes : 0) }
 
     /// Gives the connection a turn, after the other work of this turn of the event loop.
     func advanceSoon() {
@@ -102,7 +110,7 @@ final class RedisConnection: ChannelDuplexHandler {
             } else if largeCommand == .waiting || line?.isFull == true {
                 // It goes on when a request that waits has its response.
                 break
-            } else if let work = pipeline.nextWork() {
+            } else if let work = pipeline.nextWork(unsentBytes: unsentBytes) {
                 burst += 1
                 startWork(work, on: context.eventLoop)
             } else if accepted == Pipeline.windowLimits.upperBound || output.readableBytes >= Pipeline.byteTarget {
@@ -171,16 +179,21 @@ final class RedisConnection: ChannelDuplexHandler {
             let command = session.interpret(arguments)
             // EXEC takes over the commands of its transaction.
             let size = byteCount - parser.byteCount + max(queued - session.transaction.byteCount, 0)
-            let pending = PendingCommand(command, version: session.client.version, byteCount: size)
+            let (version, position) = (session.client.version, pipeline.inputPosition - byteCount)
+            var pending = PendingCommand(command, version: version, byteCount: size, position: position)
+            if let error = refusal(ofOperationsOf: pending.requestBytes - size, forCommandOf: size) {
+                pending = PendingCommand(.reply(error), version: version, byteCount: 0, position: position)
+            }
             pending.caller = session.login.caller
             if let tracer = api.tracer { pending.span = CommandSpan(of: command, named: arguments[0], by: tracer) }
             pipeline.append(pending)
+            chargeLargeAmounts()
             if session.hasQuit { phase = .draining }
             return true
         } catch {
             api.observer?(.dropped(.malformed))
             switch error {
-            case .malformed(let reason): fail(with: "ERR Protocol error: \(reason)")
+            case .malformed(let reason): fail(with: .error("ERR Protocol error: \(reason)"))
             case .http: close()
             }
             return false
@@ -204,15 +217,17 @@ final class RedisConnection: ChannelDuplexHandler {
             (largeCommand, needsInput) = (.none, false)
             parser.skipCommand()
             session.transaction.noteError()
-            pipeline.append(PendingCommand(.reply(Reply(failure)), version: session.client.version, byteCount: 0))
+            let (version, position) = (session.client.version, pipeline.inputPosition)
+            pipeline.append(
+                refused: PendingCommand(.reply(Reply(failure)), version: version, byteCount: 0, position: position))
         }
         advanceSoon()
     }
 
     /// Ends the connection with an error, after the replies to the earlier commands.
-    func fail(with text: String) {
+    func fail(with error: Reply) {
         phase = .draining
-        finalError = text
+        finalError = error
         parser.discardInput()
         advanceSoon()
     }
@@ -227,6 +242,7 @@ final class RedisConnection: ChannelDuplexHandler {
         guard phase == .draining && pipeline.isEmpty || pipeline.isCutShort else {
             guard output.readableBytes > 0 else { return }
             var sent: ByteBuffer = takeOutput()
+            guard sent.readableBytes <= Self.largeOutputBytes else { return write(large: sent, to: context) }
             context.writeAndFlush(NIOAny(sent), promise: nil)
             // The socket has normally taken all of it, so that its memory can be used again.
             if sent.capacity <= Self.keptOutputBytes {
@@ -236,9 +252,7 @@ final class RedisConnection: ChannelDuplexHandler {
             return
         }
         phase = .closing
-        if let text = finalError, !pipeline.isCutShort {
-            Reply.error(text).encode(as: session.client.version, into: &output)
-        }
+        if !pipeline.isCutShort { finalError?.encode(as: session.client.version, into: &output) }
         // Closing a socket with unread input resets it, and the client may lose its last replies.
         let lingers = !inputIsClosed && (finalError != nil || pipeline.isCutShort || parser.byteCount > 0)
         let channel = context.channel
@@ -246,6 +260,15 @@ final class RedisConnection: ChannelDuplexHandler {
             guard lingers else { return channel.close(promise: nil) }
             channel.close(mode: .output, promise: nil)
             channel.eventLoop.scheduleTask(in: .seconds(1)) { channel.close(promise: nil) }
+        }
+    }
+
+    private func write(large buffer: ByteBuffer, to context: ChannelHandlerContext) {
+        let byteCount: Int = buffer.capacity
+        writingBytes += byteCount
+        context.writeAndFlush(NIOAny(buffer)).assumeIsolatedUnsafeUnchecked().whenComplete { _ in
+            self.writingBytes -= byteCount
+            self.advanceSoon()
         }
     }
 
@@ -286,7 +309,9 @@ extension RedisConnection {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard phase == .open, becomeBusy() else { return }
-        parser.append(unwrapInboundIn(data))
+        let bytes: ByteBuffer = unwrapInboundIn(data)
+        pipeline.noteInput(of: bytes.readableBytes, continuesRefusedCommand: parser.isSkipping)
+        parser.append(bytes)
         (needsInput, burst) = (false, 0)
     }
 

@@ -30,7 +30,7 @@ struct Database: Equatable, Sendable {
     func key(named name: ByteBuffer) throws(CommandError) -> ByteBuffer {
         let limit = RequestLimits.keyBytes - (number == 0 ? 0 : prefix.readableBytes)
         guard (1...limit).contains(name.readableBytes) else {
-            throw CommandError("a key must have 1 to \(limit) bytes")
+            throw CommandError(.refused, "a key must have 1 to \(limit) bytes")
         }
         guard number == 0 else {
             var key = prefix
@@ -39,7 +39,8 @@ struct Database: Equatable, Sendable {
         }
         let owner = Self.of(name).number
         guard owner == 0 else {
-            throw CommandError("keys that begin with \\xffdb\(owner)/ are those of database \(owner): select that")
+            throw CommandError(
+                .refused, "keys that begin with \\xffdb\(owner)/ are those of database \(owner): select that")
         }
         return name
     }

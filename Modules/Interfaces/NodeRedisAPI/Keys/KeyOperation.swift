@@ -39,6 +39,10 @@ struct KeyOperation {
 
     /// The request that the node has to serve next.
     private(set) var request: Request
+    /// What decides whether the operation overlaps with others.
+    var kind: OperationOrder.Kind
+    /// The outcome of a write that has failed and may still take effect, by itself or because clients repeat it.
+    private(set) var unsettledOutcome: RequestFailure.Outcome?
     /// Whether a request has had an effect, or may have.
     private(set) var mayHaveWritten = false
     /// Whether a read has found a value; `nil` for other operations.
@@ -51,31 +55,45 @@ struct KeyOperation {
     init(reading: Reading, of key: ByteBuffer, options: RequestOptions) {
         var get = GetRequest(key: key, options: options)
         get.isStrictForRegisters = true
-        (request, stage) = (.get(get), .read(reading))
+        (request, stage, kind) = (.get(get), .read(reading), .read)
     }
 
     init(writing value: ByteBuffer, to key: ByteBuffer, expiry: Expiry) {
         // Without a context, the put replaces every value that its quorum has.
         request = .put(
             PutRequest(key: key, content: .value(value, contentType: ""), seeing: .everythingHere, expiry: expiry))
-        stage = .write
+        (stage, kind) = (.write, .plainWrite)
     }
 
     init(applying update: Update, to key: ByteBuffer) {
         (request, stage) = (.put(PutRequest(key: key, atomic: update.operation)), .atomic(update))
+        kind = update.kind
     }
 
     init(
         running program: ByteBuffer, on key: ByteBuffer, if condition: AtomicOperation.Condition = .always,
-        as origin: Origin
+        as origin: Origin, kind: OperationOrder.Kind
     ) {
         request = .put(PutRequest(key: key, atomic: AtomicOperation(.program(program), if: condition)))
-        stage = .program(origin)
+        (stage, self.kind) = (.program(origin), kind)
     }
 
-    /// Whether the result can contain the value, if the node answers with an object. That of `DEL` does not.
-    var mayReturnValue: Bool {
-        if case .atomic(let update) = stage { update.operation.returned == .oldValue } else { true }
+    /// Whether the request is a get, which can be repeated.
+    var isRead: Bool {
+        if case .read = stage { true } else { false }
+    }
+
+    /// Whether this is a write whose result can contain the value. That of `DEL` does not.
+    var mayReturnOldValue: Bool {
+        if case .atomic(let update) = stage { update.operation.returned == .oldValue } else { !isRead }
+    }
+
+    /// The memory that the operation takes besides the arguments of its command, in bytes.
+    var byteCount: Int {
+        guard case .program = stage, case .put(let put) = request, case .program(let bytes) = put.atomic?.change else {
+            return MemoryLayout<Self>.stride
+        }
+        return MemoryLayout<Self>.stride + bytes.capacity
     }
 
     /// Handles the response to ``request``. Returns the result, or `nil` if there is another request.
@@ -100,6 +118,9 @@ struct KeyOperation {
             }
         case .failed(let failure):
             if failure.outcome == .unknown { mayHaveWritten = true }
+            if kind != .read, [.uncertain, .tryAgain, .clusterDown].contains(ErrorCode(failure)) {
+                unsettledOutcome = failure.outcome
+            }
             return proceed(after: failure)
         }
     }
@@ -107,12 +128,12 @@ struct KeyOperation {
     private mutating func proceed(from object: Object, sentAt sent: UInt64, now: () -> UInt64) -> Reply? {
         switch stage {
         case .read(let reading):
-            isHit = !object.isDeleted(at: sent)
+            isHit = object.latest(at: sent) != nil
             return reading.reply(for: object, at: sent, now: now)
         case .program(let origin):
             return Self.result(in: object, for: origin)
         case .write, .gaveWay:
-            return .error("ERR the node has answered a write like a read")
+            return Reply(.uncertain, "the node has answered a write like a read")
         case .atomic(let update) where update.operation.givesWay == .never:
             return update.reply(isWritten: false, with: object.latest(at: sent)?.value)
         case .atomic(let update):
@@ -144,7 +165,8 @@ struct KeyOperation {
         case (.atomic, _), (.program, _):
             return Reply(ofAtomicOperation: failure)
         case (.gaveWay, .preconditionFailed) where attempts == Self.expiryAttempts:
-            return .error("TRYAGAIN the key changes too often to set its expiry")
+            unsettledOutcome = .notApplied
+            return Reply(.tryAgain, "the key changes too often to set its expiry")
         case (.gaveWay(let update, _), .preconditionFailed):
             // The write that came between may have been an atomic one.
             (request, stage) = (.put(PutRequest(key: request.key, atomic: update.operation)), .atomic(update))

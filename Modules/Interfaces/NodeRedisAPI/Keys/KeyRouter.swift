@@ -74,7 +74,8 @@ struct KeyRouter {
     func command(running script: Program.Script) throws(CommandError) -> Command {
         let program = Program([.script(script)])
         guard let name = script.keys.first else { return .query(.evaluate(program) { .reply($0.onlyElement) }) }
-        return .keys([try KeyOperation(running: encoded(program), on: database.key(named: name), as: .script)], .any)
+        let (bytes, key) = (try encoded(program), try database.key(named: name))
+        return .keys([KeyOperation(running: bytes, on: key, as: .script, kind: OperationOrder.Kind(script))], .any)
     }
 
     /// Returns the bytes of a program. Throws if they are too many.
@@ -82,6 +83,7 @@ struct KeyRouter {
         let bytes = program.encoded()
         guard bytes.readableBytes <= programByteLimit else {
             throw CommandError(
+                .refused,
                 "the arguments for one key have \(bytes.readableBytes) bytes, and the limit is \(programByteLimit) "
                     + "(twice --max-value-size, and 1 MiB)")
         }
@@ -90,7 +92,8 @@ struct KeyRouter {
 
     private func program(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
         let key = try database.key(named: arguments[1])
-        return .keys([KeyOperation(running: try encoded(Program([.command(arguments)])), on: key, as: .command)], .any)
+        let (bytes, kind) = (try encoded(Program([.command(arguments)])), OperationOrder.Kind(ofWrite: arguments))
+        return .keys([KeyOperation(running: bytes, on: key, as: .command, kind: kind)], .any)
     }
 
     /// Returns the command that reads the keys in all arguments after the name.
@@ -172,6 +175,7 @@ struct KeyRouter {
     func value(_ argument: ByteBuffer) throws(CommandError) -> ByteBuffer {
         guard argument.readableBytes <= valueByteLimit else {
             throw CommandError(
+                .refused,
                 "the value has \(argument.readableBytes) bytes, and the limit is \(valueByteLimit) (--max-value-size)")
         }
         return argument
@@ -192,5 +196,21 @@ struct KeyRouter {
         operations.reserveCapacity(arguments.count - 1)
         for name in arguments.dropFirst() { operations.append(operation(try database.key(named: name))) }
         return .keys(operations, combination)
+    }
+}
+
+extension OperationOrder.Kind {
+    /// Creates the kind of a command that writes, and runs as a program.
+    init(ofWrite arguments: [ByteBuffer]) {
+        let name = arguments[0].keyword
+        self =
+            switch KeyRouter.Shortcut(rawValue: name) {
+            case .expire, .pexpire, .expireat, .pexpireat, .persist, .getex: .expiry
+            default: .atomic(name)
+            }
+    }
+
+    init(_ script: Program.Script) {
+        self = script.isReadOnly ? .read : .script(script.source)
     }
 }

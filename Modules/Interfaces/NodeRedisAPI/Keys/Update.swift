@@ -28,6 +28,10 @@ struct Update {
         if case .expire = operation.change { true } else { false }
     }
 
+    var kind: OperationOrder.Kind {
+        if case .delete = operation.change { .atomic("del") } else { isOfExpiry ? .expiry : .atomic("set") }
+    }
+
     /// Returns the reply, given the value in the node's response.
     func reply(isWritten: Bool, with value: ByteBuffer?) -> Reply {
         switch output {

@@ -16,18 +16,7 @@ struct KeyCount {
     }
 
     func command() -> Command {
-        let query = Command.Query.list(listing) { response in
-            switch response {
-            case .success(let page):
-                return proceed(after: page)
-            case .failure(let failure) where listing.database != .zero || !failure.isOfMembers:
-                return .reply(Reply(failure))
-            case .failure(let failure):
-                // The members that are left still know how many keys they have.
-                return Self.askMembers { $0.map(Reply.integer) ?? Reply(failure) }
-            }
-        }
-        return .query(query)
+        listing.page(then: proceed)
     }
 
     private func proceed(after page: KeyPage) -> Command {
@@ -54,17 +43,6 @@ struct KeyCount {
 
     private static func askMembers(then reply: @escaping (Int?) -> Reply) -> Command {
         .query(.status(asksMembers: true) { .reply(reply($0.estimatedKeyCount)) })
-    }
-}
-
-extension RequestFailure {
-    /// Whether members were missing or busy, as opposed to a refusal by this node.
-    fileprivate var isOfMembers: Bool {
-        switch self {
-        case .unavailable(_, _, let missing, _): !missing.isEmpty
-        case .timeout, .busy: true
-        default: false
-        }
     }
 }
 

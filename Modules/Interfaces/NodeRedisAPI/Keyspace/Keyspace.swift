@@ -17,13 +17,14 @@ enum Keyspace {
             let pages = pages + [page.keys]
             let (count, bytes) = (count + page.keys.count, page.keys.reduce(bytes) { $0 + $1.readableBytes })
             guard count <= keyLimit, bytes <= keyByteLimit else {
-                return .reply(.error("ERR KEYS returns at most \(keyLimit) keys and \(keyByteLimit) bytes: use SCAN"))
+                return .reply(
+                    Reply(.refused, "KEYS returns at most \(keyLimit) keys and \(keyByteLimit) bytes: use SCAN"))
             }
             guard let next = page.next else {
                 return .reply(.array(pages.joined().map { .bulk(listing.name(of: $0)) }))
             }
             guard pages.count < pageLimit else { return tooManyRecords }
-            return keys(listing.from(next), after: pages, count: count, bytes: bytes)
+            return keys(listing.from(next, keeping: page.keys), after: pages, count: count, bytes: bytes)
         }
     }
 
@@ -46,14 +47,20 @@ enum Keyspace {
 
     /// `FLUSHDB` and `FLUSHALL`: deletes the keys of each page before it lists the next.
     static func flush(_ listing: Listing, by deletion: Update) -> Command {
-        listing.page { page in
+        var listing = listing
+        // The values that a later write hides from Redis clients have to go too.
+        listing.request.isOfLastWrites = false
+        return listing.page { [listing] page in
             let rest = page.next.map { flush(listing.from($0), by: deletion) } ?? .reply(.ok)
             guard !page.keys.isEmpty else { return rest }
-            return .keys(page.keys.map { KeyOperation(applying: deletion, to: $0) }, .followed { _ in rest })
+            var deletes = page.keys.map { KeyOperation(applying: deletion, to: $0) }
+            // They have no order among themselves, even at a strict node.
+            for index in deletes.indices { deletes[index].kind = .plainWrite }
+            return .keys(deletes, .followed { _ in rest })
         }
     }
 
     private static var tooManyRecords: Command {
-        .reply(.error("ERR the cluster has too many keys to search them in one command: use SCAN"))
+        .reply(Reply(.refused, "the cluster has too many keys to search them in one command: use SCAN"))
     }
 }

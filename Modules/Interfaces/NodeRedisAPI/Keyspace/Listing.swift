@@ -1,6 +1,7 @@
 import Coordinator
 import NIOCore
 import RedisCommands
+import StateMachines
 
 /// A position in a listing of the cluster's keys, and which of them a command wants.
 struct Listing: Sendable {
@@ -8,10 +9,13 @@ struct Listing: Sendable {
     var request: ListRequest
     /// The database, or `nil` for all.
     let database: Database?
+    /// The memory of the keys that the command keeps from earlier pages, in bytes.
+    var keptByteCount = 0
     private var pattern: GlobPattern?
 
     init(of database: Database?, options: RequestOptions) {
         request = ListRequest(prefix: database?.prefix ?? ByteBuffer(), options: options)
+        request.isOfLastWrites = true
         self.database = database
     }
 
@@ -25,9 +29,10 @@ struct Listing: Sendable {
         return listing
     }
 
-    /// Returns the listing from a token on.
-    func from(_ cursor: UInt64) -> Listing {
+    /// Returns the listing from a token on, for a command that keeps some more keys meanwhile.
+    func from(_ cursor: UInt64, keeping keys: [ByteBuffer] = []) -> Listing {
         var listing = self
+        listing.keptByteCount = keys.reduce(keptByteCount) { $0 + MemoryLayout<Reply>.stride + $1.readableBytes }
         listing.request.cursor = cursor
         return listing
     }
@@ -41,6 +46,8 @@ struct Listing: Sendable {
         page.keys = page.keys.filter { key in
             (database == nil || Database.of(key) == database) && pattern?.matches(name(of: key)) ?? true
         }
+        // A few slices would keep the whole answers of the members alive.
+        page.keys = page.keys.map(\.detached)
         return page
     }
 

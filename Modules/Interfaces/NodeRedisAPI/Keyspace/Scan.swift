@@ -51,11 +51,14 @@ struct Scan {
             // The page has ended between two cursors: many keys have nearly the same token, or one cannot be read.
             guard continuations < Self.continuationLimit else {
                 return .reply(
-                    .error("ERR too many keys have nearly the same token for a cursor: list them with toystore keys"))
+                    Reply(
+                        .refused, "too many keys have nearly the same token for a cursor: list them with toystore keys")
+                )
             }
             var scan = self
             (scan.keys, scan.continuations) = (keys, continuations + 1)
-            (scan.listing.request.cursor, scan.listing.request.limit) = (next, ListRequest.keyLimit)
+            scan.listing = listing.from(next, keeping: page.keys)
+            scan.listing.request.limit = ListRequest.keyLimit
             return scan.command()
         }
     }

@@ -28,6 +28,12 @@ struct Client: Sendable {
     /// Whether the client is StackExchange.Redis, by the name of its library or by its default name.
     var isStackExchange: Bool { library.name?.hasPrefix("SE.Redis") == true || name?.contains("(SE.Redis-v") == true }
 
+    /// The client for the log: its library, if it has named that, and its host.
+    var introduction: String {
+        let known = [library.name, library.version].compactMap(\.self).joined(separator: " ")
+        return "a Redis client (\(known.isEmpty ? "which has not named its library" : known)) at \(origin.host)"
+    }
+
     var isSubscriber: Bool { subscriptions != (0, 0) }
 
     /// The line in `CLIENT LIST`. It has the fields of Redis that are known without a cost for each command.
@@ -112,7 +118,7 @@ struct Client: Sendable {
     /// Returns the name that a client has chosen, or `nil` for the empty one.
     private static func name(_ argument: ByteBuffer) throws(CommandError) -> String? {
         guard argument.readableBytes <= nameByteLimit else {
-            throw CommandError("a client's name has at most \(nameByteLimit) bytes")
+            throw CommandError(.refused, "a client's name has at most \(nameByteLimit) bytes")
         }
         guard argument.readableBytesView.allSatisfy((UInt8(ascii: "!")...UInt8(ascii: "~")).contains) else {
             throw CommandError("Client names cannot contain spaces, newlines or special characters.")

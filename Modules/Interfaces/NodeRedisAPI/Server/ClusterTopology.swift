@@ -34,9 +34,10 @@ struct ClusterTopology {
     /// Whether this node reaches too few members to serve any key, even with fallbacks.
     private let isCutOff: Bool
 
-    /// `CLUSTER`. With an address to advertise, clients get only that one.
+    /// `CLUSTER`. With an address to advertise, clients get only that one. Otherwise those with TLS get the members'
+    /// names, if this node has one.
     static func command(
-        _ arguments: [ByteBuffer], of client: Client, _ configuration: RedisAPIConfiguration
+        _ arguments: [ByteBuffer], of client: Client, isEncrypted: Bool, at api: RedisAPI
     ) throws(CommandError) -> Command {
         if arguments.count == 3, arguments[1].keyword == "keyslot" {
             return .reply(.integer(slot(of: arguments[2].readableBytesView)))
@@ -46,11 +47,18 @@ struct ClusterTopology {
         }
         // StackExchange.Redis asks every server. After an answer, it rejects commands with keys of several slots.
         guard !client.isStackExchange else { throw CommandError("This instance has cluster support disabled") }
-        let (advertised, servesAlone) = (configuration.advertised, configuration.servesAlone)
+        let advertised = api.configuration.advertised
+        let name = isEncrypted && advertised == nil ? api.hostNames.own : nil
+        let own = advertised ?? Endpoint(host: name ?? client.endpoint.host, port: client.endpoint.port)
         let query = Command.Query.status(asksMembers: false) { status in
-            let topology = ClusterTopology(
-                status, at: advertised ?? client.endpoint, listsOthers: advertised == nil, servesAlone: servesAlone)
-            return .reply(topology.reply(to: question))
+            func reply(with names: [String: String]) -> Command {
+                let topology = ClusterTopology(
+                    status, at: own, listsOthers: advertised == nil, names: names,
+                    servesAlone: api.configuration.servesAlone)
+                return .reply(topology.reply(to: question))
+            }
+            guard name != nil, question != .info, question != .myid else { return reply(with: [:]) }
+            return api.hostNames.command(for: status.members.map(\.id), at: api.wallClock(), then: reply)
         }
         return .query(query)
     }
@@ -76,13 +84,20 @@ struct ClusterTopology {
 
     /// Creates the topology for a client that reaches this node at `endpoint`.
     ///
-    /// - Parameter listsOthers: Whether the client can reach the other members at their own addresses.
-    init(_ status: ClusterStatus, at endpoint: Endpoint, listsOthers: Bool, servesAlone: Bool) {
+    /// - Parameters:
+    ///   - status: The status as this node knows it.
+    ///   - endpoint: The address of this node.
+    ///   - listsOthers: Whether the client can reach the other members at their own addresses.
+    ///   - names: The names in place of these addresses, by the IDs of their members.
+    ///   - servesAlone: Whether R and W are 1.
+    init(_ status: ClusterStatus, at endpoint: Endpoint, listsOthers: Bool, names: [String: String], servesAlone: Bool)
+    {
         master = Node(id: status.`self`, endpoint: endpoint)
         let admitted = status.members.filter { $0.isPresent && $0.state != "waiting" }
         replicas = admitted.filter { listsOthers && $0.id != status.`self` }.compactMap { member in
             guard let endpoint = member.redis.flatMap({ Endpoint($0) }) else { return nil }
-            var node = Node(id: member.id, endpoint: endpoint)
+            var node = Node(
+                id: member.id, endpoint: Endpoint(host: names[member.id] ?? endpoint.host, port: endpoint.port))
             node.isReachable = member.reachable
             return node
         }

@@ -1,6 +1,7 @@
 import ConnectionAdmission
 import NIOCore
 import NodeCore
+import NodeGate
 import NodeMetrics
 import RedisCommands
 import StateMachines
@@ -17,18 +18,26 @@ struct ServerInfo {
 
     private let api: RedisAPI
     private let port: Int
-    /// The number of keys in the cluster, if it is known.
-    private let keys: Int?
+    /// The number of keys in each database.
+    private let keys: [Int]
 
-    /// `INFO [section …]`. It asks no other member.
-    static func command(_ arguments: [ByteBuffer], at api: RedisAPI, port: Int) -> Command {
+    /// `INFO [section …]`
+    static func command(_ arguments: [ByteBuffer], at api: RedisAPI, port: Int, for caller: Requester?) -> Command {
         let names = arguments.dropFirst().map(\.keyword)
         let wantsAll = names.isEmpty || names.contains { ["all", "default", "everything"].contains($0) }
         let sections = Section.allCases.filter { wantsAll || names.contains($0.rawValue) }
-        func reply(keys: Int?) -> Command { .reply(ServerInfo(api: api, port: port, keys: keys).reply(with: sections)) }
+        func reply(keys: [Int]) -> Command {
+            .reply(ServerInfo(api: api, port: port, keys: keys).reply(with: sections))
+        }
         // As a query, it also waits for the earlier reads of its connection, which count as hits or misses.
-        guard sections.contains(.keyspace) || sections.contains(.stats) else { return reply(keys: nil) }
-        return .query(.status(asksMembers: false) { reply(keys: $0.estimatedKeyCount) })
+        guard sections.contains(.keyspace) || sections.contains(.stats) else { return reply(keys: []) }
+        let query = Command.Query.status(asksMembers: false) { status in
+            guard sections.contains(.keyspace) else { return reply(keys: []) }
+            return api.databaseSizes.command(
+                total: status.estimatedKeyCount ?? 0, mayList: caller?.mayListAllKeys ?? true, at: api.wallClock(),
+                then: reply)
+        }
+        return .query(query)
     }
 
     private func reply(with sections: [Section]) -> Reply {
@@ -74,7 +83,7 @@ struct ServerInfo {
             return ["cluster_enabled:1"]
         case .keyspace:
             // Some parsers of this line need all three fields. Members do not count the keys that expire.
-            return keys.flatMap { $0 > 0 ? ["db0:keys=\($0),expires=0,avg_ttl=0"] : nil } ?? []
+            return keys.indices.filter { keys[$0] > 0 }.map { "db\($0):keys=\(keys[$0]),expires=0,avg_ttl=0" }
         }
     }
 }

@@ -21,7 +21,7 @@ final class Publications {
             self.replies[index] = reply
             // A client must not repeat the writes of the transaction.
             if case .error(let text) = reply, reply.invitesRetry {
-                self.replies[index] = .error("ERR the other commands have run, and PUBLISH has failed: \(text)")
+                self.replies[index] = Reply(.refused, "the other commands have run, and PUBLISH has failed: \(text)")
             }
             return self.next()
         }

@@ -115,5 +115,5 @@ struct Transaction {
         CommandError("Transaction discarded because of: \(reason)", code: "EXECABORT")
     }
 
-    private static let tooManyWatches = CommandError("a connection watches at most \(watchLimit) keys")
+    private static let tooManyWatches = CommandError(.refused, "a connection watches at most \(watchLimit) keys")
 }

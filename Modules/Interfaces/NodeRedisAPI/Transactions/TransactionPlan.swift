@@ -14,6 +14,9 @@ struct TransactionPlan {
         var key: ByteBuffer?
         var steps: [Program.Step] = []
         var isReadOnly = true
+        /// The kind and the command of the step that gives the group its place among the others. It is the last one
+        /// that may announce earlier writes, and otherwise the first write, or the first read.
+        var leader: (kind: OperationOrder.Kind, command: Int)?
     }
 
     /// The origin of the reply to a command.
@@ -22,6 +25,9 @@ struct TransactionPlan {
         /// A step for each key of the command.
         case steps([(group: Int, step: Int)])
     }
+
+    /// About the memory that the plan and its operations take for each key of each command, in bytes.
+    private static let stepBytes = 768
 
     private let router: KeyRouter
     private let watches: [Watch]
@@ -36,6 +42,7 @@ struct TransactionPlan {
     private var hasScriptWithSeveralKeys = false
     /// The size of the scripts and of the known replies, which the size of the queued commands does not bound.
     private var addedBytes = 0
+    private var stepCount = 0
 
     init(watching watches: [Watch], router: KeyRouter) {
         self.router = router
@@ -66,20 +73,26 @@ struct TransactionPlan {
             if command.keyStep == 2 { _ = try router.value(arguments[start + 1]) }
             parts.append((key, .command([arguments[0]] + arguments[start..<start + width])))
         }
-        sources.append(.steps(parts.map { append($0.step, to: $0.key, isRead: !command.isWrite) }))
+        let kind = kind(of: command, arguments)
+        sources.append(.steps(parts.map { append($0.step, to: $0.key, as: kind, isRead: !command.isWrite) }))
         if !Self.isIndependent(command, arguments) { dependentCommand = dependentCommand ?? command.name }
     }
 
     mutating func add(_ script: Program.Script) throws(CommandError) {
         let key = try script.keys.first.map { (name) throws(CommandError) in try router.database.key(named: name) }
-        sources.append(.steps([append(.script(script), to: key, isRead: false)]))
+        sources.append(.steps([append(.script(script), to: key, as: OperationOrder.Kind(script), isRead: false)]))
         addedBytes += script.source.readableBytes + 256
         if script.hasSeveralKeys { hasScriptWithSeveralKeys = true }
         if key != nil, !script.isReadOnly { dependentCommand = dependentCommand ?? "eval" }
     }
 
     /// Throws if the transaction has grown too large.
-    func checkSize() throws(Refusal) {
+    func checkSize(memoryLimit: Int) throws(Refusal) {
+        guard stepCount * Self.stepBytes <= memoryLimit else {
+            throw Refusal(
+                "a MULTI of more than \(memoryLimit / Self.stepBytes) commands or keys",
+                because: "send smaller transactions")
+        }
         guard addedBytes > router.programByteLimit else { return }
         throw Refusal(
             "a MULTI with more than \(router.programByteLimit) bytes of scripts and of replies without a key",
@@ -109,24 +122,30 @@ struct TransactionPlan {
         guard watches.count > 1 else { return run(operations) }
         // Most conflicts are found before any key is written.
         let checks = zip(watches, conditions).map {
-            KeyOperation(running: Program([]).encoded(), on: $0.key, if: $1, as: .transaction)
+            KeyOperation(running: Program([]).encoded(), on: $0.key, if: $1, as: .transaction, kind: .read)
         }
         return .keys(checks, .followed { $0.contains(.nullArray) ? .reply(.nullArray) : run(operations) })
     }
 
     /// Returns the rounds of the operations: those of the watched keys, and if these are unchanged, the others.
     private func run(_ operations: [KeyOperation]) -> Command {
-        let (guarded, others) = (Array(operations[..<watches.count]), Array(operations[watches.count...]))
+        let order = [0..<watches.count, watches.count..<groups.count].flatMap { part in
+            part.sorted { groups[$0].leader?.command ?? 0 < groups[$1].leader?.command ?? 0 }
+        }
+        let guarded = order[..<watches.count].map { operations[$0] }
+        let others = order[watches.count...].map { operations[$0] }
+        func byGroup(_ results: [Reply]) -> [Reply] { zip(order, results).sorted { $0.0 < $1.0 }.map(\.1) }
         func finish(after first: [Reply]) -> Command {
-            if others.isEmpty { return publish(after: first) }
-            if messages.isEmpty { return .keys(others, .assembled { reply(from: first + $0) }) }
-            return .keys(others, .followed { publish(after: first + $0) })
+            if others.isEmpty { return publish(after: byGroup(first)) }
+            if messages.isEmpty { return .keys(others, .assembled { reply(from: byGroup(first + $0)) }) }
+            return .keys(others, .followed { publish(after: byGroup(first + $0)) })
         }
         guard !guarded.isEmpty else { return finish(after: []) }
         let combination = Command.Combination.followed { results in
             guard results.contains(.nullArray) else { return finish(after: results) }
             guard results.contains(where: { !$0.elements.isEmpty }) else { return .reply(.nullArray) }
-            return .reply(.error("ERR a watched key has changed, and the commands for another one have already run"))
+            return .reply(
+                Reply(.uncertain, "a watched key has changed, and the commands for another one have already run"))
         }
         return .keys(guarded, combination)
     }
@@ -143,7 +162,8 @@ struct TransactionPlan {
                 "a MULTI with more than \(router.programByteLimit) bytes for one key",
                 because: "send smaller transactions, or raise --max-value-size")
         }
-        return KeyOperation(running: bytes, on: key, if: condition ?? .always, as: .transaction)
+        return KeyOperation(
+            running: bytes, on: key, if: condition ?? .always, as: .transaction, kind: group.leader?.kind ?? .read)
     }
 
     /// Returns the rounds of the messages, which end with the reply to `EXEC`.
@@ -186,8 +206,22 @@ struct TransactionPlan {
         }
     }
 
-    private mutating func append(_ step: Program.Step, to key: ByteBuffer?, isRead: Bool) -> (group: Int, step: Int) {
+    private func kind(of command: ValueCommand, _ arguments: [ByteBuffer]) -> OperationOrder.Kind {
+        guard command.isWrite else { return .read }
+        let isSet = [.set, .setex, .psetex, .mset].contains(KeyRouter.Shortcut(rawValue: command.name))
+        return isSet && !router.isStrict && Self.isIndependent(command, arguments)
+            ? .plainWrite : OperationOrder.Kind(ofWrite: arguments)
+    }
+
+    private mutating func append(
+        _ step: Program.Step, to key: ByteBuffer?, as kind: OperationOrder.Kind, isRead: Bool
+    ) -> (group: Int, step: Int) {
         let index = group(of: key)
+        let isFirstWrite = kind != .read && groups[index].leader?.kind == .read
+        if groups[index].leader == nil || isFirstWrite || !kind.isPlain && kind != .expiry {
+            groups[index].leader = (kind, sources.count)
+        }
+        stepCount += 1
         groups[index].steps.append(step)
         if !isRead { groups[index].isReadOnly = false }
         return (index, groups[index].steps.count - 1)
