@@ -90,10 +90,11 @@ extension Visit {
         redis("SCAN 0 MATCH k*", [listing]),
         redis("KEYS k*", [listing]),
         redis("DBSIZE", [.init(.list, of: .all)]),
-        redis("INFO keyspace", [.init(.status)]),
+        redis("INFO stats", [.init(.status)]),
         redis("CLUSTER SLOTS", [.init(.status)]),
         redis("PING", []),
         redis("PUBLISH k 1", [operation(.publish)]),
+        redis("PUBSUB NUMSUB k", [operation(.subscribe)]),
         redis("SUBSCRIBE k", [operation(.subscribe)]),
     ]
 

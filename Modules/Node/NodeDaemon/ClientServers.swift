@@ -35,6 +35,7 @@ struct ClientServers {
     /// Returns the server for the Redis protocol. `onListening` gets the bound port.
     func redis(at endpoint: Endpoint, onListening: @escaping @Sendable (Int) -> Void) -> RedisApplication {
         var settings = RedisAPIConfiguration()
+        settings.host = configuration.server.reachableHost
         settings.advertised = configuration.advertisedRedisEndpoint
         settings.inputByteLimit = configuration.server.bufferBytes(atMost: settings.inputByteLimit)
         settings.commandByteLimit = min(settings.commandByteLimit, settings.inputByteLimit)

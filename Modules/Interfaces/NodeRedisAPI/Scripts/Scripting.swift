@@ -74,5 +74,6 @@ extension Program.Script {
 extension Refusal {
     static let scriptWithSeveralKeys = Refusal(
         "a script with several keys",
-        because: "Toystore changes only one key atomically. Keep the data in one key, such as a hash")
+        because: "Toystore changes only one key atomically. Keep the data in one key, such as a hash",
+        code: .severalKeys)
 }
