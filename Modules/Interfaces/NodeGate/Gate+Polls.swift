@@ -34,8 +34,8 @@ extension Gate {
         case .channels(let prefix): try admit(ClientOperation(.subscribe, of: .prefix(prefix)), in: context)
         case .subscribers(let channels):
             for channel in channels { try admit(ClientOperation(.subscribe, of: .key(channel)), in: context) }
-        // Of the patterns, clients only get the number.
-        case .patterns, .host: try admit(ClientOperation(.status), in: context)
+        // Of the patterns, clients only get the number. All that have logged in share the scripts.
+        case .patterns, .host, .script, .flushScripts: try admit(ClientOperation(.status), in: context)
         }
         guard let service = node as? any PollService else {
             throw .unsupported("the service behind this port does not have channels")

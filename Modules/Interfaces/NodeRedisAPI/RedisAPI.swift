@@ -73,6 +73,7 @@ public final class RedisAPI: Sendable {
             guard question == .host, let host else { return subscriptions.entries(for: question) }
             return [RedisAnswer.Entry(name: ByteBuffer(string: host), count: 0)]
         }
+        gate.addRespondent { [scripts] in scripts.answer($0) }
     }
 
     /// Creates a server for this interface.

@@ -11,6 +11,10 @@ package enum RedisQuestion: Equatable, Sendable {
     case patterns
     /// The host name that the member advertises, if that is not an address.
     case host
+    /// The source of the script that has a SHA-1, in lower-case hexadecimal digits.
+    case script(digest: ByteBuffer)
+    /// Makes the member forget all scripts. Its answer is empty.
+    case flushScripts
 
     /// The maximum number of channels in a question.
     package static let channelLimit: Int = 1 << 16
@@ -25,6 +29,10 @@ package enum RedisQuestion: Equatable, Sendable {
             buffer.write(list: channels) { $0.writePrefixed($1) }
         case .patterns: buffer.writeInteger(UInt8(3))
         case .host: buffer.writeInteger(UInt8(4))
+        case .script(let digest):
+            buffer.writeInteger(UInt8(5))
+            buffer.writePrefixed(digest)
+        case .flushScripts: buffer.writeInteger(UInt8(6))
         }
     }
 
@@ -39,6 +47,8 @@ package enum RedisQuestion: Equatable, Sendable {
             self = .subscribers(of: channels)
         case 3: self = .patterns
         case 4: self = .host
+        case 5: self = .script(digest: try buffer.decodeBound())
+        case 6: self = .flushScripts
         default: throw .invalid("question")
         }
         try buffer.decodeExtensions("question")

@@ -39,6 +39,8 @@ enum Command {
         case serve(Request, then: (Response, inout Transaction) -> Command)
         /// Runs a program without a key, which needs no other node. It yields an array of replies, or an error.
         case evaluate(Program, then: (Reply) -> Command)
+        /// Goes on with the connection's session, which no later command has changed yet.
+        case resume((inout Session) -> Command)
         /// Publishes a message. Without a next round, later commands wait only until it begins.
         case publish(ChannelMessage, then: ((Reply) -> Command)?)
         /// Asks the Redis ports of all members.

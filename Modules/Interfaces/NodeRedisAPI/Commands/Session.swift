@@ -43,7 +43,7 @@ struct Session {
         }
     }
 
-    private mutating func command(of arguments: [ByteBuffer]) -> Command {
+    private mutating func command(of arguments: [ByteBuffer], hasFetchedScripts: Bool = false) -> Command {
         router.isWatching = transaction.isWatching
         let keyword = arguments[0].keyword
         guard let known = KnownCommand.named(keyword) else {
@@ -67,6 +67,11 @@ struct Session {
                     let refusal = Refusal(ofOmitted: "\(keyword)|\(arguments[1].keyword)")
                 {
                     return refuse(refusal)
+                }
+                let scripting = Scripting(cache: api.scripts)
+                let unknown = hasFetchedScripts ? [] : scripting.unknownDigests(in: arguments, of: name)
+                guard unknown.isEmpty else {
+                    return scripting.fetch(unknown) { $0.command(of: arguments, hasFetchedScripts: true) }
                 }
                 if transaction.isOpen, !name.isNeverQueued { return queue(known, arguments) }
                 return try command(name, arguments)
@@ -94,7 +99,7 @@ struct Session {
         case .unwatch: .reply(transaction.unwatch())
 
         case .eval, .evalsha, .evalReadOnly, .evalshaReadOnly: try evaluate(name, arguments)
-        case .script: .reply(try Scripting(cache: api.scripts).manage(arguments))
+        case .script: try Scripting(cache: api.scripts).manage(arguments)
 
         case .publish: .query(.publish(try channels.message(arguments), then: nil))
         case .subscribe, .psubscribe: try subscribe(arguments, toPatterns: name == .psubscribe)

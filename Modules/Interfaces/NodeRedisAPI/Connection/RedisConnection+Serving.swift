@@ -58,6 +58,9 @@ extension RedisConnection {
             api.gate.serve(request, in: client, completion: resume)
         case .evaluate(let program, let next):
             api.evaluate(program, completion: resumption(on: eventLoop, next))
+        case .resume(let next):
+            let command = next(&session)
+            pipeline.finishQuery(with: command)
         case .publish(let message, let next):
             publish(message, by: client.caller, on: eventLoop) { reply in
                 self.pipeline.finishQuery(with: next?(reply) ?? .reply(reply))

@@ -1,7 +1,9 @@
+import KeyQueries
 import NIOCore
 import Synchronization
 
-/// The sources of the scripts that clients have sent to this node, by their SHA-1. Thread-safe.
+/// The sources of the scripts that clients have sent to this node, or that it has got from other members, by their
+/// SHA-1. Thread-safe.
 ///
 /// When it is full, it forgets the oldest. Clients answer `NOSCRIPT` by sending the source again.
 final class KnownScripts: Sendable {
@@ -36,6 +38,13 @@ final class KnownScripts: Sendable {
                 entries.byteCount -= (entries.sources.removeValue(forKey: oldest)?.readableBytes ?? 0) + Self.overhead
             }
         }
+    }
+
+    /// Answers the question of a member, if that is about scripts.
+    func answer(_ question: RedisQuestion) -> [RedisAnswer.Entry] {
+        if question == .flushScripts { removeAll() }
+        guard case .script(let digest) = question, let source = source(of: String(buffer: digest)) else { return [] }
+        return [RedisAnswer.Entry(name: source, count: 0)]
     }
 
     func removeAll() {

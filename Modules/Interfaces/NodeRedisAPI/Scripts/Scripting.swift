@@ -1,10 +1,13 @@
+import KeyQueries
 import NIOCore
+import NodeGate
 import RedisCommands
 import RedisScripts
 
 /// The arguments of `EVAL` and its variants, and `SCRIPT`.
 ///
 /// A script travels to its key's proposer as its source, so only the node that the client talks to has to know it.
+/// If that node does not, it asks the other members first.
 struct Scripting {
     private static let digestLength = 40
     private static let noScript = CommandError("No matching script. Please use EVAL.", code: "NOSCRIPT")
@@ -33,23 +36,46 @@ struct Scripting {
         return Array(arguments[3..<3 + count])
     }
 
+    /// Returns the digests that a command names, and that this node does not know.
+    func unknownDigests(in arguments: [ByteBuffer], of name: CommandName) -> ArraySlice<ByteBuffer> {
+        switch name {
+        case .evalsha, .evalshaReadOnly: arguments[1...1].filter(isUnknown)[...]
+        case .script where arguments[1].keyword == "exists": arguments[2...].filter(isUnknown)[...]
+        default: []
+        }
+    }
+
+    /// Returns the rounds that ask the members for some scripts, and then go on with a command. If one does not answer,
+    /// the client may get `NOSCRIPT`, as after a restart of Redis.
+    func fetch(_ digests: ArraySlice<ByteBuffer>, then next: @escaping (inout Session) -> Command) -> Command {
+        guard let digest = digests.first else { return .query(.resume(next)) }
+        let query = Command.Query.poll(.script(digest: ByteBuffer(string: String(buffer: digest).lowercased()))) {
+            // A source is stored under the digest that it really has.
+            for answer in $0.answers.values {
+                if let source = answer.entries?.first?.name { _ = try? load(source) }
+            }
+            return fetch(digests.dropFirst(), then: next)
+        }
+        return .query(query)
+    }
+
     /// `SCRIPT`
-    func manage(_ arguments: [ByteBuffer]) throws(CommandError) -> Reply {
+    func manage(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
         switch (arguments[1].keyword, arguments.count) {
         case ("load", 3):
-            return .string(try load(arguments[2]))
+            return .reply(.string(try load(arguments[2])))
         case ("exists", 3...):
-            return .array(arguments[2...].map { .flag(source(named: $0) != nil) })
+            return .reply(.array(arguments[2...].map { .flag(source(named: $0) != nil) }))
         case ("flush", _):
             guard arguments.count == 2 || arguments.count == 3 && ["async", "sync"].contains(arguments[2].keyword)
             else { throw CommandError("SCRIPT FLUSH only support SYNC|ASYNC option") }
             cache.removeAll()
-            return .ok
+            return .query(.poll(.flushScripts) { _ in .reply(.ok) })
         case ("kill", 2):
             // A script ends by itself at its limit, and holds up only its own key.
             throw CommandError("No scripts in execution right now.", code: "NOTBUSY")
         default:
-            return try CommandName.script.help(arguments)
+            return .reply(try CommandName.script.help(arguments))
         }
     }
 
@@ -62,14 +88,19 @@ struct Scripting {
         return digest
     }
 
+    private func isUnknown(_ digest: ByteBuffer) -> Bool {
+        source(named: digest) == nil && digest.readableBytes == Self.digestLength
+            && digest.readableBytesView.allSatisfy { Character(Unicode.Scalar($0)).isHexDigit }
+    }
+
     private func source(named digest: ByteBuffer) -> ByteBuffer? {
         digest.readableBytes == Self.digestLength ? cache.source(of: String(buffer: digest).lowercased()) : nil
     }
 }
 
 extension Program.Script {
-    /// Whether it is refused for its keys. One that publishes may have channels among them, and is ended only if it uses
-    /// a second key.
+    /// Whether it is refused for its keys. One that publishes may have channels among them, and is ended only if it
+    /// uses a second key.
     var hasSeveralKeys: Bool { keys.contains { $0 != keys[0] } && !mayPublish }
 }
 
