@@ -58,7 +58,11 @@ def moving_window() -> None:
 def document() -> None:
     users = [{"id": number, "name": "Ada", "tags": ["a", "b"]} for number in range(20000)]
     nodes[0].set("document", json.dumps(users))
-    change = "local d = cjson.decode(redis.call('get', KEYS[1])) d[1].id = -1 redis.call('set', KEYS[1], cjson.encode(d))"
+    change = """
+    local users = cjson.decode(redis.call('get', KEYS[1]))
+    users[1].id = -1
+    redis.call('set', KEYS[1], cjson.encode(users))
+    """
     nodes[1].eval(change, 1, "document")
     users[0]["id"] = -1
     expect(json.loads(nodes[2].get("document")), users, "a document of JSON")
