@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Scripts and transactions work on large values, publish, and are known at every node. Redis passes the same checks.
 # A script that does not end gets the error of --script-time-limit.
 # shellcheck source=Tests/BlackBox/lib/redis.sh
