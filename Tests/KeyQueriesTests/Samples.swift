@@ -15,8 +15,8 @@ extension QueryAnswer: Message {}
 extension MemberQuestion: Message {}
 extension MemberAnswer: Message {}
 extension ChannelMessage: Message {}
-extension ScriptQuestion: Message {}
-extension ScriptAnswer: Message {}
+extension RedisQuestion: Message {}
+extension RedisAnswer: Message {}
 
 extension Message {
     var bytes: [UInt8] {
@@ -148,8 +148,11 @@ enum Samples {
 
     private static let channels: [(any Message, String)] = [
         (ChannelMessage(channel: a, payload: b), "0161 0162"),
-        (ScriptQuestion.find(digest: a), "01 0161"), (ScriptQuestion.flush, "02"),
-        (ScriptAnswer(source: nil), "00"), (ScriptAnswer(source: b), "01 0162"),
+        (RedisQuestion.channels(prefix: a), "01 0161"), (RedisQuestion.subscribers(of: [a, b]), "02 02 0161 0162"),
+        (RedisQuestion.patterns, "03"), (RedisQuestion.host, "04"),
+        (RedisQuestion.script(digest: a), "05 0161"), (RedisQuestion.flushScripts, "06"),
+        (RedisAnswer([RedisAnswer.Entry(name: a, count: 3)]), "01 01 0161 03"),
+        (RedisAnswer(Array(repeating: RedisAnswer.Entry(name: a, count: 1), count: 1 << 17)), "00"),
     ]
 }
 

@@ -13,9 +13,9 @@ import Testing
         digest = String(first.send(#"SCRIPT LOAD "return redis.call('incr', KEYS[1])""#).dropLast().suffix(40))
     }
 
-    @Test func `a node asks once for a script that was loaded at another, and later commands wait`() {
+    @Test func `a node asks for, and keeps, a script that was loaded at another, and later commands wait`() {
         #expect(second.send("EVALSHA \(digest.uppercased()) 1 a", "GET a", "EVALSHA \(digest) 1 a") == ":1|$1|1|:2|")
-        #expect(first.node.scriptQuestions.count == 1)
+        #expect(second.api.scripts.count == 1)
     }
 
     @Test func `a transaction finds such a script`() {

@@ -1,7 +1,7 @@
 import Coordinator
 import KeyQueries
-import NIOCore
 import NodeCore
+import NodeGate
 import RedisCommands
 
 /// What a node has to do next for a command.
@@ -39,10 +39,12 @@ enum Command {
         case serve(Request, then: (Response, inout Transaction) -> Command)
         /// Runs a program without a key, which needs no other node. It yields an array of replies, or an error.
         case evaluate(Program, then: (Reply) -> Command)
-        /// Asks the other members about scripts. It yields the source that one of them has.
-        case scripts(ScriptQuestion, then: (ByteBuffer?, inout Session) -> Command)
+        /// Goes on with the connection's session, which no later command has changed yet.
+        case resume((inout Session) -> Command)
         /// Publishes a message. Without a next round, later commands wait only until it begins.
         case publish(ChannelMessage, then: ((Reply) -> Command)?)
+        /// Asks the Redis ports of all members.
+        case poll(RedisQuestion, then: (PollResult) -> Command)
         /// Changes the connection's subscriptions. Their confirmations take the place of the reply.
         case change(SubscriptionChange)
     }

@@ -40,15 +40,11 @@ final class KnownScripts: Sendable {
         }
     }
 
-    /// Answers another member.
-    func answer(_ question: ScriptQuestion) -> ByteBuffer? {
-        switch question {
-        case .find(let digest):
-            return source(of: String(buffer: digest))
-        case .flush:
-            removeAll()
-            return nil
-        }
+    /// Answers the question of a member, if that is about scripts.
+    func answer(_ question: RedisQuestion) -> [RedisAnswer.Entry] {
+        if question == .flushScripts { removeAll() }
+        guard case .script(let digest) = question, let source = source(of: String(buffer: digest)) else { return [] }
+        return [RedisAnswer.Entry(name: source, count: 0)]
     }
 
     func removeAll() {

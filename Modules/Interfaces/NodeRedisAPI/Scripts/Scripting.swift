@@ -1,5 +1,6 @@
 import KeyQueries
 import NIOCore
+import NodeGate
 import RedisCommands
 import RedisScripts
 
@@ -8,7 +9,7 @@ import RedisScripts
 /// A script travels to its key's proposer as its source, so only the node that the client talks to has to know it.
 /// If that node does not, it asks the other members first.
 struct Scripting {
-    private static let digestLength = ScriptQuestion.digestLength
+    private static let digestLength = 40
     private static let noScript = CommandError("No matching script. Please use EVAL.", code: "NOSCRIPT")
 
     let cache: KnownScripts
@@ -44,14 +45,16 @@ struct Scripting {
         }
     }
 
-    /// Returns the rounds that ask the other members for some scripts, and then go on with a command.
+    /// Returns the rounds that ask the members for some scripts, and then go on with a command. If one does not answer,
+    /// the client may get `NOSCRIPT`, as after a restart of Redis.
     func fetch(_ digests: ArraySlice<ByteBuffer>, then next: @escaping (inout Session) -> Command) -> Command {
-        guard let digest = digests.first else { preconditionFailure("no script is to be fetched") }
-        let question = ScriptQuestion.find(digest: ByteBuffer(string: String(buffer: digest).lowercased()))
-        let query = Command.Query.scripts(question) { source, session in
-            // It is stored under the digest that it really has.
-            if let source { _ = try? load(source) }
-            return digests.count > 1 ? fetch(digests.dropFirst(), then: next) : next(&session)
+        guard let digest = digests.first else { return .query(.resume(next)) }
+        let query = Command.Query.poll(.script(digest: ByteBuffer(string: String(buffer: digest).lowercased()))) {
+            // A source is stored under the digest that it really has.
+            for answer in $0.answers.values {
+                if let source = answer.entries?.first?.name { _ = try? load(source) }
+            }
+            return fetch(digests.dropFirst(), then: next)
         }
         return .query(query)
     }
@@ -67,7 +70,7 @@ struct Scripting {
             guard arguments.count == 2 || arguments.count == 3 && ["async", "sync"].contains(arguments[2].keyword)
             else { throw CommandError("SCRIPT FLUSH only support SYNC|ASYNC option") }
             cache.removeAll()
-            return .query(.scripts(.flush) { _, _ in .reply(.ok) })
+            return .query(.poll(.flushScripts) { _ in .reply(.ok) })
         case ("kill", 2):
             // A script ends by itself at its limit, and holds up only its own key.
             throw CommandError("No scripts in execution right now.", code: "NOTBUSY")
@@ -104,5 +107,6 @@ extension Program.Script {
 extension Refusal {
     static let scriptWithSeveralKeys = Refusal(
         "a script with several keys",
-        because: "Toystore changes only one key atomically. Keep the data in one key, such as a hash")
+        because: "Toystore changes only one key atomically. Keep the data in one key, such as a hash",
+        code: .severalKeys)
 }

@@ -7,7 +7,7 @@ import StateMachines
 import Synchronization
 import WireFormat
 
-extension LocalNodeService: QueryService {
+extension LocalNodeService: QueryService, PollService {
     func begin(
         _ query: KeyQuery, reading reader: @escaping Reader, completion: @escaping @Sendable (QueryAnswer) -> Void
     ) -> OpenQuery {
@@ -40,6 +40,21 @@ extension LocalNodeService: QueryService {
         }
     }
 
+    func poll(_ question: RedisQuestion, completion: @escaping @Sendable (PollResult) -> Void) {
+        inBatch {
+            $0.channels.polls.begin(question, in: $0.machine.view, over: $0.peers, completion: completion)
+        } stopped: {
+            completion(PollResult(failure: .stopped))
+        }
+    }
+
+    func addRespondent(_ respondent: @escaping Respondent) {
+        inBatch {
+            $0.channels.polls.respondents.append(respondent)
+        } stopped: {
+        }
+    }
+
     /// Ends the queries of all clients, because the node stops.
     func endQueries() {
         inBatch {
@@ -58,23 +73,6 @@ extension LocalNodeService: QueryService {
     }
 }
 
-extension LocalNodeService: ScriptService {
-    func ask(_ question: ScriptQuestion, completion: @escaping @Sendable (ByteBuffer?) -> Void) {
-        inBatch {
-            $0.scripts.ask(question, in: $0.machine.view, over: $0.peers, completion: completion)
-        } stopped: {
-            completion(nil)
-        }
-    }
-
-    func setKeeper(_ keeper: @escaping Keeper) {
-        inBatch {
-            $0.scripts.keeper = keeper
-        } stopped: {
-        }
-    }
-}
-
 /// What reaches the queries and the channels from other threads.
 extension ControlRunner {
     func receive(query event: QueryEvent) {
@@ -84,10 +82,10 @@ extension ControlRunner {
         }
     }
 
-    func answer(_ question: ScriptQuestion, for caller: ControlCaller) {
+    func answer(_ question: RedisQuestion, for caller: ControlCaller) {
         eventLoop.execute {
-            let answer: ScriptAnswer = ScriptAnswer(source: self.scripts.keeper?(question))
-            self.answer(caller, kind: .script) { buffer, _ in answer.encode(into: &buffer) }
+            let answer: RedisAnswer = self.channels.polls.answer(question)
+            self.answer(caller, kind: .redis) { buffer, _ in answer.encode(into: &buffer) }
         }
     }
 
