@@ -34,10 +34,7 @@ struct ChannelRelay {
     private var openByteCount: Int = 0
     private var lastNumber: UInt64 = 0
 
-    var nextDeadline: Instant? {
-        guard let own = calls.nextDeadline else { return polls.nextDeadline }
-        return min(own, polls.nextDeadline ?? own)
-    }
+    var nextDeadline: Instant? { calls.nextDeadline.orEarlier(polls.nextDeadline) }
 
     /// Passes a message to this node's subscribers, and returns their number.
     func deliver(_ message: ChannelMessage) -> Int {

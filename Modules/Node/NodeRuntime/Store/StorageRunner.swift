@@ -68,6 +68,8 @@ final class StorageRunner: Sendable {
         // Any node can be the proposer for a Redis client of another one.
         work.interpreter = RedisInterpreter.run
         if let limit = memory?.limit { work.admission.byteLimit = min(work.admission.byteLimit, limit.queueBytes) }
+        let outputs = ProgramOutputs(byteLimit: min(memory?.limit?.bufferBytes ?? .max, 128 << 20))
+        work.interpreter = work.interpreter.map(outputs.limiting)
         queue = Mutex(Queue(work: work))
         membershipFile = home.membershipFile
         self.observers = observers
