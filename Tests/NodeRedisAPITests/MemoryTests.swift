@@ -115,6 +115,7 @@ import Testing
         #expect(connection.send("MULTI", "DEL" + keys(2000), "EXEC").contains("-EXECABORT "))
         connection.api.inputBytes.add(configuration.inputByteLimit / 2, ordering: .relaxed)
         #expect(connection.send("EXISTS" + keys(1000)).hasPrefix("-TRYAGAIN "))
+        #expect(connection.send("DEL" + keys(1000), "INCR a").contains("|-TRYAGAIN not applied: an earlier write"))
         connection.api.inputBytes.store(0, ordering: .relaxed)
         #expect(connection.send("EXISTS" + keys(1000)) == ":0|")
     }

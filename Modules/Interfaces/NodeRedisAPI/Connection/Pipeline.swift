@@ -111,12 +111,6 @@ struct Pipeline {
         checkReply(of: command, grownFrom: 0)
     }
 
-    /// Appends a command that was refused before it was read. It counts as a write, because it is large.
-    mutating func append(refused command: PendingCommand) {
-        append(command)
-        noteUnsettledWrite(of: command, isUncertain: false)
-    }
-
     /// Returns the next thing that may begin, given the size of the large replies that the socket has not taken.
     mutating func nextWork(unsentBytes: Int) -> Work? {
         guard let last = commands.last else { return nil }
@@ -211,7 +205,8 @@ struct Pipeline {
         }
     }
 
-    private mutating func noteUnsettledWrite(of command: PendingCommand, isUncertain: Bool) {
+    /// Notes that a write of a command has failed, and may still take effect.
+    mutating func noteUnsettledWrite(of command: PendingCommand, isUncertain: Bool) {
         let isFirst = !exchange(&command.hasUnsettledWrite, with: true)
         order.noteFailure(isUncertain: isUncertain, isFirst: isFirst, at: command.position)
     }

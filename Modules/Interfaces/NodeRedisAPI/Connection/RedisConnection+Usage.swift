@@ -97,7 +97,8 @@ extension RedisConnection {
     private func chargeReplies(at now: NIODeadline) {
         // Asking the channel takes time, and below its high watermark it holds little.
         let wasBehind = usage.stall.isBehind
-        let buffered = wasBehind || !isWritable || phase == .closing ? context?.channel.bufferedByteCount ?? 0 : 0
+        let mayBeBehind = wasBehind || !isWritable || writingBytes > 0 || phase == .closing
+        let buffered = mayBeBehind ? context?.channel.bufferedByteCount ?? 0 : 0
         account.setUnread(max(buffered, writingBytes) + pipeline.replyBytes)
         usage.stall.observe(buffered: buffered, at: now)
         if usage.stall.isBehind, !wasBehind { armTimer() }

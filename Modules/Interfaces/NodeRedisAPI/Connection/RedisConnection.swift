@@ -179,14 +179,15 @@ final class RedisConnection: ChannelDuplexHandler {
             let command = session.interpret(arguments)
             // EXEC takes over the commands of its transaction.
             let size = byteCount - parser.byteCount + max(queued - session.transaction.byteCount, 0)
-            let (version, position) = (session.client.version, pipeline.inputPosition - byteCount)
-            var pending = PendingCommand(command, version: version, byteCount: size, position: position)
-            if let error = refusal(ofOperationsOf: pending.requestBytes - size, forCommandOf: size) {
-                pending = PendingCommand(.reply(error), version: version, byteCount: 0, position: position)
-            }
+            let position = pipeline.inputPosition - byteCount
+            let pending = PendingCommand(command, version: session.client.version, byteCount: size, position: position)
             pending.caller = session.login.caller
-            if let tracer = api.tracer { pending.span = CommandSpan(of: command, named: arguments[0], by: tracer) }
-            pipeline.append(pending)
+            if let error = refusal(ofOperationsOf: pending.requestBytes - size, forCommandOf: size) {
+                refuse(with: error, at: position, isWrite: pending.operations.contains { $0.kind != .read })
+            } else {
+                if let tracer = api.tracer { pending.span = CommandSpan(of: command, named: arguments[0], by: tracer) }
+                pipeline.append(pending)
+            }
             chargeLargeAmounts()
             if session.hasQuit { phase = .draining }
             return true
@@ -217,11 +218,16 @@ final class RedisConnection: ChannelDuplexHandler {
             (largeCommand, needsInput) = (.none, false)
             parser.skipCommand()
             session.transaction.noteError()
-            let (version, position) = (session.client.version, pipeline.inputPosition)
-            pipeline.append(
-                refused: PendingCommand(.reply(Reply(failure)), version: version, byteCount: 0, position: position))
+            refuse(with: Reply(failure), at: pipeline.inputPosition, isWrite: true)
         }
         advanceSoon()
+    }
+
+    /// Appends an error in place of a command that is too large for now, or for good.
+    private func refuse(with error: Reply, at position: Int, isWrite: Bool) {
+        let pending = PendingCommand(.reply(error), version: session.client.version, byteCount: 0, position: position)
+        pipeline.append(pending)
+        if isWrite, error.invitesRetry { pipeline.noteUnsettledWrite(of: pending, isUncertain: false) }
     }
 
     /// Ends the connection with an error, after the replies to the earlier commands.
