@@ -45,10 +45,10 @@ import Testing
     @Test func `grants allow the keys that begin with a prefix, and an administrator all keys`() {
         let grants = Grants(read: [ByteBuffer(string: "a/")], write: [ByteBuffer(string: "b")])
         let keys = ["", "a", "a/", "a/1", "b", "ba/"].map { ByteBuffer(string: $0) }
-        #expect(keys.map(grants.allowsReading) == [false, false, true, true, false, false])
-        #expect(keys.map(grants.allowsWriting) == [false, false, false, false, true, true])
-        #expect(keys.allSatisfy(Grants(read: [ByteBuffer()]).allowsReading))
-        #expect(!keys.contains(where: Grants(read: [ByteBuffer()]).allowsWriting))
+        #expect(keys.map(grants.allowsReading(_:)) == [false, false, true, true, false, false])
+        #expect(keys.map(grants.allowsWriting(_:)) == [false, false, false, false, true, true])
+        #expect(keys.allSatisfy(Grants(read: [ByteBuffer()]).allowsReading(_:)))
+        #expect(!keys.contains(where: Grants(read: [ByteBuffer()]).allowsWriting(_:)))
         let all = Grants(isAdministrator: true)
         #expect(keys.allSatisfy { all.allowsReading($0) && all.allowsWriting($0) })
     }

@@ -5,23 +5,34 @@ import StateMachines
 
 /// A token, for people and as JSON. Its prefixes are percent-encoded.
 struct TokenReport: Encodable {
+    private enum CodingKeys: String, CodingKey {
+        case name, id, admin, read, write, redisDb, created, expires, token
+    }
+
     private let name: String
     private let id: String
     private let admin: Bool
     private let read: [String]
     private let write: [String]
+    /// The database of Redis that has all keys of its grants, if there is one.
+    private let redisDb: Int?
     private let created: String
     private let expires: String?
     /// Only when it is created.
     private let token: String?
+    /// The grants in words.
+    private let allowance: String
 
     init(_ token: AccessToken, text: String? = nil) {
-        func encoded(_ prefix: ByteBuffer) -> String { Key(bytes: prefix).percentEncoded }
+        func encoded(_ scope: KeyScope) -> String { Key(bytes: scope.prefix).percentEncoded }
         func date(_ milliseconds: UInt64) -> String { Quantity.date(seconds: Int64(milliseconds / 1000)) }
         (name, id, admin) = (token.name, token.id.description, token.grants.isAdministrator)
         (read, write) = (token.grants.read.map(encoded), token.grants.write.map(encoded))
         (created, expires) = (date(token.created), token.expires == .max ? nil : date(token.expires))
+        let databases: Set<Int?> = Set((token.grants.read + token.grants.write).map(\.database))
+        redisDb = databases.count == 1 ? databases.first ?? nil : nil
         self.token = text
+        allowance = Self.words(for: token.grants)
     }
 
     /// Returns a table of tokens.
@@ -35,12 +46,18 @@ struct TokenReport: Encodable {
         return table.text(for: screen)
     }
 
-    private var allowance: String {
-        guard !admin else { return "everything" }
-        let clauses = [("read", read), ("write", write)].filter { !$1.isEmpty }.map { verb, prefixes in
-            "\(verb) " + (prefixes.contains("") ? "all keys" : prefixes.map { $0 + "…" }.joined(separator: " "))
+    private static func words(for grants: Grants) -> String {
+        guard !grants.isAdministrator else { return "everything" }
+        let clauses = [("read", grants.read), ("write", grants.write)].filter { !$1.isEmpty }.map { verb, scopes in
+            "\(verb) " + scopes.map(words(for:)).joined(separator: " ")
         }
         return clauses.isEmpty ? "status and metrics" : clauses.joined(separator: "; ")
+    }
+
+    private static func words(for scope: KeyScope) -> String {
+        let keys: String = scope.names.readableBytes == 0 ? "all keys" : Key(bytes: scope.names).percentEncoded + "…"
+        guard let database = scope.database else { return "\(keys) (all databases)" }
+        return database == 0 && !scope.omitsOtherDatabases ? keys : "\(keys) (database \(database))"
     }
 }
 

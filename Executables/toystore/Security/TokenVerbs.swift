@@ -16,8 +16,9 @@ struct Tokens: ParsableCommand {
             abstract: "Create a token, and print it once.",
             usage: "toystore token create <name> [--read <prefix>] … [--write <prefix>] … [--admin] [<options>]",
             discussion: """
-                The prefix '' stands for all keys. A write that is atomic, has a condition or returns a value needs --read \
-                too, as most of Redis's do. Every token may see the status and the metrics, even one without a prefix.
+                The prefix '' stands for all keys: with --redis-db those of that database, and otherwise those of all \
+                databases. A write that is atomic, has a condition or returns a value needs --read too, as most of \
+                Redis's do. Every token may see the status and the metrics, even one without a prefix.
                 """)
 
         @Argument(help: "The name, for the audit log and for the revocation.") var name: String
@@ -30,18 +31,20 @@ struct Tokens: ParsableCommand {
             help: ArgumentHelp("How long the token is valid: 12h, 90d. (default: for ever)", valueName: "duration"),
             transform: Parse.lifetime)
         var expires: Duration?
-        @Option(help: ArgumentHelp("The prefixes are those of keys in this database of Redis.", valueName: "number"))
-        var redisDb: Int = 0
+        @Option(help: ArgumentHelp("Allow only keys of this database of Redis, 0 to 15.", valueName: "number"))
+        var redisDb: Int?
         @Option(help: "How the prefixes are written.") var keyEncoding: KeyEncoding = .text
 
         @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
         func validate() throws {
             try Tokens.validate(name)
-            guard !admin || read.isEmpty && write.isEmpty && redisDb == 0 else {
+            guard !admin || read.isEmpty && write.isEmpty && redisDb == nil else {
                 throw ValidationError("--admin allows all keys, so it takes no --read, --write or --redis-db.")
             }
-            guard (0...15).contains(redisDb) else { throw ValidationError("--redis-db must be 0 to 15.") }
+            guard KeyScope.databases.contains(redisDb ?? 0) else {
+                throw ValidationError("--redis-db must be 0 to 15.")
+            }
         }
 
         func run(on console: Console) async throws(CommandFailure) {
@@ -63,9 +66,13 @@ struct Tokens: ParsableCommand {
         }
 
         private func prefixes(_ texts: [String]) throws(CommandFailure) -> [ByteBuffer] {
-            let database: [UInt8] = redisDb == 0 ? [] : [0xFF] + "db\(redisDb)/".utf8
-            let prefixes = try texts.map { (text) throws(CommandFailure) in
-                ByteBuffer(bytes: database + (try keyEncoding.decode(text).bytes.readableBytesView))
+            let prefixes = try texts.map { (text) throws(CommandFailure) -> ByteBuffer in
+                let bytes: ByteBuffer = try keyEncoding.decode(text).bytes
+                guard let redisDb else { return bytes }
+                guard let scope = KeyScope(names: bytes, inDatabase: redisDb) else {
+                    throw CommandFailure(.usage, "the keys with the prefix \(text) are not of database \(redisDb).")
+                }
+                return scope.stored
             }
             guard prefixes.count <= Grants.prefixLimit,
                 prefixes.allSatisfy({ $0.readableBytes <= Grants.prefixByteLimit })

@@ -28,25 +28,44 @@ extension ClientOperation {
 
     /// Returns what the grants lack for this operation, or `nil` if they allow it.
     package func lack(in grants: Grants) -> String? {
-        // If a key is allowed, all that begin with it are. An operation that names none has to be allowed for all.
-        let bytes: ByteBuffer =
-            switch keys {
-            case .key(let bytes), .prefix(let bytes): bytes
-            case nil: ByteBuffer()
-            }
         switch requirement {
         case .nothing, .login:
             return nil
         case .read:
-            if grants.allowsReading(bytes) { return nil }
-            if case .key = keys { return "may not read this key" }
-            return "may not read all keys with this prefix: name one that it may read"
+            return lackOfReading(in: grants)
         case .write:
-            guard grants.allowsWriting(bytes) else { return "may not write this key" }
-            return !alsoReads || grants.allowsReading(bytes)
-                ? nil : "may not read this key, as a write does that is atomic, has a condition or returns the value"
+            return lackOfWriting(in: grants) ?? (alsoReads ? lackOfReading(in: grants) : nil)
         case .administration:
             return grants.isAdministrator ? nil : "is not an administrator's"
+        }
+    }
+
+    private func lackOfReading(in grants: Grants) -> String? {
+        if case .key(let key) = keys {
+            guard !grants.allowsReading(key) else { return nil }
+            return alsoReads
+                ? "may not read this key, as a write does that is atomic, has a condition or returns the value"
+                : "may not read this key"
+        }
+        guard !grants.allowsReading(all: scope) else { return nil }
+        return grants.allowsReading(all: KeyScope(prefix: scope.prefix, onlyInDatabaseZero: true))
+            ? "may not read all keys with this prefix, which include those of Redis's databases 1 to 15: name a longer one"
+            : "may not read all keys with this prefix: name one that it may read"
+    }
+
+    private func lackOfWriting(in grants: Grants) -> String? {
+        if case .key(let key) = keys { return grants.allowsWriting(key) ? nil : "may not write this key" }
+        return grants.allowsWriting(all: scope) ? nil : "may not write all of these keys"
+    }
+
+    /// The keys of an operation on more than one. An operation that names none has to be allowed for all.
+    private var scope: KeyScope {
+        switch keys {
+        case .key(let prefix), .prefix(let prefix):
+            // A pattern needs no grant for other databases: each channel that it matches is checked by itself.
+            KeyScope(prefix: prefix, onlyInDatabaseZero: kind == .subscribe)
+        case .databaseZero(let prefix): KeyScope(prefix: prefix, onlyInDatabaseZero: true)
+        case nil: KeyScope(prefix: ByteBuffer())
         }
     }
 }

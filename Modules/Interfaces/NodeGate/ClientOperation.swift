@@ -1,3 +1,4 @@
+import AccessControl
 import Causality
 import Coordinator
 import NIOCore
@@ -89,6 +90,14 @@ package struct ClientOperation: Hashable, Sendable {
         case key(ByteBuffer)
         /// The keys that begin with these bytes.
         case prefix(ByteBuffer)
+        /// The keys of Redis's database 0 that begin with these bytes, as keys of other databases do too.
+        case databaseZero(prefix: ByteBuffer)
+
+        /// Describes the keys with a prefix: all of them, or those of database 0.
+        package init(prefix: ByteBuffer, onlyInDatabaseZero: Bool) {
+            let scope: KeyScope = KeyScope(prefix: prefix, onlyInDatabaseZero: onlyInDatabaseZero)
+            self = scope.omitsOtherDatabases ? .databaseZero(prefix: prefix) : .prefix(prefix)
+        }
 
         /// Any key.
         package static var all: Keys { .prefix(ByteBuffer()) }

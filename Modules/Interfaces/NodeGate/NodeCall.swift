@@ -1,3 +1,4 @@
+import AccessControl
 import Coordinator
 import NIOCore
 import NodeCore
@@ -17,6 +18,19 @@ package struct NodeCall<Answer: Sendable> {
 
     package static func list(_ request: ListRequest) -> Self where Answer == ListResponse {
         Self(.list, of: .prefix(request.prefix)) { $0.list(request, completion: $1) }
+    }
+
+    /// Lists a page, and leaves out the keys of Redis's databases 1 to 15. So it needs no grant for these.
+    package static func listDatabaseZero(_ request: ListRequest) -> Self where Answer == ListResponse {
+        let scope: KeyScope = KeyScope(prefix: request.prefix, onlyInDatabaseZero: true)
+        return Self(.list, of: .init(prefix: request.prefix, onlyInDatabaseZero: true)) { node, completion in
+            node.list(request) { response in
+                completion(
+                    response.map { page in
+                        KeyPage(keys: page.keys.filter { scope.contains($0) }, next: page.next, missing: page.missing)
+                    })
+            }
+        }
     }
 
     package static func readiness() -> Self where Answer == Readiness {

@@ -1,4 +1,5 @@
 import AccessControl
+import NIOCore
 import Synchronization
 
 /// A client that has connected to a node with a secret. Its operations share this object until it logs in again.
@@ -11,6 +12,11 @@ package final class Requester: Sendable {
     package init(_ principal: RequestContext.Principal, at address: String) {
         self.principal = principal
         self.address = address
+    }
+
+    /// Returns whether its grants hide a key or a channel, which an admitted operation then leaves out of its answer.
+    package func isBlind(to key: ByteBuffer) -> Bool {
+        if case .token(let token) = principal { !token.record.grants.allowsReading(key) } else { false }
     }
 
     /// Returns `true` for the first operation of each kind.

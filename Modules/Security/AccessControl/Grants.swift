@@ -7,43 +7,47 @@ package struct Grants: Hashable, Sendable {
     /// The maximum length of a prefix, in bytes.
     package static let prefixByteLimit: Int = 256
 
-    /// The prefixes of the keys that may be read. The empty prefix stands for all keys.
-    package var read: [ByteBuffer]
-    /// The prefixes of the keys that may be written and deleted.
-    package var write: [ByteBuffer]
+    /// The keys that may be read.
+    package let read: [KeyScope]
+    /// The keys that may be written and deleted.
+    package let write: [KeyScope]
     /// Whether everything is allowed.
-    package var isAdministrator: Bool
+    package let isAdministrator: Bool
 
+    /// Creates grants from prefixes as they are stored (``KeyScope/stored``). The empty one stands for all keys.
     package init(read: [ByteBuffer] = [], write: [ByteBuffer] = [], isAdministrator: Bool = false) {
-        self.read = read
-        self.write = write
+        self.read = read.map(KeyScope.init(stored:))
+        self.write = write.map(KeyScope.init(stored:))
         self.isAdministrator = isAdministrator
     }
 
-    /// Returns whether a key may be read, and so whether all keys that begin with it may be.
-    package func allowsReading(_ key: ByteBuffer) -> Bool { isAdministrator || Self.one(of: read, begins: key) }
+    /// Whether a grant is limited to database 0 by more than its prefix, which release 0.4 cannot read.
+    package var omitsOtherDatabases: Bool { (read + write).contains(where: \.omitsOtherDatabases) }
+
+    /// Returns whether a key may be read.
+    package func allowsReading(_ key: ByteBuffer) -> Bool { isAdministrator || read.contains { $0.contains(key) } }
 
     /// Returns whether a key may be written.
-    package func allowsWriting(_ key: ByteBuffer) -> Bool { isAdministrator || Self.one(of: write, begins: key) }
+    package func allowsWriting(_ key: ByteBuffer) -> Bool { isAdministrator || write.contains { $0.contains(key) } }
 
-    private static func one(of prefixes: [ByteBuffer], begins key: ByteBuffer) -> Bool {
-        key.withUnsafeReadableBytes { key in
-            prefixes.contains { prefix in prefix.withUnsafeReadableBytes { key.starts(with: $0) } }
-        }
-    }
+    /// Returns whether one grant allows reading all keys of a scope.
+    package func allowsReading(all keys: KeyScope) -> Bool { isAdministrator || read.contains { $0.contains(keys) } }
+
+    /// Returns whether one grant allows writing all keys of a scope.
+    package func allowsWriting(all keys: KeyScope) -> Bool { isAdministrator || write.contains { $0.contains(keys) } }
 
     func encode(into buffer: inout ByteBuffer) {
         buffer.writeFlag(isAdministrator)
-        for prefixes in [read, write] { buffer.writeList(prefixes) { $0.writePrefixed($1) } }
+        for scopes in [read, write] { buffer.writeList(scopes) { $0.writePrefixed($1.stored) } }
     }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        func prefix(_ buffer: inout ByteBuffer) throws(DecodingFailure) -> ByteBuffer {
+        func scope(_ buffer: inout ByteBuffer) throws(DecodingFailure) -> KeyScope {
             // A copy, because a slice would keep the whole message in memory.
-            ByteBuffer(bytes: try buffer.decodePrefixed(limit: Self.prefixByteLimit, "prefix").readableBytesView)
+            KeyScope(stored: try buffer.decodePrefixed(limit: Self.prefixByteLimit, "prefix").detached)
         }
         isAdministrator = try buffer.decodeFlag("administrator")
-        read = try buffer.decodeList(limit: Self.prefixLimit, "prefixes", prefix)
-        write = try buffer.decodeList(limit: Self.prefixLimit, "prefixes", prefix)
+        read = try buffer.decodeList(limit: Self.prefixLimit, "prefixes", scope)
+        write = try buffer.decodeList(limit: Self.prefixLimit, "prefixes", scope)
     }
 }

@@ -31,6 +31,12 @@ package struct SecurityAnswer: Hashable, Sendable {
 }
 
 extension SecurityAnswer {
+    /// Creates the answer to a command that is refused before any member is asked.
+    package init(refusingBecause reason: String) {
+        self.init(
+            outcome: .refused, reason: reason, lagging: [], ledger: AccessLedger(), survey: SecuritySurvey(members: []))
+    }
+
     /// Decodes an answer that fills the buffer.
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         guard let outcome = Outcome(rawValue: try buffer.decodeInteger("outcome")) else { throw .invalid("outcome") }

@@ -90,8 +90,9 @@ final class AuditLog: Sendable {
         fields["operation"] = operation.map { "\($0.kind)" }
         switch operation?.keys {
         case .key(let key): fields["key"] = "\(text(of: key))"
-        case .prefix(let prefix) where prefix.readableBytes > 0: fields["prefix"] = "\(text(of: prefix))"
-        case .prefix, nil: break
+        case .prefix(let prefix), .databaseZero(let prefix):
+            if prefix.readableBytes > 0 { fields["prefix"] = "\(text(of: prefix))" }
+        case nil: break
         }
         return fields
     }
