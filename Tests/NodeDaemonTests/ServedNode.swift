@@ -33,6 +33,7 @@ struct ServedNode {
         var configuration = DaemonConfiguration()
         configuration.server = try .inMemory()
         (configuration.server.partitions, configuration.server.eventLoops) = (64, 2)
+        configuration.redisFlush = .all
         configure(&configuration.server)
         var nodes: [ToystoreNode] = []
         for _ in 0..<members {

@@ -89,7 +89,7 @@ extension Visit {
         redis("MGET a k", [operation(.get, of: "a"), operation(.get)]),
         redis("SCAN 0 MATCH k*", [listing]),
         redis("KEYS k*", [listing]),
-        redis("DBSIZE", [.init(.list, of: .all)]),
+        redis("DBSIZE", [.init(.list, of: .databaseZero(prefix: ByteBuffer()))]),
         redis("INFO keyspace", [.init(.status)]),
         redis("CLUSTER SLOTS", [.init(.status)]),
         redis("PING", []),

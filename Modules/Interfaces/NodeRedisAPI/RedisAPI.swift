@@ -99,7 +99,8 @@ public final class RedisAPI: Sendable {
     /// Lists a page, and selects the keys that are wanted. Calls `completion` on any thread.
     func list(_ listing: Listing, in client: RequestContext, completion: @escaping @Sendable (ListResponse) -> Void) {
         do {
-            try gate.perform(.list(listing.request), in: client) { response in
+            let call: NodeCall = listing.database == .zero ? .listDatabaseZero(listing.request) : .list(listing.request)
+            try gate.perform(call, in: client) { response in
                 // This is the event loop of the control plane, which must not fall behind with gossip.
                 guard case .success(let page) = response, listing.isSlow(for: page) else {
                     return completion(response.map(listing.select))

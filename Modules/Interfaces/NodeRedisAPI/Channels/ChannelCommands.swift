@@ -89,7 +89,7 @@ struct ChannelCommands {
         guard byteCount <= Mailbox.allowance || api.connections.unreadAnswers.haveRoom else {
             throw CommandError("too many replies of this node are unread; try again later", code: "TRYAGAIN")
         }
-        return .array(candidates.filter(pattern.matches).map(Reply.bulk))
+        return .array(candidates.filter { pattern.matches($0) && caller?.isBlind(to: $0) != true }.map(Reply.bulk))
     }
 
     private static func channel(_ name: ByteBuffer) throws(CommandError) -> ByteBuffer {

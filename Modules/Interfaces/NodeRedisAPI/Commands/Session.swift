@@ -242,6 +242,8 @@ struct Session {
                         + "Use a database from 1 to 15, or start the nodes with --redis-flush all"))
         }
         let doomed = name == .flushdb ? listing : Listing(of: nil, options: router.readOptions)
+        // Otherwise it would delete the keys that the token may write, and fail at the first other one.
+        try login.check(ClientOperation(.delete, of: doomed.keys))
         return Keyspace.flush(doomed, by: router.deletion)
     }
 

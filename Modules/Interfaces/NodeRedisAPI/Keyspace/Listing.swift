@@ -1,5 +1,6 @@
 import Coordinator
 import NIOCore
+import NodeGate
 import RedisCommands
 
 /// A position in a listing of the cluster's keys, and which of them a command wants.
@@ -14,6 +15,9 @@ struct Listing: Sendable {
         request = ListRequest(prefix: database?.prefix ?? ByteBuffer(), options: options)
         self.database = database
     }
+
+    /// The keys that it may have, as the gate sees them.
+    var keys: ClientOperation.Keys { .init(prefix: request.prefix, onlyInDatabaseZero: database == .zero) }
 
     /// Returns the listing of the keys whose names match a pattern.
     func matching(_ text: ByteBuffer) throws(CommandError) -> Listing {
