@@ -44,6 +44,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let keyQueries: Self = Self(rawValue: 1 << 13)
     /// Passes messages on to its subscribers at the Redis port.
     package static let channels: Self = Self(rawValue: 1 << 14)
+    /// Reads the grants that are limited to Redis's database 0.
+    package static let databaseGrants: Self = Self(rawValue: 1 << 20)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -53,7 +55,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     ]
     /// What this build can do. A new capability is added here, and not to what a release implies.
     package static let own: Self = [
-        .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels,
+        .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .databaseGrants,
     ]
 }
 

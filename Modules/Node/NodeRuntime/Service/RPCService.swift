@@ -97,6 +97,15 @@ struct RPCService: Sendable {
     ) throws(GateRefusal) {
         try gate.admit(ClientOperation(.security), in: client)
         guard let security else { throw .unsupported(SecurityCommand.withoutSecret) }
-        security.run(command, in: client) { $0.map(completion) }
+        guard case .create(let token) = command, token.grants.omitsOtherDatabases else {
+            return security.run(command, in: client) { $0.map(completion) }
+        }
+        node.readView { view in
+            // Such a member would deny the token its keys.
+            if let refusal = Capabilities.databaseGrants.refusal(by: view.ring.members) {
+                return completion(SecurityAnswer(refusingBecause: "it is for all keys of database 0, and \(refusal)"))
+            }
+            security.run(command, in: client) { $0.map(completion) }
+        }
     }
 }
