@@ -1,4 +1,5 @@
 import ConnectionAdmission
+import Glibc
 import NIOCore
 import NIOPosix
 import StateMachines
@@ -26,6 +27,28 @@ import WireFormat
             }.get()
             #expect(try await done.futureResult.get() == 20_000)
             await server.stop()
+        }
+    }
+
+    @Test func `the system probes both ends of a quiet connection within five minutes`() async throws {
+        try await withLoops { group in
+            let channels = Mutex<[any Channel]>([])
+            let keep: @Sendable (any Channel) -> Void = { channel in channels.withLock { $0.append(channel) } }
+            let listener = try await RPCListener.bind(
+                to: Endpoint(host: "127.0.0.1", port: 0), acceptor: Embedded.plainAcceptor(), group: group,
+                prepareChannel: keep)
+            var dialer = PeerDialer(as: try client())
+            dialer.prepareChannel = keep
+            let connection = try await RPCClientConnection.connect(
+                to: listener.endpoint, with: dialer, on: group.next())
+            let ends = channels.withLock { $0 }
+            #expect(ends.count == 2)
+            for end in ends {
+                #expect(try await end.getOption(.socketOption(.so_keepalive)).get() != 0)
+                #expect(try await end.getOption(.tcpOption(.init(rawValue: TCP_KEEPIDLE))).get() <= 300)
+            }
+            await connection.close()
+            await listener.close()
         }
     }
 

@@ -42,6 +42,8 @@ package struct Listener: Sendable {
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
+                    // The accepted sockets inherit it.
+                    try TCPKeepalive.enable(on: channel)
                     try channel.pipeline.syncOperations.addHandler(AcceptBackoffHandler.forListeners())
                 }
             }

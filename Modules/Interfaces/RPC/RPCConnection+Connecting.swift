@@ -1,3 +1,4 @@
+import ConnectionAdmission
 public import NIOCore
 import NIOPosix
 public import StateMachines
@@ -74,7 +75,10 @@ extension PeerDialer {
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.writeBufferWaterMark, value: configuration.watermarks)
             .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture { try prepareChannel(channel) }
+                channel.eventLoop.makeCompletedFuture {
+                    try TCPKeepalive.enable(on: channel)
+                    try prepareChannel(channel)
+                }
             }
         if let address = try? SocketAddress(ipAddress: endpoint.host, port: endpoint.port) {
             return bootstrap.connect(to: address)
