@@ -122,8 +122,6 @@ extension RedisConnection {
     }
 
     private func makeSubscriber(on eventLoop: any EventLoop) -> Subscriber {
-        // Nothing else would notice that the host of a quiet subscriber has gone.
-        try? context?.channel.syncOptions?.setOption(.socketOption(.so_keepalive), value: 1)
         let bound: NIOLoopBound<RedisConnection> = NIOLoopBound(self, eventLoop: eventLoop)
         let mailbox: Mailbox = Mailbox(byteLimit: api.mailboxByteLimit, within: api.waitingMessages) {
             eventLoop.execute { bound.value.advanceSoon() }
