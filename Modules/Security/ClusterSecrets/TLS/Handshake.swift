@@ -3,7 +3,7 @@ import NIOCore
 import NIOSSL
 import NIOTLS
 
-/// Follows the handshake of a connection, right behind its TLS handler, and explains a failure.
+/// Follows the handshake of a connection, behind its TLS handler, and explains a failure.
 final class Handshake: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 
@@ -11,7 +11,8 @@ final class Handshake: ChannelInboundHandler {
     private var proof: CertifiedKey?
     private var isUntrusted: Bool = false
 
-    /// Adds the handler that `makeHandler` returns to a channel, and a new `Handshake` behind it.
+    /// Adds the handler that `makeHandler` returns to a channel, between those that keep its buffers small, and a new
+    /// `Handshake` behind them.
     static func begin(
         on channel: any Channel, at position: ChannelPipeline.SynchronousOperations.Position,
         _ makeHandler: (Handshake) throws -> NIOSSLHandler
@@ -21,8 +22,11 @@ final class Handshake: ChannelInboundHandler {
         do {
             // In this order, because a client's handler begins at once.
             let tls = try makeHandler(handshake)
-            try channel.pipeline.syncOperations.addHandler(handshake, position: position)
-            try channel.pipeline.syncOperations.addHandler(tls, position: .before(handshake))
+            let (pipeline, ciphertext) = (channel.pipeline.syncOperations, CiphertextPieces())
+            try pipeline.addHandler(handshake, position: position)
+            try pipeline.addHandler(ciphertext, position: .before(handshake))
+            try pipeline.addHandler(PlaintextPieces(), position: .before(handshake))
+            try pipeline.addHandler(tls, position: .after(ciphertext))
         } catch {
             handshake.promise.take()?.fail(HandshakeFailure.refused("TLS cannot begin: \(error)"))
             channel.close(promise: nil)
