@@ -25,7 +25,8 @@ import NIOSSL
     }
 
     private func node(_ secrets: ClusterSecret...) throws -> any NodeCredentials {
-        try cryptography.credentials(from: secrets, seed: ClusterSecret(), names: ["localhost"], own: nil)
+        try cryptography.credentials(
+            from: secrets, seed: ClusterSecret(), names: ["localhost"], own: nil, oldest: .tls13)
     }
 
     private func client(trusting secrets: ClusterSecret...) throws -> any TLSConnector {
@@ -83,7 +84,8 @@ import NIOSSL
         for (left, right) in files.flatMap({ left in files.map { (left, $0) } }) {
             let common = Set(left.filter(right.contains).map(cryptography.fingerprint(of:)))
             let nodes = try [left, right].map {
-                try cryptography.credentials(from: $0, seed: ClusterSecret(), names: ["elsewhere"], own: nil)
+                try cryptography.credentials(
+                    from: $0, seed: ClusterSecret(), names: ["elsewhere"], own: nil, oldest: .tls13)
             }
             let (initiator, acceptor) = try handshake(from: nodes[0], to: nodes[1])
             for outcome in [initiator, acceptor] {
@@ -114,6 +116,13 @@ import NIOSSL
         }
         #expect(identities[1].authorities.verify(chain) == nil)
         #expect(identities[1].authorities.verify(chain.reversed())?.role == .member)
+    }
+
+    @Test func `a serial number has at most 20 octets with its sign`() throws {
+        let pems = try (0..<32).map { _ in try cryptography.authority(of: old) }
+        let numbers = try pems.map { try NIOSSLCertificate(bytes: Array($0.utf8), format: .pem).serialNumber }
+        #expect(numbers.allSatisfy { $0.count + ($0[0] < 0x80 ? 0 : 1) <= 20 })
+        #expect(Set(numbers).count == numbers.count)
     }
 
     @Test func `a sealed datagram is hidden, and opens only whole and with its secret`() throws {

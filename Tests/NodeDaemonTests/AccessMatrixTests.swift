@@ -150,6 +150,40 @@ import WireFormat
         }
     }
 
+    @Test func `a token of database 0 does not see the channels of another database's token`() async throws {
+        try await SecureNode.run { node in
+            let scope = try #require(KeyScope(names: ByteBuffer(), inDatabase: 0))
+            let zero = try await node.token("zero", read: [String(buffer: scope.stored)])
+            let admin = try await Role.administrator.logIn(at: node)
+            let commands = [
+                "HELLO 3", #"SUBSCRIBE "\xffdb1/theirs" ours"#, "AUTH \(zero.token ?? "")", "PUBSUB CHANNELS",
+                "PSUBSCRIBE *",
+            ]
+            let answer = try await admin.redis(commands.joined(separator: "\r\n"))
+            #expect(answer.contains("+OK\r\n*1\r\n$4\r\nours\r\n") && answer.contains("psubscribe"), "\(answer)")
+        }
+    }
+
+    @Test(arguments: [("", "\n"), ("", "\r\n"), ("\u{FEFF}", " \n")])
+    func `a token is accepted as it is in its file, at every interface`(before: String, after: String) async throws {
+        try await SecureNode.run { node in
+            let token = before + (try await Role.owner.logIn(at: node).token ?? "") + after
+            let stranger = node.using(nil)
+            let login = "*2\r\n$4\r\nAUTH\r\n$\(token.utf8.count)\r\n\(token)"
+            #expect(try await stranger.redis(login) == "+OK\r\n+OK\r\n")
+            let basic = "Authorization: Basic \(Data(":\(token)".utf8).base64EncodedString())\r\n"
+            #expect(try await stranger.http("GET /v1/cluster", fields: basic).hasPrefix("HTTP/1.1 200 "))
+            let frame = try await node.using(token).rpc(.query, ClusterRequest.cluster.encode)
+            #expect(!frame.flags.contains(.failure))
+
+            var withoutTLS = ClientConfiguration()
+            withoutTLS.credential = ByteBuffer(string: token)
+            #expect(throws: ClientFailure.self) {
+                try ToystoreClient(nodes: [node.served.embedded.server.endpoint], configuration: withoutTLS)
+            }
+        }
+    }
+
     @Test func `each command of a pipeline has the login of its place`() async throws {
         try await SecureNode.run { node in
             let (owner, monitor) = (try await Role.owner.logIn(at: node), try await Role.monitor.logIn(at: node))

@@ -1,3 +1,5 @@
+import NIOCore
+
 /// One line of a secret file: 32 random bytes, as 64 hexadecimal digits. It prints as nothing but its type.
 package struct ClusterSecret: Equatable, Sendable, CustomReflectable {
     /// The most secrets in a file.
@@ -49,6 +51,11 @@ package enum TokenText {
 
     /// Draws a token of 256 random bits.
     package static func random() -> String { prefix + ClusterSecret().line }
+
+    /// Returns the token in a credential, which a program may have read from a file with its line end.
+    package static func trimmed(_ credential: ByteBuffer) -> ByteBuffer {
+        ByteBuffer(credential.readableBytesView.withoutPadding)
+    }
 
     /// Returns the token that is the only line of a file.
     package static func only(in file: SmallFile) throws(SecretFailure) -> ArraySlice<UInt8> {

@@ -18,8 +18,10 @@ package protocol Cryptography: Sendable {
     ///   - seed: What the node's private key is derived from. It stays the same while the node runs.
     ///   - names: The addresses and host names at which clients reach the node.
     ///   - own: What clients see instead, if the operator has a certificate.
+    ///   - oldest: The oldest version that clients of HTTP and Redis may use.
     func credentials(
-        from secrets: [ClusterSecret], seed: ClusterSecret, names: [String], own: OwnCertificate?
+        from secrets: [ClusterSecret], seed: ClusterSecret, names: [String], own: OwnCertificate?,
+        oldest: OldestTLSVersion
     ) throws(SecretFailure) -> any NodeCredentials
 
     /// Returns the connector of a client that proves to be an administrator.
@@ -41,6 +43,12 @@ package enum BuiltInCryptography {
     }
 }
 
+/// The oldest version of TLS that a port accepts.
+package enum OldestTLSVersion: String, CaseIterable, Sendable {
+    case tls12 = "1.2"
+    case tls13 = "1.3"
+}
+
 /// The files of an operator's own certificate, in PEM.
 package struct OwnCertificate: Equatable, Sendable {
     /// The certificate, and any intermediate ones after it.
@@ -54,6 +62,13 @@ package struct OwnCertificate: Equatable, Sendable {
         self.key = key
         self.authorities = authorities
     }
+
+    /// Reads the files.
+    package init(readingChain chain: String, key: String, authorities: String?) throws(SecretFailure) {
+        self.init(
+            chain: try SmallFile(reading: chain), key: try SmallFile(reading: key),
+            authorities: try authorities.map { (path) throws(SecretFailure) in try SmallFile(reading: path) })
+    }
 }
 
 /// The certificates and keys of a node, for one content of its files.
@@ -62,6 +77,8 @@ package protocol NodeCredentials: TLSConnector {
     var secrets: [String] { get }
     /// The time in which the operator's own chain is valid, in seconds since 1970; `nil` without one.
     var validity: (start: Int64, end: Int64)? { get }
+    /// What could not be checked of the operator's own chain, as a warning.
+    var doubt: String? { get }
 
     /// Begins a handshake as the server, with handlers right after `handler`. If `asksForCertificate`, the remote end
     /// may prove that it has a secret. The future fails with a ``HandshakeFailure``.

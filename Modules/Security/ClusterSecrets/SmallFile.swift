@@ -37,20 +37,28 @@ package struct SmallFile: Equatable, Sendable {
             bytes += piece.prefix(max(count, 0))
             guard bytes.count <= Self.byteLimit else { throw SecretFailure("\(path) is larger than 1 MiB") }
         }
+        // As the redirections of Windows PowerShell write it.
+        guard !bytes.starts(with: [0xFF, 0xFE]), !bytes.starts(with: [0xFE, 0xFF]) else {
+            throw SecretFailure("\(path) is in UTF-16: save it as UTF-8")
+        }
         (self.path, self.bytes, isPublic) = (path, bytes, status.st_mode & S_IROTH != 0)
     }
 
-    /// The lines that are not blank, without the blanks around them, and their numbers.
+    /// The lines that are not blank, without the blanks around them, and their numbers. Each may begin with a byte
+    /// order mark, since the file may have been concatenated from several.
     package var lines: [(number: Int, text: ArraySlice<UInt8>)] {
-        let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
-        let content = bytes.dropFirst(bytes.starts(with: byteOrderMark) ? byteOrderMark.count : 0)
-        return content.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).enumerated()
-            .compactMap { index, line in
-                let isText: (UInt8) -> Bool = { !" \t\r".utf8.contains($0) }
-                guard let first = line.firstIndex(where: isText), let last = line.lastIndex(where: isText) else {
-                    return nil
-                }
-                return (index + 1, line[first...last])
-            }
+        bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).enumerated()
+            .map { (number: $0 + 1, text: $1.withoutPadding) }.filter { !$0.text.isEmpty }
+    }
+}
+
+extension BidirectionalCollection<UInt8> {
+    /// The bytes without what editors and shells put around a line: a byte order mark, blanks and line ends.
+    var withoutPadding: SubSequence {
+        func isBlank(_ byte: UInt8) -> Bool { " \t\r\n".utf8.contains(byte) }
+        let byteOrderMark = "\u{FEFF}".utf8
+        var text: SubSequence = dropFirst(starts(with: byteOrderMark) ? byteOrderMark.count : 0).drop(while: isBlank)
+        while let last = text.last, isBlank(last) { text.removeLast() }
+        return text
     }
 }

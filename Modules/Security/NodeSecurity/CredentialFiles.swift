@@ -15,9 +15,7 @@ package struct CredentialPaths: Sendable {
 
     fileprivate func readOwn() throws(SecretFailure) -> OwnCertificate? {
         guard let own else { return nil }
-        return OwnCertificate(
-            chain: try SmallFile(reading: own.chain), key: try SmallFile(reading: own.key),
-            authorities: try own.authorities.map { (path) throws(SecretFailure) in try SmallFile(reading: path) })
+        return try OwnCertificate(readingChain: own.chain, key: own.key, authorities: own.authorities)
     }
 }
 
@@ -33,24 +31,30 @@ final class CredentialFiles: Sendable {
 
     private let paths: CredentialPaths
     private let names: [String]
+    private let oldest: OldestTLSVersion
     private let cryptography: any Cryptography
     private let seed: ClusterSecret
     private let logger: Logger
     private let state: Mutex<State>
 
     /// Reads the files. Derived certificates get these `names`.
-    init(_ paths: CredentialPaths, names: [String], cryptography: any Cryptography, logger: Logger)
+    init(
+        _ paths: CredentialPaths, names: [String], oldest: OldestTLSVersion, cryptography: any Cryptography,
+        logger: Logger
+    )
         throws(SecretFailure)
     {
         (self.paths, self.names, self.cryptography, self.logger) = (paths, names, cryptography, logger)
-        seed = ClusterSecret()
+        (self.oldest, seed) = (oldest, ClusterSecret())
         let file = try SmallFile(reading: paths.secret)
         let (secrets, own) = (try ClusterSecret.all(in: file), try paths.readOwn())
-        let credentials = try cryptography.credentials(from: secrets, seed: seed, names: names, own: own)
+        let credentials = try cryptography.credentials(
+            from: secrets, seed: seed, names: names, own: own, oldest: oldest)
         state = Mutex(State(secrets: secrets, own: own, credentials: credentials))
         for file in [file, own?.key].compactMap(\.self) where file.isPublic {
             logger.warning("every user of this host can read \(file.path): change its mode to 600 or 640")
         }
+        if let doubt = credentials.doubt { logger.warning("\(doubt)") }
         // The node starts, since its peers and administrators do not need this certificate.
         if !credentials.isValidNow {
             logger.warning("the certificate in \(own?.chain.path ?? "") has expired or is not valid yet: replace it")
@@ -78,7 +82,10 @@ final class CredentialFiles: Sendable {
         if !problems.isEmpty, new.problem != old.problem {
             logger.error("a changed file cannot be used, and the last good one stays in use: \(new.problem)")
         }
-        if new.own != old.own { logger.notice("the certificate was reloaded") }
+        if new.own != old.own {
+            logger.notice("the certificate was reloaded")
+            if let doubt = new.credentials.doubt { logger.warning("\(doubt)") }
+        }
         guard new.secrets != old.secrets else { return false }
         logger.notice(
             "the secrets were reloaded", metadata: ["secrets": "\(new.credentials.secrets.joined(separator: ","))"])
@@ -91,14 +98,16 @@ final class CredentialFiles: Sendable {
     private func reloadSecrets(in state: inout State) throws {
         let secrets = try ClusterSecret.all(in: SmallFile(reading: paths.secret))
         guard secrets != state.secrets else { return }
-        state.credentials = try cryptography.credentials(from: secrets, seed: seed, names: names, own: state.own)
+        state.credentials = try cryptography.credentials(
+            from: secrets, seed: seed, names: names, own: state.own, oldest: oldest)
         state.secrets = secrets
     }
 
     private func reloadOwn(in state: inout State) throws {
         let own = try paths.readOwn()
         guard own != state.own else { return }
-        let credentials = try cryptography.credentials(from: state.secrets, seed: seed, names: names, own: own)
+        let credentials = try cryptography.credentials(
+            from: state.secrets, seed: seed, names: names, own: own, oldest: oldest)
         guard credentials.isValidNow || !state.credentials.isValidNow else {
             throw SecretFailure("the certificate in \(own?.chain.path ?? "") has expired or is not valid yet")
         }

@@ -1,4 +1,5 @@
 import AccessControl
+import ClusterSecrets
 import NIOCore
 import NodeGate
 import Synchronization
@@ -39,7 +40,7 @@ final class Logins: Sendable {
     /// Looks a token up by its hash, so the time that this takes tells nothing about any token.
     func token(_ text: ByteBuffer?, named name: ByteBuffer?) throws(LoginRefusal) -> ActiveToken {
         guard let text else { throw .missing }
-        let id = identify(text)
+        let id = identify(TokenText.trimmed(text))
         return try state.withLock { (state) throws(LoginRefusal) in
             guard let record = state.ledger[id] else { throw state.ledger.isRevoked(id) ? .revoked : .unknown }
             guard record.expires > state.time else { throw .expired }

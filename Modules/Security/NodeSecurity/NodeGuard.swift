@@ -40,16 +40,18 @@ package final class NodeGuard: Reception {
     /// - Parameters:
     ///   - paths: Their files.
     ///   - names: The addresses and host names at which clients reach the node.
+    ///   - oldest: The oldest version of TLS for HTTP and Redis.
     ///   - stored: What the node begins with. The caller writes it to `file` before the node opens a port.
     ///   - file: The file in the data directory.
     ///   - strangerLimit: The most connections without a login.
     ///   - logger: The node's log.
     package init(
-        _ paths: CredentialPaths, names: [String], stored: StoredAccess, in file: AccessFile, strangerLimit: Int,
+        _ paths: CredentialPaths, names: [String], oldest: OldestTLSVersion, stored: StoredAccess, in file: AccessFile,
+        strangerLimit: Int,
         logger: Logger
     ) throws(SecretFailure) {
         let cryptography = try BuiltInCryptography.get()
-        files = try CredentialFiles(paths, names: names, cryptography: cryptography, logger: logger)
+        files = try CredentialFiles(paths, names: names, oldest: oldest, cryptography: cryptography, logger: logger)
         logins = Logins { cryptography.identity(ofToken: $0) }
         audit = AuditLog(logger: logger)
         guests = GuestList(logins: logins, audit: audit, strangerLimit: strangerLimit)

@@ -33,9 +33,10 @@ struct DerivedConnector: TLSConnector {
 struct StandardConnector: TLSConnector {
     private let context: NIOSSLContext
 
-    init(trusting roots: NIOSSLTrustRoots) throws {
+    init(trusting anchors: TrustAnchors) throws {
         var configuration = TLSConfiguration.makeClientConfiguration()
-        configuration.trustRoots = roots
+        configuration.trustRoots = anchors.includesSystem ? .default : .certificates([])
+        configuration.additionalTrustRoots = [.certificates(anchors.certificates)]
         context = try configuration.context()
     }
 

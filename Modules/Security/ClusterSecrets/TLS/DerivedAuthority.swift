@@ -74,8 +74,10 @@ struct DerivedAuthority {
     private func sign(
         _ publicKey: Certificate.PublicKey, as subject: DistinguishedName, _ extensions: Certificate.Extensions
     ) throws -> Certificate {
-        try Certificate(
-            version: .v3, serialNumber: Certificate.SerialNumber(), publicKey: publicKey,
+        // At most 20 octets with the sign (section 4.1.2.2), which the library's own random numbers exceed.
+        let serialNumber = Certificate.SerialNumber(bytes: [1] + (0..<16).map { _ in UInt8.random(in: .min ... .max) })
+        return try Certificate(
+            version: .v3, serialNumber: serialNumber, publicKey: publicKey,
             notValidBefore: Date(timeIntervalSince1970: 0), notValidAfter: Date(timeIntervalSince1970: 253_402_300_799),
             issuer: name(), subject: subject, signatureAlgorithm: .ecdsaWithSHA256, extensions: extensions,
             issuerPrivateKey: key)

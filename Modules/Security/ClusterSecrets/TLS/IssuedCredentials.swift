@@ -10,6 +10,7 @@ struct IssuedCredentials: NodeCredentials {
 
     let secrets: [String]
     let validity: (start: Int64, end: Int64)?
+    let doubt: String?
 
     private let gossipSecrets: [ClusterSecret]
     private let authorities: [TrustedAuthority]
@@ -18,14 +19,15 @@ struct IssuedCredentials: NodeCredentials {
     private let clientPorts: NIOSSLContext
     private let basePort: NIOSSLContext
 
-    init(_ identity: DerivedIdentity, of secrets: [ClusterSecret], own: OwnIdentity?) throws {
+    init(_ identity: DerivedIdentity, of secrets: [ClusterSecret], own: OwnIdentity?, oldest: OldestTLSVersion) throws {
         self.secrets = secrets.map(\.fingerprint)
         (validity, gossipSecrets, authorities) = (own?.validity, secrets, identity.authorities)
+        doubt = own?.doubt
         connector = try DerivedConnector(trusting: authorities, as: identity)
         var configuration = TLSConfiguration.makeServerConfiguration(
             certificateChain: own?.chain ?? Array(identity.chain.prefix(1)), privateKey: own?.key ?? identity.key)
         configuration.trustRoots = .certificates([])
-        clientPorts = try configuration.context()
+        clientPorts = try configuration.context(from: oldest)
 
         (configuration.certificateChain, configuration.privateKey) = (identity.chain, identity.key)
         configuration.certificateVerification = .optionalVerification

@@ -22,12 +22,13 @@ struct LibraryCryptography: Cryptography {
     }
 
     func credentials(
-        from secrets: [ClusterSecret], seed: ClusterSecret, names: [String], own: OwnCertificate?
+        from secrets: [ClusterSecret], seed: ClusterSecret, names: [String], own: OwnCertificate?,
+        oldest: OldestTLSVersion
     ) throws(SecretFailure) -> any NodeCredentials {
         let own = try own.map(OwnIdentity.init)
         return try preparing {
             try IssuedCredentials(
-                DerivedIdentity(.member, of: secrets, seed: seed, names: names), of: secrets, own: own)
+                DerivedIdentity(.member, of: secrets, seed: seed, names: names), of: secrets, own: own, oldest: oldest)
         }
     }
 
@@ -40,14 +41,19 @@ struct LibraryCryptography: Cryptography {
 
     func connector(trusting authorities: SmallFile?) throws(SecretFailure) -> any TLSConnector {
         let certificates = try authorities?.certificates()
-        let derived = (certificates?.parsed ?? []).compactMap { certificate -> TrustedAuthority? in
+        let derived = (certificates ?? []).compactMap { certificate -> TrustedAuthority? in
+            guard let certificate = try? Certificate(derEncoded: certificate.toDERBytes()) else { return nil }
             let parts = certificate.subject.description.split(separator: DerivedAuthority.namePrefix)
             return parts.count == 2 ? TrustedAuthority(fingerprint: String(parts[1]), key: certificate.publicKey) : nil
         }
-        return try preparing {
-            guard derived.isEmpty else { return try DerivedConnector(trusting: derived) }
-            return try StandardConnector(trusting: certificates.map { .certificates($0) } ?? .default)
-        }
+        guard derived.isEmpty else { return try preparing { try DerivedConnector(trusting: derived) } }
+        let anchors: TrustAnchors =
+            if let certificates {
+                TrustAnchors(certificates)
+            } else {
+                try TrustAnchors(ofSystemWith: ProcessInfo.processInfo.environment)
+            }
+        return try preparing { try StandardConnector(trusting: anchors) }
     }
 
     private func preparing<Value>(_ body: () throws -> Value) throws(SecretFailure) -> Value {

@@ -1,65 +1,43 @@
 #if TLS
 import FoundationEssentials
 import NIOSSL
-import SwiftASN1
-import X509
 
 /// An operator's own certificate and its key, checked against each other.
 struct OwnIdentity: Sendable {
+    /// The path from the certificate towards its authority, which some clients need in order, and then all others.
     let chain: [NIOSSLCertificateSource]
     let key: NIOSSLPrivateKeySource
-    /// The time in which all certificates of the chain are valid, in seconds since 1970.
+    /// The time in which all certificates of that path are valid, in seconds since 1970.
     let validity: (start: Int64, end: Int64)
+    /// What could not be checked, as a warning.
+    let doubt: String?
 
     init(_ files: OwnCertificate) throws(SecretFailure) {
-        let certificates = try files.chain.certificates()
-        // Without a callback, BoringSSL would ask the terminal for the passphrase of an encrypted key.
-        let privateKey = try? NIOSSLPrivateKey(bytes: files.key.bytes, format: .pem) { (give: ([UInt8]) -> Void) in
-            give([])
-        }
-        guard let privateKey else {
-            throw SecretFailure("\(files.key.path) does not have a private key in PEM, without a passphrase")
-        }
-        (chain, key) = (certificates.map { .certificate($0) }, .privateKey(privateKey))
-        validity = (
-            certificates.map { Int64($0.notValidBefore) }.max() ?? 0,
-            certificates.map { Int64($0.notValidAfter) }.min() ?? 0
-        )
+        let certificates: [NIOSSLCertificate] = try files.chain.certificates()
+        let links: [ChainLink] = certificates.map(ChainLink.init)
+        key = .privateKey(try files.key.privateKey())
+        guard !links[0].hasKeyOfP224 else { throw files.key.unsupportedKey }
+        let path = CertificatePath(
+            from: links[0], through: Array(links.dropFirst()),
+            to: try files.authorities?.certificates().map(ChainLink.init) ?? [], at: Int(Date().timeIntervalSince1970))
+        let ordered: [NIOSSLCertificate] = path.links.map(\.certificate)
+        chain = (ordered + certificates.filter { !ordered.contains($0) }).map { .certificate($0) }
+        validity = path.validity
         guard (try? TLSConfiguration.makeServerConfiguration(certificateChain: chain, privateKey: key).context()) != nil
         else {
-            throw SecretFailure("the key in \(files.key.path) is not that of the certificate in \(files.chain.path)")
+            throw SecretFailure(
+                "the key in \(files.key.path) is not that of the certificate in \(files.chain.path), which must be the "
+                    + "first there")
         }
-        guard let authorities = files.authorities else { return }
-        guard Self.leads(certificates.parsed, to: try authorities.certificates().parsed) else {
+        if let authorities = files.authorities, !path.reachesAuthority {
             throw SecretFailure(
                 "no CA in \(authorities.path) has signed the certificate in \(files.chain.path); "
                     + "intermediate certificates belong after it in that file")
         }
+        doubt =
+            path.reachesAuthority && !path.isVerified
+            ? "the chain in \(files.chain.path) names the CA, but the node cannot check a signature of its algorithm: "
+                + "check it with openssl verify" : nil
     }
-
-    /// Returns whether the signatures of a chain lead to an authority. This only catches an operator's mistake early:
-    /// clients verify the chain.
-    private static func leads(_ chain: [Certificate], to authorities: [Certificate]) -> Bool {
-        guard let first = chain.first else { return false }
-        func hasSigned(_ issuer: Certificate) -> Bool { issuer.publicKey.isValidSignature(first.signature, for: first) }
-        return authorities.contains(where: hasSigned)
-            || chain.dropFirst().prefix(1).contains(where: hasSigned)
-                && leads(Array(chain.dropFirst()), to: authorities)
-    }
-}
-
-extension SmallFile {
-    /// Returns the certificates in a file of PEM: at least one.
-    func certificates() throws(SecretFailure) -> [NIOSSLCertificate] {
-        let count = lines.count { $0.text.starts(with: "-----BEGIN CERTIFICATE".utf8) }
-        guard count > 0, let certificates = try? NIOSSLCertificate.fromPEMBytes(bytes), certificates.count == count
-        else { throw SecretFailure("\(path) does not have complete certificates in PEM") }
-        return certificates
-    }
-}
-
-extension [NIOSSLCertificate] {
-    /// Those that swift-certificates can read.
-    var parsed: [Certificate] { compactMap { try? Certificate(derEncoded: $0.toDERBytes()) } }
 }
 #endif
