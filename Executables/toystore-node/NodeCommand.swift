@@ -63,7 +63,7 @@ struct NodeCommand: AsyncParsableCommand {
         if printConfig {
             print(configuration.yaml, terminator: "")
         } else {
-            try configuration.checkSecretFile()
+            try configuration.checkSecurityFiles()
             try await serve(configuration)
         }
     }

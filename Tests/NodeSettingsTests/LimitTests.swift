@@ -145,7 +145,7 @@ import Testing
     #if TLS
     @Test func `a secret that cannot be read is reported with the place that names it`() throws {
         let configuration = try load(file: "secret-file: /no/such/secret\n")
-        let failure = #expect(throws: ConfigurationFailure.self) { try configuration.checkSecretFile() }
+        let failure = #expect(throws: ConfigurationFailure.self) { try configuration.checkSecurityFiles() }
         #expect(failure?.description.hasPrefix("node.yaml:1: secret-file: ") == true)
     }
 
@@ -153,6 +153,18 @@ import Testing
         #expect(refusal(["tls-cert": ["c"], "tls-key": ["k"]])?.contains("needs --secret-file too") == true)
         #expect(refusal(["secret-file": ["s"], "tls-cert": ["c"]])?.contains("both --tls-cert and --tls-key") == true)
         #expect(refusal(["secret-file": ["s"], "tls-cert": ["c"], "tls-key": ["k"]]) == nil)
+    }
+
+    @Test func `an older version of TLS needs a secret, and is 1.2`() throws {
+        #expect(refusal(["tls-min-version": ["1.2"]])?.contains("without --secret-file") == true)
+        #expect(refusal(["secret-file": ["s"], "tls-min-version": ["1.1"]])?.contains("1.2, 1.3") == true)
+        for configuration in [
+            try load(["secret-file": ["s"], "tls-min-version": ["1.2"]]),
+            try load(variables: ["TOYSTORE_SECRET_FILE": "s", "TOYSTORE_TLS_MIN_VERSION": "1.2"]),
+            try load(file: "secret-file: s\ntls-min-version: 1.2\n"),
+        ] {
+            #expect(configuration.yaml.hasSuffix("tls-min-version: \"1.2\"\n"))
+        }
     }
     #else
     @Test(arguments: ["secret-file", "tls-cert", "tls-key", "tls-ca"])

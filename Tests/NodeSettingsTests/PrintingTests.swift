@@ -4,7 +4,8 @@ import Testing
 
 @Suite struct PrintingTests {
     private let unsetSecurity =
-        "# secret-file: none\n# tls-cert: derived from the secret\n# tls-key: none\n# tls-ca: none"
+        "# secret-file: none\n# tls-cert: derived from the secret\n# tls-key: none\n# tls-ca: none\n"
+        + "tls-min-version: \"1.3\""
 
     @Test func `the defaults are printed like this`() throws {
         #expect(

@@ -132,6 +132,9 @@ let goldenHelp = """
       --tls-key <file>        The private key of that certificate. (default: none)
       --tls-ca <file>         The CA of that certificate. The node does not use one that it has not
                               signed. (default: none)
+      --tls-min-version <1.2|1.3>
+                              The oldest version of TLS for clients of HTTP and Redis. The base port
+                              always needs 1.3. (default: 1.3)
 
     OPTIONS:
       --config <file>         A YAML file of settings. Its keys are the options without the leading

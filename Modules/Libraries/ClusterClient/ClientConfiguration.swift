@@ -53,7 +53,7 @@ public struct ClientConfiguration: Sendable {
 
     /// Throws `invalid` if a value is out of its range.
     func check() throws(ClientFailure) {
-        guard tls != nil || !credential.readableBytesView.starts(with: TokenText.prefix.utf8) else {
+        guard tls != nil || !TokenText.trimmed(credential).readableBytesView.starts(with: TokenText.prefix.utf8) else {
             throw .invalid("a token is never sent in plaintext: set the client's tls too")
         }
         guard requestLimit > 0 else { throw .invalid("the client's request limit must be at least 1") }

@@ -17,6 +17,7 @@ extension DaemonConfiguration {
         server.dataDirectory = server.directory
         server.certificateNames = allowedHosts + [advertisedRedisEndpoint?.host].compactMap(\.self)
         if let origin = given.all("secret-file").first?.origin { secretFileOrigin = origin }
+        if let origin = given.all("tls-cert").first?.origin { certificateOrigin = origin }
         // The command line reads this variable too, so it may be set in the shell that starts a node.
         if server.certificateFile == nil, given.all("tls-ca").allSatisfy(\.origin.isVariable) {
             server.certificateAuthorityFile = nil
@@ -54,15 +55,25 @@ extension DaemonConfiguration {
             }
         }
         if let flaw = server.flawOfCertificateFiles { throw given.conflict(flaw, at: "tls-cert", "tls-key", "tls-ca") }
+        guard server.secretFile != nil || server.oldestTLSVersion == .tls13 else {
+            throw given.conflict("a node without --secret-file does not use TLS", at: "tls-min-version")
+        }
     }
 
-    /// Throws if the secret's file cannot be used. A supervisor should not restart the node for that.
-    package func checkSecretFile() throws(ConfigurationFailure) {
+    /// Throws if the files of the secret or of the certificate cannot be used. A supervisor should not restart the node
+    /// for that.
+    package func checkSecurityFiles() throws(ConfigurationFailure) {
         guard let path = server.secretFile else { return }
-        do {
-            _ = try ClusterSecret.all(in: SmallFile(reading: path))
+        var origin: SettingOrigin = secretFileOrigin
+        do throws(SecretFailure) {
+            let secrets: [ClusterSecret] = try ClusterSecret.all(in: SmallFile(reading: path))
+            guard let chain = server.certificateFile, let key = server.certificateKeyFile else { return }
+            origin = certificateOrigin
+            let own = try OwnCertificate(readingChain: chain, key: key, authorities: server.certificateAuthorityFile)
+            _ = try BuiltInCryptography.get().credentials(
+                from: secrets, seed: ClusterSecret(), names: [], own: own, oldest: server.oldestTLSVersion)
         } catch {
-            throw ConfigurationFailure(origin: secretFileOrigin, problem: .malformed("\(error)"))
+            throw ConfigurationFailure(origin: origin, problem: .malformed("\(error)"))
         }
     }
 

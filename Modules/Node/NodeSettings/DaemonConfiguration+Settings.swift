@@ -1,3 +1,4 @@
+import ClusterSecrets
 import Coordinator
 import NodeRuntime
 import RequestTracing
@@ -218,6 +219,9 @@ extension DaemonConfiguration: Configurable {
             Setting(
                 "tls-ca", \.server.certificateAuthorityFile, .path(.file), default: "none",
                 "The CA of that certificate. The node does not use one that it has not signed."),
+            Setting(
+                "tls-min-version", \.server.oldestTLSVersion, .choice,
+                "The oldest version of TLS for clients of HTTP and Redis. The base port always needs 1.3."),
             Setting(
                 unavailable: "gossip-key", because: "gossip is sealed with the secret of --secret-file",
                 "The keys that encrypt gossip."),

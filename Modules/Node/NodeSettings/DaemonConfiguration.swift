@@ -37,6 +37,8 @@ public struct DaemonConfiguration: Sendable {
     package var redisFlush = RedisFlush.numbered
     /// Where the path of the secret's file was given.
     var secretFileOrigin: SettingOrigin = .flag("secret-file")
+    /// Where the path of the certificate was given.
+    var certificateOrigin: SettingOrigin = .flag("tls-cert")
     /// The lowest level of messages that are logged.
     public var logLevel = Logger.Level.info
     /// The format of log lines.

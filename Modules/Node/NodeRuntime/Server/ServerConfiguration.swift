@@ -1,5 +1,6 @@
 import AntiEntropy
 import Causality
+import ClusterSecrets
 import ConnectionAdmission
 public import Coordinator
 public import CoreMetrics
@@ -146,6 +147,8 @@ public struct ServerConfiguration: Sendable {
     public var certificateAuthorityFile: String?
     /// Further host names and addresses for the certificates that the secret derives.
     public var certificateNames: [String] = []
+    /// The oldest version of TLS that clients of HTTP and Redis may use.
+    package var oldestTLSVersion: OldestTLSVersion = .tls13
     /// Adds handlers in front of the protocol to each inbound connection, at all TCP ports of the process.
     package var prepareChannel: ChannelPreparation = { _, _ in }
     /// Decides which operations of clients pass the node's gate; `nil` to admit all.

@@ -31,7 +31,8 @@ struct SecurityStart {
             let nodeGuard: NodeGuard
             do {
                 nodeGuard = try NodeGuard(
-                    paths, names: names, stored: stored, in: file, strangerLimit: Self.strangerLimit, logger: logger)
+                    paths, names: names, oldest: configuration.oldestTLSVersion, stored: stored, in: file,
+                    strangerLimit: Self.strangerLimit, logger: logger)
             } catch {
                 throw .configuration("\(error)")
             }
