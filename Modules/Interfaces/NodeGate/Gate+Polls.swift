@@ -40,7 +40,18 @@ extension Gate {
         guard let service = node as? any PollService else {
             throw .unsupported("the service behind this port does not have channels")
         }
-        service.poll(question, completion: completion)
+        guard case .channels = question, let caller = context.caller else {
+            return service.poll(question, completion: completion)
+        }
+        // A pattern is admitted with the grant for database 0, although it may match channels of the others.
+        service.poll(question) { result in
+            var result: PollResult = result
+            for (member, answer) in result.answers {
+                guard let entries = answer.entries else { continue }
+                result.answers[member] = RedisAnswer(entries.filter { !caller.isBlind(to: $0.name) })
+            }
+            completion(result)
+        }
     }
 
     package func addRespondent(_ respondent: @escaping PollService.Respondent) {

@@ -17,7 +17,12 @@ package final class Requester: Sendable {
     /// The prefixes of the keys that its token may write; `nil` if no token limits them.
     package var writablePrefixes: [ByteBuffer]? {
         guard case .token(let token) = principal, !token.record.grants.isAdministrator else { return nil }
-        return token.record.grants.write
+        return token.record.grants.write.map(\.prefix)
+    }
+
+    /// Returns whether its grants hide a key or a channel, which an admitted operation then leaves out of its answer.
+    package func isBlind(to key: ByteBuffer) -> Bool {
+        if case .token(let token) = principal { !token.record.grants.allowsReading(key) } else { false }
     }
 
     /// Returns `true` for the first operation of each kind.

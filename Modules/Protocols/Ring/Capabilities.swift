@@ -45,7 +45,9 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// Passes messages on to its subscribers at the Redis port.
     package static let channels: Self = Self(rawValue: 1 << 14)
     /// Tells other members about the subscribers of its Redis port, and its host name.
-    package static let redisPolls: Self = Self(rawValue: 1 << 18)
+    package static let redisPolls: Self = Self(rawValue: 1 << 15)
+    /// Reads the grants that are limited to Redis's database 0.
+    package static let databaseGrants: Self = Self(rawValue: 1 << 16)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -56,6 +58,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// What this build can do. A new capability is added here, and not to what a release implies.
     package static let own: Self = [
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
+        .databaseGrants,
     ]
 }
 

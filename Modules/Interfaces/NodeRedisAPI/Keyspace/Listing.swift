@@ -1,5 +1,6 @@
 import Coordinator
 import NIOCore
+import NodeGate
 import RedisCommands
 import StateMachines
 
@@ -18,6 +19,9 @@ struct Listing: Sendable {
         request.isOfLastWrites = true
         self.database = database
     }
+
+    /// The keys that it may have, as the gate sees them.
+    var keys: ClientOperation.Keys { .init(prefix: request.prefix, onlyInDatabaseZero: database == .zero) }
 
     /// Returns the listing of the keys whose names match a pattern.
     func matching(_ text: ByteBuffer) throws(CommandError) -> Listing {

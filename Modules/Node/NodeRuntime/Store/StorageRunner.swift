@@ -69,12 +69,11 @@ final class StorageRunner: Sendable {
         ring = home.ring
         var work = StoreQueue(ring: home.ring)
         // Any node can be the proposer for a Redis client of another one.
-        let interpreter: ProgramInterpreter = RedisInterpreter.limited(to: scriptTimeLimit)
+        let outputs = ProgramOutputs(byteLimit: min(memory?.limit?.bufferBytes ?? .max, 128 << 20))
+        let interpreter: ProgramInterpreter = outputs.limiting(RedisInterpreter.limited(to: scriptTimeLimit))
         work.interpreter = interpreter
         programs = ProgramThreads(interpreter, time: time)
         if let limit = memory?.limit { work.admission.byteLimit = min(work.admission.byteLimit, limit.queueBytes) }
-        let outputs = ProgramOutputs(byteLimit: min(memory?.limit?.bufferBytes ?? .max, 128 << 20))
-        work.interpreter = work.interpreter.map(outputs.limiting)
         queue = Mutex(Queue(work: work))
         membershipFile = home.membershipFile
         self.observers = observers
