@@ -40,7 +40,8 @@ struct QueryTests {
         let deleted = try #require(try await feed.next())
         #expect(String(buffer: deleted.key) == "t/a" && deleted.read.values.isEmpty)
         _ = try await deletion
-        let rest = try await store.perform(ChangesRequest(cursor: deleted.cursor, wait: .milliseconds(10)))
+        let rest = try await store.perform(
+            ChangesRequest(prefix: ByteBuffer(string: "t/"), cursor: deleted.cursor, wait: .milliseconds(10)))
         #expect(rest.changes.isEmpty)
     }
 
