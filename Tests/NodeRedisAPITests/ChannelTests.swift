@@ -131,7 +131,7 @@ func push(_ words: String..., count: Int? = nil, type: String = "*") -> String {
         node.isHoldingMessages = true
         publisher.send("MULTI", "INCR k", "PUBLISH a 1", "EXEC")
         node.heldMessages[0](.failure(.busy(retryAfterMilliseconds: 1)))
-        #expect(publisher.replies().hasPrefix("*2|:1|-REFUSED the other commands have run"))
+        #expect(publisher.replies().hasPrefix("*2|:1|-UNCERTAIN the other commands have run"))
     }
 
     @Test func `a subscriber is never idle, and leaves nothing behind`() throws {

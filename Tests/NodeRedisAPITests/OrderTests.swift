@@ -52,6 +52,14 @@ import Testing
         #expect(try run(commands).waves == ["a", "z"])
     }
 
+    @Test func `a change of an expiry is in order with plain writes, unless it follows its write in a bulk load`()
+        throws
+    {
+        #expect(try run("SET a 1;PERSIST a;SET z 1").waves.allSatisfy { $0 == "a" || $0 == "z" })
+        let commands = load(OperationOrder.bulkLength) { "SET \($0) 1" }
+        #expect(try run(commands + ";GET z;EXPIRE z 0").waves.prefix(2) == ["0 1 2 3 4 5 6 7 z", "z"])
+    }
+
     @Test func `the replies of a transaction follow its commands, whichever key is first`() throws {
         #expect(try run("MULTI;GET z;INCRBY a 7;INCR z;EXEC").replies.hasSuffix("*3|$-1|:7|:1|"))
     }

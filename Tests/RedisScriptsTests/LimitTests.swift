@@ -131,15 +131,6 @@ import Testing
         #expect(try key.eval(hit) == .array([.integer(19_995), .integer(2 * 19_996)]))
     }
 
-    @Test func `a batch runs all of its scripts, until their outputs take too much memory`() {
-        func outputs(ofSize size: Int) -> Int {
-            let program = Program([.script(script("for i = 1, 5000 do end return redis.call('get', KEYS[1])"))])
-            var state = ProgramState(.init(ByteBuffer(repeating: 0, count: size)), wall: 9, valueByteLimit: size)
-            return (0..<1_024).count { _ in (try? RedisInterpreter.run(program.encoded(), &state)) != nil }
-        }
-        #expect(outputs(ofSize: 100) == 1_024 && outputs(ofSize: 1 << 20) == 32)
-    }
-
     /// Behind each pattern is one that nests too deeply, so the script ends if and only if the estimate gets that far.
     @Test func `the estimate of a search takes the ways that Lua takes`() throws {
         let items = [

@@ -18,7 +18,8 @@ final class ScriptEngine {
 
     /// Returns why a script does not compile, or `nil` if it does.
     func compilationError(of source: ByteBuffer) throws(RequestFailure) -> CommandError? {
-        let budget = ScriptBudget(until: ProcessorDeadline(after: Program.standardTimeLimit), valueByteLimit: 0)
+        // An event loop calls this. The largest ordinary script compiles in a few milliseconds.
+        let budget = ScriptBudget(until: ProcessorDeadline(after: .milliseconds(100)), valueByteLimit: 0)
         do {
             _ = try compiled(source, within: budget)
             return nil

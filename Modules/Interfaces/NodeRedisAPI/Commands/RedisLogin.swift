@@ -61,7 +61,8 @@ struct RedisLogin {
         case .other(.publish):
             try check(ClientOperation(.publish, of: .key(arguments[1])))
         case .other(let name):
-            if name.runsScript { names = (try? Scripting.keys(in: arguments)) ?? [] }
+            // Its further keys can only be channels.
+            if name.runsScript, let key = try? Scripting.keys(in: arguments).first { names = [key] }
         }
         for key in names.compactMap({ try? database.key(named: $0) }) {
             // The writes of a transaction are atomic.

@@ -47,6 +47,7 @@ struct OperationOrder {
 
     private let allowsBulkLoads: Bool
     private var run = (number: 0, kind: Kind.plainWrite, length: 0, isBulk: false)
+    /// The key of the last operation, unless that is a read among plain ones, which an expiry must not follow at once.
     private var lastKey: ByteBuffer?
     /// How far the input had arrived when all commands were answered; `nil` if an operation has followed.
     private var pausedAt: Int?
@@ -67,8 +68,10 @@ struct OperationOrder {
     mutating func decide(on kind: Kind, of key: ByteBuffer, at position: Int, waiting: (Kind) -> Int) -> Decision {
         if let pause = pausedAt.take(), position >= pause { run = (run.number + 1, .plainWrite, 0, false) }
         let isAlike = kind.isPlain ? run.kind.isPlain : kind == run.kind
-        let continuesRun = isAlike || kind.mayAccompany && key == lastKey
+        var continuesRun = isAlike || kind.mayAccompany && key == lastKey
         let overlaps = isAlike && kind.isPlain || continuesRun && isBulkLoad(waiting: waiting)
+        // Outside of a bulk load, later plain writes wait for an expiry too.
+        if !overlaps, run.kind.isPlain { continuesRun = false }
         guard overlaps || inProgress == 0 else { return .wait }
         // Plain writes stay available, and the writes of one bulk load have no order to keep.
         if !kind.isPlain, !overlaps || failures.lastRun != run.number, let error = cancellation(at: position) {
@@ -76,7 +79,7 @@ struct OperationOrder {
         }
         if !continuesRun { run = (run.number + 1, kind.isPlain ? .plainWrite : kind, 0, false) }
         if kind == run.kind { run.length += 1 }
-        (lastKey, inProgress) = (key, inProgress + 1)
+        (lastKey, inProgress) = (kind == .read && run.kind.isPlain ? nil : key, inProgress + 1)
         return .begin
     }
 

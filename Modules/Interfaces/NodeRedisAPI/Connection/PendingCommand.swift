@@ -69,6 +69,12 @@ final class PendingCommand {
         }
     }
 
+    /// Ends the command before its next round, with an error that says that this round has had no effect.
+    func cancel(with error: Reply) {
+        guard hasWritten, case .error(let text) = error else { return begin(.reply(error)) }
+        begin(.reply(Self.partialFailure(text)))
+    }
+
     /// Notes that the node has got the message of this round. Later commands need not wait for a last round.
     func beginPublishing(isLastRound: Bool) {
         (isBarrier, isPublishing, mayHaveWritten) = (!isLastRound, isLastRound, true)

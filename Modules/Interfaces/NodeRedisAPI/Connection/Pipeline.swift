@@ -156,7 +156,7 @@ struct Pipeline {
         guard next == nil ? commands.dropLast().allSatisfy(\.isPublishing) : commands.count == 1 else { return nil }
         command.query = nil
         if let error = order.cancellation(at: command.position) {
-            change(command) { $0.begin(.reply(error)) }
+            change(command) { $0.cancel(with: error) }
             return .reply
         }
         command.beginPublishing(isLastRound: next == nil)

@@ -287,7 +287,9 @@ final class RedisConnection: ChannelDuplexHandler {
     /// connection whose replies are stuck reads further ahead.
     private var wantsInput: Bool {
         guard phase == .open, !needsInput else { return phase != .open || largeCommand != .waiting }
-        return parser.byteCount < (isWritable ? Self.inputAllowance : api.configuration.commandByteLimit)
+        // A channel is writable again before its last bytes have left, and a deferred read waits for those.
+        return parser.byteCount
+            < (isWritable && writingBytes == 0 ? Self.inputAllowance : api.configuration.commandByteLimit)
     }
 }
 

@@ -24,7 +24,7 @@ final class Publications {
             if !isOfScript { self.replies[index] = reply }
             // A client must not repeat the writes of the transaction.
             if case .error(let text) = reply, reply.invitesRetry || isOfScript {
-                self.replies[index] = Reply(.refused, "the other commands have run, and PUBLISH has failed: \(text)")
+                self.replies[index] = Reply(.uncertain, "the other commands have run, and PUBLISH has failed: \(text)")
             }
             return self.next()
         }

@@ -42,6 +42,7 @@ struct StoredSize {
 
 extension CommandError {
     static func tooLarge(_ kind: ValueKind, limit: Int) -> CommandError {
-        CommandError("\(kind.rawValue) exceeds maximum allowed size (\(limit) bytes, --max-value-size)")
+        CommandError(
+            "\(kind.rawValue) exceeds maximum allowed size (\(limit) bytes, --max-value-size)", code: "REFUSED")
     }
 }
