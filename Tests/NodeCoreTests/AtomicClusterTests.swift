@@ -50,6 +50,18 @@ import WireFormat
         return copy.flatMap { Response.found($0.visible).values } ?? []
     }
 
+    @Test func `a strict read that began before its node knew the time neither judges nor buries a lock`() throws {
+        let lock = AtomicOperation(.set(ByteBuffer(string: "holder"), contentType: "", .after(milliseconds: 60_000)))
+        #expect(try cluster.ask(.put(PutRequest(key: key, atomic: lock)), of: owners[0]).dot != nil)
+        let node = try #require(cluster.hosts[owners[1]].node)
+        let get = Request.get(GetRequest(key: key, options: RequestOptions(sloppy: false)))
+        node.inbox.emit(.shard(0, .request(get.withFixedExpiry(at: CommonTime(.max, .unchecked)), from: .client(999))))
+        #expect(try read(at: 1).values == ["holder"])
+        cluster.run(.seconds(1))
+        #expect(cluster.answer(to: 999) == .failed(.busy(retryAfterMilliseconds: 100)))
+        #expect(try read().values == ["holder"])
+    }
+
     /// Shows a node a later version of its own record.
     private func revealRollback(at owner: Int) throws {
         let host = cluster.hosts[owners[owner]]

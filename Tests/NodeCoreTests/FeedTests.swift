@@ -93,6 +93,19 @@ extension [KeyState] {
         #expect(pages.allSatisfy { $0.changes.count <= 3 })
     }
 
+    @Test func `a consumer that waits is woken by a write after many operations that have written nothing`() throws {
+        let start = try cluster.changes(ChangesRequest(prefix: prefix)).cursor
+        let query = begin(.changes(ChangesRequest(prefix: prefix, cursor: start, wait: .seconds(60))))
+        let idle = PutRequest(key: ByteBuffer(string: "a/idle"), atomic: AtomicOperation(.delete))
+        for _ in 0..<400 { _ = try cluster.ask(.put(idle), of: 0) }
+        cluster.run(.milliseconds(100))
+        let eventCount = cluster.world.trace.eventCount
+        cluster.run(.seconds(1))
+        #expect(cluster.world.trace.eventCount - eventCount < 200, "the tails are at rest")
+        try put("a/1")
+        #expect(answer(to: query)?.changes?.changes.lines == ["a/1=1"])
+    }
+
     @Test func `a search finds a change whose record an operation without a write has replaced since it began`() throws
     {
         var request = ChangesRequest(prefix: prefix, limit: 3)

@@ -37,14 +37,18 @@ import VirtualDisk
         try write(number, .value(ByteBuffer(repeating: 1, count: 2000), contentType: ""))
     }
 
-    @Test func `a store that is too full for copies still promises, because a delete may follow`() throws {
+    @Test func `a store that is too full for copies still promises for a delete, and for nothing else`() throws {
         var count = 0
         while try copy(count) == .accepted { count += 1 }
         let promise = Object(promising: Ballot(generation: .first, round: 1, bootID: 1, attempt: 1))
-        let change = store.changeRegister(
-            token: 0, key: ByteBuffer(integer: 0), merging: promise, generation: .first, isOfClient: true, wall: 1
-        ) { _, _ in }
-        #expect(try change.get().copy.promise == promise.promise)
+        let isPromised = [Growth.grows, .stays, .shrinks].map { intent in
+            let change = store.changeRegister(
+                token: 0, key: ByteBuffer(integer: 0), merging: promise, generation: .first, isOfClient: true,
+                intent: intent, wall: 1
+            ) { _, _ in }
+            return (try? change.get().copy.promise) == promise.promise
+        }
+        #expect(isPromised == [false, false, true])
     }
 
     private func copy(_ number: Int) throws -> PreparedOperation {

@@ -30,7 +30,7 @@ import Testing
         return Response.found(output).values?.first
     }
 
-    @Test func `programs of one key run as tasks, in the order of their arrival`() throws {
+    @Test func `programs of one key run as tasks, in batches`() throws {
         var runCount = 0
         cluster.onEffects = { _, effects in
             for case .begin(let task) in effects { if case .run = task.work { runCount += 1 } }
@@ -39,6 +39,29 @@ import Testing
         cluster.run(.seconds(3))
         #expect(clients.compactMap(sum).compactMap { Int($0) }.sorted() == Array(1...20))
         #expect((1..<20).contains(runCount))
+    }
+
+    @Test func `a key has one run at a time, even if its operations time out meanwhile`() throws {
+        var runCount = 0
+        cluster.onEffects = { _, effects in
+            for case .begin(let task) in effects { if case .run = task.work { runCount += 1 } }
+        }
+        let put = PutRequest(
+            key: ByteBuffer(string: "k"), atomic: AtomicOperation(.increment(1)), timeout: 200_000_000)
+        let request = try #require(SimulatedProgram.request(like: .put(put)))
+        // Every end of a run is lost, as if the program went on.
+        for _ in 0..<10 {
+            _ = cluster.submit(request, to: coordinator)
+            let end = cluster.now.advanced(by: .milliseconds(300)).nanoseconds
+            while let next = cluster.world.schedule.popFirst(until: end) {
+                cluster.world.now = max(cluster.world.now, next.time)
+                guard case .cluster(let event) = next.event else { continue }
+                if case .host(.node(.finish(let task)), _, _) = event, case .run = task.work { continue }
+                cluster.world.handleClusterEvent(event)
+            }
+            cluster.world.now = end
+        }
+        #expect(runCount == 1)
     }
 
     @Test func `a quick program is not starved by plain writes of its key`() throws {

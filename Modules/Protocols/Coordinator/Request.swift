@@ -33,12 +33,11 @@ public enum Request: Equatable, Sendable {
     }
 
     /// Does the same with a time that may be wrong. A value lives at least as long as it should. A node that has
-    /// read only its own clock leaves the time to live to the coordinator, and takes every atomic write that expires
-    /// to its proposer.
+    /// read only its own clock leaves the time to live to the coordinator, and gives a strict read no time.
     package func withFixedExpiry(at time: @autoclosure () -> CommonTime) -> Request {
         if case .get(var get) = self, get.followsRegisters {
             let time: CommonTime = time()
-            get.arrival = time.agreement == .unchecked ? HybridTimestamp.millisecondLimit : time.wall
+            get.arrival = time.agreement == .unchecked ? nil : time.wall
             return .get(get)
         }
         guard hasTimeToLive, case .put(var put) = self, let latest = time().latest else { return self }
@@ -59,8 +58,9 @@ public struct GetRequest: Hashable, Sendable {
     public var options: RequestOptions
     /// Whether a sloppy read becomes a strict one if the key has a register. It is not sent to another node.
     package var isStrictForRegisters = false
-    /// If the read ``followsRegisters``, when the node has received it, in milliseconds since 1970.
-    package var arrival: UInt64 = 0
+    /// If the read ``followsRegisters``, when the node has received it, in milliseconds since 1970; `nil` if
+    /// the node had read only its own clock.
+    package var arrival: UInt64? = 0
 
     /// Whether the read must not return a vote that may never be chosen.
     package var followsRegisters: Bool { !options.sloppy || isStrictForRegisters }

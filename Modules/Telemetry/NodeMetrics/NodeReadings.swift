@@ -118,7 +118,7 @@ package struct NodeReadings: Sendable {
             return copies < replicas.ownerCount
         }
         catchingUpPartitions = control.catchingUpCount
-        hasQuorum = view.hasQuorum
+        hasQuorum = control.hasQuorum
         memberCounts = membership.records.reduce(into: [:]) { $0[$1.effectiveState, default: 0] += 1 }
 
         let unreachable = ring.members.indices.filter { !view.isReachable(MemberIndex($0)) }.map { ring.members[$0] }

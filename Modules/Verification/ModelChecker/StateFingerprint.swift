@@ -20,7 +20,7 @@ struct StateFingerprint {
     /// Properties of `SingleThreadedNode` that do not count, or are added in another way.
     private static let leftOutOfNode: Set<String> = [
         // The same for all nodes at all times.
-        "configuration", "id", "wall", "time", "now", "membershipFile",
+        "configuration", "id", "wall", "commonTime", "now", "membershipFile",
         // Part of the store.
         "identity",
         // Handoff and gossip are not part of the model: none of their messages arrive, and they change neither a shard

@@ -134,7 +134,8 @@ struct Proposers {
     mutating func expire(_ context: inout Context) {
         while let slot = proposers.popAlarm(at: context.now), let proposer = proposers[slot] {
             proposer.expire(at: context.now, into: &context.effects)
-            if !proposer.hasBatch {
+            // A run goes on after its operations have timed out, and a key takes only one thread.
+            if !proposer.hasBatch, proposer.runner.pending == nil {
                 beginBatch(proposer, slot, &context)
             } else if let time = proposer.retryTime, time <= context.now {
                 prepare(proposer, slot, &context)

@@ -132,6 +132,9 @@ extension ControlPlane {
     /// The other one: the clocks disagree, and too few are known to outvote one.
     package var clockProblem: HealthProblem? { nodeProblems.clock }
 
+    /// Whether this node reaches a majority of the replicas of every partition, and enough of them vote.
+    package var hasQuorum: Bool { cluster.hasQuorum }
+
     /// The number of partitions in which this node does not vote, because it is catching up.
     package var catchingUpCount: Int { condition.catchingUpCount }
 

@@ -117,12 +117,12 @@ struct MemberDesk {
             return .tail(nil, LogPosition(boot: boot, sequence: reader.changes.end))
         }
         var (keys, last, byteCount): ([ByteBuffer], UInt64, Int) = ([], position.sequence, 0)
-        _ = journal.allSatisfy { entry in
+        let isWhole: Bool = journal.allSatisfy { entry in
             keys.append(entry.key)
             (last, byteCount) = (entry.sequence, byteCount + entry.key.readableBytes + 16)
             return byteCount < LogReading.byteLimit
         }
-        return .tail(keys, LogPosition(boot: boot, sequence: last))
+        return .tail(keys, LogPosition(boot: boot, sequence: isWhole ? journal.end : last))
     }
 
     /// Adds the present epoch: under a later ring than the requester's, this node may have dropped partitions.

@@ -21,6 +21,11 @@ extension RequestShard {
     mutating func handOverToProposer(
         _ slot: SlotID, _ work: GetWork, before step: GetStep, at now: Instant, into effects: inout Effects<ShardEffect>
     ) -> Bool {
+        if case .caller(let caller) = work.recipient, step.hasResult, work.cannotJudgeExpiry {
+            gets.remove(slot)
+            failClient(.busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), caller, into: &effects)
+            return true
+        }
         guard let put = atomicOperation(inPlaceOf: work, before: step, at: now) else { return false }
         gets.remove(slot)
         // The proposer needs only a quorum, and so may miss a plain write that the read has seen.
@@ -41,7 +46,8 @@ extension RequestShard {
             if PlantedBug.fallbackOverlooksVote.isPlanted { return nil }
             return (PutRequest(key: work.request.key, atomic: operation.insisting), caller, deadline)
         case .caller(let caller) where step.hasResult:
-            let wall = work.request.arrival + UInt64(max(work.began.nanoseconds(to: now), 0) / 1_000_000)
+            let wall =
+                work.request.arrival.map { $0 + UInt64(max(work.began.nanoseconds(to: now), 0) / 1_000_000) } ?? 0
             guard let registers = work.registers,
                 registers.needsProposer(for: result, of: work.coordination, work.plan.map, at: wall)
             else { return nil }
@@ -52,6 +58,16 @@ extension RequestShard {
         case .caller, .callerUnlessVoted, .write:
             return nil
         }
+    }
+}
+
+extension GetWork {
+    /// Whether the read has found an atomic write that expires, and began before the node knew the time.
+    fileprivate var cannotJudgeExpiry: Bool {
+        guard request.arrival == nil, registers != nil, let result = coordination.result ?? coordination.merged else {
+            return false
+        }
+        return result.hasAtomicWrite && result.siblings.contains { $0.expiry != 0 }
     }
 }
 

@@ -26,7 +26,7 @@ struct NodeProblems {
         if cluster.isInRing {
             problems += [
                 storage(of: name, failure, isHanging: isDiskHanging), damage(at: name, reader), reach(of: name),
-                service(of: name, acceptsWrites: acceptsWrites), catchUp ?? abstention(of: name), clock,
+                service(of: name, acceptsWrites: acceptsWrites), catchUp, abstention(of: name), clock,
                 reaping(at: name, reader),
             ]
         }

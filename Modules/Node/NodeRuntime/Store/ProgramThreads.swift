@@ -4,16 +4,19 @@ import NIOPosix
 import StateMachines
 
 /// The threads that run the programs of atomic operations. A key has one run at a time, so a slow script delays
-/// neither the store nor other keys.
+/// neither the store nor, while a thread is free, other keys.
 struct ProgramThreads: Sendable {
-    /// Each may have a Lua with its memory, so their number does not grow with the processor.
-    private static let count: Int = 4
+    /// The node's memory for each thread, in bytes. The reserve of that much holds the largest heap of a Lua.
+    private static let memoryPerThread: Int = 256 << 20
+    private static let countLimit: Int = 4
 
-    private let threads: NIOThreadPool = NIOThreadPool(numberOfThreads: count)
+    private let threads: NIOThreadPool
     private let interpreter: ProgramInterpreter
     private let time: ClusterTime
 
-    init(_ interpreter: @escaping ProgramInterpreter, time: ClusterTime) {
+    init(_ interpreter: @escaping ProgramInterpreter, time: ClusterTime, memoryLimit: Int?) {
+        threads = NIOThreadPool(
+            numberOfThreads: min(max((memoryLimit ?? .max) / Self.memoryPerThread, 1), Self.countLimit))
         self.interpreter = interpreter
         self.time = time
         threads.start()

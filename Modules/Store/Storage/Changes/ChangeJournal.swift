@@ -38,6 +38,7 @@ package struct ChangeJournal: Sendable {
             bytes.writeMultipleIntegers(end, batch.operations[index].hash)
             bytes.writePrefixed(batch.operations[index].key)
         }
+        guard bytes.readableBytes > 0 else { return }
         let chunk: Chunk = Chunk(bytes: bytes, last: end)
         chunks.append(chunk)
         byteCount += chunk.cost
@@ -61,6 +62,8 @@ package struct ChangeJournal: Sendable {
             part.chunks.append(chunk)
             (part.end, part.byteCount) = (chunk.last, part.byteCount + chunk.cost)
         }
+        // Records in which clients see no difference have no entries.
+        if !part.isCut { part.end = max(end, sequence) }
         return part
     }
 
