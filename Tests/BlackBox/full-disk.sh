@@ -52,8 +52,8 @@ for size in 64 100; do
     [[ $readiness == *'"writable":false'*' 200' ]] || fail "/readyz says $readiness" "$folder/small.log"
 
     # Refused atomic writes leave nothing behind, and those that make room work.
-    for _ in {1..40}; do
-        replies=$(resp $((port + 2)) "SADD new$((++batch))-"{1..100}" $(printf '%04000d' 0)")
+    for batch in {1..40}; do
+        replies=$(resp $((port + 2)) "SADD new$batch-"{1..100}" $(printf '%04000d' 0)")
         [[ $replies == *:1* ]] || break
     done
     [[ $replies == *'the disk is full'* ]] || fail "a full disk takes new sets"
