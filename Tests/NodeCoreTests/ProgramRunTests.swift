@@ -3,6 +3,7 @@ import Coordinator
 import Ring
 import StateMachines
 import Testing
+import VirtualTime
 
 @testable import ClusterSimulator
 @testable import NodeCore
