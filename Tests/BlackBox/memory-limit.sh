@@ -25,6 +25,8 @@ serves_the_rest() {
 
 echo -n small >"$folder/small"
 head -c 500000 /dev/zero >"$folder/large"
+# So the node has as few threads as under the lower limits below, whose stacks count as data.
+cluster_options+=(--memory-limit 500MiB)
 start_cluster 1 5
 
 # A resource limit, which is lowered and raised while the node runs.

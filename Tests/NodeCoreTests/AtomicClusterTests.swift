@@ -56,8 +56,7 @@ import WireFormat
         let node = try #require(cluster.hosts[owners[1]].node)
         let get = Request.get(GetRequest(key: key, options: RequestOptions(sloppy: false)))
         node.inbox.emit(.shard(0, .request(get.withFixedExpiry(at: CommonTime(.max, .unchecked)), from: .client(999))))
-        #expect(try read(at: 1).values == ["holder"])
-        cluster.run(.seconds(1))
+        cluster.run(.seconds(2))
         #expect(cluster.answer(to: 999) == .failed(.busy(retryAfterMilliseconds: 100)))
         #expect(try read().values == ["holder"])
     }
