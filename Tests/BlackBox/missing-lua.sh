@@ -18,7 +18,7 @@ replies() {
 }
 
 start_without liblua5.1.so.0
-replies 'install the Debian package liblua5.1-0' eval 'return 1' 1 key
+replies 'REFUSED .*install the Debian package liblua5.1-0' eval 'return 1' 1 key
 replies 'install the Debian package liblua5.1-0' script load 'return 1'
 replies '^1$' hset key field value
 

@@ -21,15 +21,28 @@ import Testing
         var key = TestKey()
         key.run("HSET k a " + String(repeating: "x", count: 1 << 16))
         #expect(!key.run("HMGET k" + String(repeating: " a", count: 511)).isError)
-        #expect(key.run("HMGET k" + String(repeating: " a", count: 512)).text().hasPrefix("-ERR the reply would have"))
-        #expect(key.run("HRANDFIELD k -1000000000").text().hasSuffix("at most 100000 random elements"))
+        #expect(key.run("HMGET k" + String(repeating: " a", count: 512)).text().hasPrefix("-REFUSED the reply would"))
+        #expect(key.run("HRANDFIELD k -1000000000").text().hasPrefix("-REFUSED a reply has at most 100000 random"))
+    }
+
+    @Test func `the tiny elements of a transaction's replies count with their memory`() throws {
+        let list = ByteBuffer(string: "[" + String(repeating: #""","#, count: 99_999) + #"""]"#)
+        var state = ProgramState(
+            ProgramState.Value(list, contentType: ValueKind.list.contentType, expiry: 0), wall: 1, valueByteLimit: 0)
+        func run(_ count: Int) throws -> [Reply] {
+            let step = Program.Step.command(["lrange", "k", "0", "-1"].map { ByteBuffer(string: $0) })
+            return try Program(Array(repeating: step, count: count))
+                .run(on: &state, within: .seconds(600)) { _, _ in .null }
+        }
+        #expect(try run(2).allSatisfy { $0.heldByteCount > 2_000_000 })
+        #expect(throws: RequestFailure.self) { try run(20).count }
     }
 
     @Test(arguments: [("*", "b"), ("*[", "]")])
     func `a scan does not begin to match if that may take long`(first: String, last: String) {
         var key = TestKey("[\"\(String(repeating: "a", count: 300_000))\"]", as: ValueKind.set.contentType)
         let pattern = first + String(repeating: "a", count: 250) + last
-        #expect(key.run("SSCAN k 0 MATCH \(pattern)").text().hasPrefix("-ERR the pattern is too long"))
+        #expect(key.run("SSCAN k 0 MATCH \(pattern)").text().hasPrefix("-REFUSED the pattern is too long"))
     }
 
     @Test(arguments: ["DEL k other", "MSET k 1 other 2", "EXISTS k other", "MGET k k other"])

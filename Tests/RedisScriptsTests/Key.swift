@@ -13,8 +13,8 @@ final class Key {
     /// What the last script has published.
     private(set) var messages: [String] = []
 
-    init() throws {
-        engine = try ScriptEngine()
+    init(memory: ScriptMemory = ScriptMemory()) throws {
+        engine = try ScriptEngine(memory: memory)
     }
 
     var text: String? { value.map { String(buffer: $0.bytes) } }

@@ -134,7 +134,7 @@ import Testing
     @Test func `a script is checked without being run`() throws {
         try RedisInterpreter.check(ByteBuffer(string: "while true do end"))
         #expect(throws: CommandError("Invalid script shebang")) { try RedisInterpreter.check(ByteBuffer(string: "#!")) }
-        #expect(throws: CommandError("the script has more than 65536 bytes. Pass its data in ARGV")) {
+        #expect(throws: CommandError.refused("the script has more than 65536 bytes. Pass its data in ARGV")) {
             try RedisInterpreter.check(ByteBuffer(repeating: 32, count: 65_537))
         }
         #expect(try RedisInterpreter.digest(of: ByteBuffer()) == "da39a3ee5e6b4b0d3255bfef95601890afd80709")

@@ -30,6 +30,7 @@ bool toystore_lua_exchange(toystore_lua *sandbox, const void *bytes, size_t coun
 
 void toystore_lua_append(toystore_lua *sandbox, const void *bytes, size_t count) {
     size_t size = sandbox->exchanged + count, limit = sandbox->meter.budget.exchange;
+    await_memory(sandbox, size);
     if (size > limit || (size > sandbox->exchange_capacity && !resize(sandbox, 2 * size < limit ? 2 * size : limit))) {
         end_script(sandbox, toystore_lua_status_memory);
     }

@@ -41,6 +41,7 @@ static void *obtain(toystore_lua *sandbox, size_t size) {
         return bytes;
     }
     if (!sandbox->meter.must_finish && size > memory_left(sandbox)) end_script(sandbox, toystore_lua_status_memory);
+    await_memory(sandbox, heap->held + size);
     struct block *block = malloc(sizeof *block + size);
     if (!block) end_script(sandbox, toystore_lua_status_memory);
     *block = (struct block){.next = heap->blocks};

@@ -233,7 +233,7 @@ toystore_lua *toystore_lua_create(const char *prelude, toystore_lua_host host) {
     sandbox->exchange = malloc(sandbox->exchange_capacity = kept_exchange);
     if (sandbox->heap.arena && sandbox->exchange) {
         // Only the arena is restored, so the prelude gets no other memory.
-        toystore_lua_budget budget = {.deadline = INT64_MAX / 2, .memory = arena_size};
+        toystore_lua_budget budget = {.deadline = INT64_MAX / 2, .memory = arena_size, .unshared = SIZE_MAX};
         perform(sandbox, prepare, (struct text){.bytes = prelude, .count = strlen(prelude)}, budget);
     }
     if (sandbox->heap.pristine) return sandbox;

@@ -64,6 +64,13 @@ static inline size_t memory_left(const toystore_lua *sandbox) {
     return used < limit ? limit - used : 0;
 }
 
+/// Waits for the host if the heap or the exchange is about to have a size that needs its consent.
+static inline void await_memory(toystore_lua *sandbox, size_t size) {
+    if (size <= sandbox->meter.budget.unshared) return;
+    sandbox->meter.budget.unshared = SIZE_MAX;
+    sandbox->host(sandbox, sandbox->context, toystore_lua_await_memory);
+}
+
 /// Returns whether the script has time left for some steps of about 10 ns.
 bool toystore_lua_has_time(toystore_lua *sandbox, int64_t steps);
 

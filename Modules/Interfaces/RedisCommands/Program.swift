@@ -86,10 +86,12 @@ package struct Program: Equatable, Sendable {
         var context = Context(
             value: OpenValue(of: state), deadline: ProcessorDeadline(after: timeLimit),
             outbox: Outbox(for: channels, payloadLimit: state.valueByteLimit))
-        var size = 0
+        // Tiny elements take more memory than packed bytes. One reply has no more of them than a value.
+        var (size, held): (Int, Int) = (0, 0)
         func add(_ reply: Reply) throws(RequestFailure) {
             size += reply.packedByteLimit
-            guard size <= Reply.byteLimit else { throw Self.repliesTooLarge }
+            guard max(size, held) <= Reply.byteLimit else { throw Self.repliesTooLarge }
+            held += reply.heldByteCount
             emit(reply)
         }
         for (index, step) in steps.enumerated() {

@@ -93,12 +93,12 @@ package final class ValueCommand: Sendable {
         guard keyStep > 0 else { return }
         guard (arguments.count - 1).isMultiple(of: keyStep) else { throw .argumentCount(of: name) }
         guard stride(from: 1, to: arguments.count, by: keyStep).allSatisfy({ arguments[$0] == arguments[1] }) else {
-            throw CommandError("'\(name)' names several keys, and Toystore runs a script or a transaction on only one")
+            throw .refused("'\(name)' names several keys, and Toystore runs a script or a transaction on only one")
         }
     }
 }
 
 extension CommandError {
-    static let replyTooLarge = CommandError(
+    static let replyTooLarge = CommandError.refused(
         "the reply would have more than \(Reply.byteLimit) bytes: ask for fewer elements at a time")
 }

@@ -24,14 +24,14 @@ package enum RedisInterpreter {
         }
     }
 
-    /// Does a job on the thread for scripts without a key, which must not hold up an event loop.
+    /// Does a job on the thread for programs that need no proposer, and must not hold up an event loop.
     package static func performWithoutKey(_ job: @escaping @Sendable () -> Void) {
         threadWithoutKey.submit { _ in job() }
     }
 
     /// Returns the SHA-1 of a script, in lower-case hexadecimal digits.
     package static func digest(of source: ByteBuffer) throws(CommandError) -> String {
-        if let absence = Libraries.absence { throw CommandError(absence) }
+        if let absence = Libraries.absence { throw .refused(absence) }
         return Libraries.sha1(of: source)
     }
 
@@ -41,7 +41,7 @@ package enum RedisInterpreter {
         do {
             failure = try engine().compilationError(of: source)
         } catch {
-            throw CommandError(error.description)
+            throw .refused(error.description)
         }
         if let failure { throw failure }
     }

@@ -27,7 +27,7 @@ final class Sandbox {
     func compile(_ source: ByteBuffer, within budget: ScriptBudget) throws(ScriptFailure) -> ByteBuffer {
         defer { toystore_lua_exchange(lua, nil, 0) }
         let outcome = source.withUnsafeReadableBytes {
-            toystore_lua_compile(lua, $0.baseAddress, $0.count, budget.forLua)
+            toystore_lua_compile(lua, $0.baseAddress, $0.count, budget.forLua(mayWait: false))
         }
         try budget.check(outcome.status)
         guard outcome.status == .returned else {
@@ -42,7 +42,9 @@ final class Sandbox {
         defer { toystore_lua_exchange(lua, nil, 0) }
         guard Self.pass(input, to: lua) else { throw budget.lackOfMemory }
         let outcome = withUnsafeMutablePointer(to: &api) { api in
-            bytecode.withUnsafeReadableBytes { toystore_lua_run(lua, $0.baseAddress, $0.count, budget.forLua, api) }
+            bytecode.withUnsafeReadableBytes {
+                toystore_lua_run(lua, $0.baseAddress, $0.count, budget.forLua(mayWait: true), api)
+            }
         }
         if let failure = api.failure { throw failure }
         try budget.check(outcome.status)
@@ -51,7 +53,11 @@ final class Sandbox {
     }
 
     private static func call(_ number: Int32, of api: inout ScriptAPI, in lua: OpaquePointer) -> toystore_lua_status {
-        switch api.call(ScriptAPI.Function.all[Int(number)], value(in: lua).elements) {
+        if number == toystore_lua_await_memory {
+            api.awaitMemory()
+            return .returned
+        }
+        return switch api.call(ScriptAPI.Function.all[Int(number)], value(in: lua).elements) {
         case .returning(let value): pass(value, to: lua) ? .returned : .memory
         case .raising(let error): pass(error, to: lua) ? .raised : .memory
         case .stopping: .stopped

@@ -35,12 +35,25 @@ struct ScriptAPI {
     private let budget: ScriptBudget
     private let isReadOnly: Bool
     private var random = ScriptRandom()
+    private let memory: ScriptMemory
+    private var hasMemory: Bool = false
 
-    init(in context: Program.Context, key: ByteBuffer?, budget: ScriptBudget, isReadOnly: Bool) {
+    init(in context: Program.Context, key: ByteBuffer?, budget: ScriptBudget, memory: ScriptMemory, isReadOnly: Bool) {
+        self.memory = memory
         self.context = context
         self.budget = budget
         self.key = key
         self.isReadOnly = isReadOnly
+    }
+
+    /// Blocks until the script may use its whole budget.
+    mutating func awaitMemory() {
+        memory.take(budget.sharedBytes)
+        hasMemory = true
+    }
+
+    func releaseMemory() {
+        if hasMemory { memory.release(budget.sharedBytes) }
     }
 
     mutating func call(_ function: Function, _ arguments: [LuaValue]) -> Answer {

@@ -16,8 +16,14 @@ struct ScriptBudget {
         exchange = 2 << 20 + 8 * valueByteLimit
     }
 
-    var forLua: toystore_lua_budget {
-        toystore_lua_budget(deadline: deadline.nanoseconds, memory: memory, exchange: exchange)
+    /// What a large script takes from the ``ScriptMemory``, in bytes.
+    var sharedBytes: Int { memory + exchange }
+
+    /// Returns the budget for Lua. A compilation does not wait for memory, because an event loop may ask for it.
+    func forLua(mayWait: Bool) -> toystore_lua_budget {
+        toystore_lua_budget(
+            deadline: deadline.nanoseconds, memory: memory, exchange: exchange,
+            unshared: mayWait ? ScriptMemory.unsharedBytes : .max)
     }
 
     var lackOfMemory: ScriptFailure {

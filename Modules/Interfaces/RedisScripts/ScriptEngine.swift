@@ -8,9 +8,11 @@ final class ScriptEngine {
     static let sourceLimit = 64 << 10
 
     private let sandbox: Sandbox
+    private let memory: ScriptMemory
     private(set) var cache = ScriptCache()
 
-    init() throws(RequestFailure) {
+    init(memory: ScriptMemory = .shared) throws(RequestFailure) {
+        self.memory = memory
         if let absence = Libraries.absence { throw .invalid(absence) }
         guard let sandbox = Sandbox() else { throw .invalid("Lua could not be started: the node lacks memory") }
         self.sandbox = sandbox
@@ -50,8 +52,9 @@ final class ScriptEngine {
             throw .rejected(CommandError("Can not execute a script with write flag using *_ro command."))
         }
         var api = ScriptAPI(
-            in: context, key: script.keys.first, budget: budget,
+            in: context, key: script.keys.first, budget: budget, memory: memory,
             isReadOnly: script.isReadOnly || compiled.header.writes == .excluded)
+        defer { api.releaseMemory() }
         let input = LuaValue.array([
             .array(script.keys.map { .string($0) }), .array(script.arguments.map { .string($0) }),
         ])
@@ -68,7 +71,7 @@ final class ScriptEngine {
 
     private func compiled(_ source: ByteBuffer, within budget: ScriptBudget) throws(ScriptFailure) -> CompiledScript {
         guard source.readableBytes <= Self.sourceLimit else {
-            throw .rejected(CommandError("the script has more than \(Self.sourceLimit) bytes. Pass its data in ARGV"))
+            throw .rejected(.refused("the script has more than \(Self.sourceLimit) bytes. Pass its data in ARGV"))
         }
         if let known = cache[source] { return known }
         var body = source

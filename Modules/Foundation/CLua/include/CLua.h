@@ -57,6 +57,8 @@ typedef struct {
     size_t memory;
     /// The size of the exchange, in bytes. It has at most one value of Lua's for each 16 of them.
     size_t exchange;
+    /// The size of either beyond which the host is asked for toystore_lua_await_memory first.
+    size_t unshared;
 } toystore_lua_budget;
 
 typedef struct {
@@ -67,6 +69,9 @@ typedef struct {
 
 /// How deeply the tables of an exchanged value may nest.
 static const int toystore_lua_nesting_limit = 64;
+
+/// The function of the host that returns once the script may use its whole budget. It leaves the exchange alone.
+static const int toystore_lua_await_memory = -1;
 
 /// A function of the host. The exchange has its arguments as a table.
 typedef toystore_lua_status (*toystore_lua_host)(toystore_lua *sandbox, void *context, int function);

@@ -55,17 +55,6 @@ struct ReplyBudget {
 }
 
 extension Reply {
-    /// The memory that the reply refers to, in bytes. The elements of an array take some even if they are empty.
-    var heldByteCount: Int {
-        switch self {
-        case .bulk(let bytes): bytes.readableBytes
-        case .status(let text), .error(let text), .text(let text): text.utf8.count
-        case .array(let elements), .map(let elements), .set(let elements), .pairs(let elements):
-            elements.reduce(0) { $0 + MemoryLayout<Reply>.stride + $1.heldByteCount }
-        case .integer, .double, .boolean, .null, .nullArray: 0
-        }
-    }
-
     /// Returns the reply in memory of its own if it is a small part of values that it would otherwise keep alive.
     func detached(fromValuesOf byteCount: Int) -> Reply {
         guard byteCount > ReplyBudget.smallValueBytes, case 1..<byteCount / 2 = heldByteCount else { return self }

@@ -42,7 +42,6 @@ struct StoredSize {
 
 extension CommandError {
     static func tooLarge(_ kind: ValueKind, limit: Int) -> CommandError {
-        CommandError(
-            "\(kind.rawValue) exceeds maximum allowed size (\(limit) bytes, --max-value-size)", code: "REFUSED")
+        .refused("\(kind.rawValue) exceeds maximum allowed size (\(limit) bytes, --max-value-size)")
     }
 }

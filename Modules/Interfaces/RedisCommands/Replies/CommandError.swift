@@ -15,6 +15,9 @@ package struct CommandError: Error, Equatable {
     package static let wrongType = CommandError(
         "Operation against a key holding the wrong kind of value", code: "WRONGTYPE")
 
+    /// Returns the error for a limit that Redis does not have. Its code is not `ERR`, which phpredis does not throw.
+    package static func refused(_ message: String) -> CommandError { CommandError(message, code: "REFUSED") }
+
     package static func argumentCount(of command: String) -> CommandError {
         CommandError("wrong number of arguments for '\(command)' command")
     }

@@ -22,6 +22,17 @@ extension Reply {
         }
     }
 
+    /// The memory that the reply refers to, in bytes. The elements of an array take some even if they are empty.
+    package var heldByteCount: Int {
+        switch self {
+        case .bulk(let bytes): bytes.readableBytes
+        case .status(let text), .error(let text), .text(let text): text.utf8.count
+        case .array(let elements), .map(let elements), .set(let elements), .pairs(let elements):
+            elements.reduce(0) { $0 + MemoryLayout<Reply>.stride + $1.heldByteCount }
+        case .integer, .double, .boolean, .null, .nullArray: 0
+        }
+    }
+
     /// The reply in a form that does not depend on the version of the protocol.
     package var packed: ByteBuffer {
         var bytes = ByteBuffer(capacity: packedByteLimit)

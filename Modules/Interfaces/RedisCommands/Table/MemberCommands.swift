@@ -43,7 +43,7 @@ enum MemberCommands {
             return reply(sample(max(count, 0), of: members, using: &generator), isPaired: isPaired)
         }
         guard -count <= repetitionLimit else {
-            throw CommandError("value is out of range: a reply has at most \(repetitionLimit) random elements")
+            throw CommandError.refused("a reply has at most \(repetitionLimit) random elements")
         }
         let ranks = (count..<0).map { _ in Int.random(in: members.indices, using: &generator) }
         return reply(ranks.lazy.map { members[$0] }, isPaired: isPaired)
@@ -83,7 +83,7 @@ enum MemberCommands {
         let members = try call.value.members(of: kind).ordered
         let pattern = members.isEmpty ? nil : try pattern(in: call.arguments.dropFirst(3))
         if let pattern, pattern.stepsPerByte * members.reduce(0, { $0 + $1.name.readableBytes }) > matchingLimit {
-            throw CommandError("the pattern is too long for a collection of this size: filter at the client")
+            throw CommandError.refused("the pattern is too long for a collection of this size: filter at the client")
         }
         return .array([.string("0"), .array(members.flatMap { pattern?.matches($0.name) == false ? [] : replies($0) })])
     }

@@ -72,6 +72,7 @@ final class StorageRunner: Sendable {
         let outputs = ProgramOutputs(byteLimit: min(memory?.limit?.bufferBytes ?? .max, 128 << 20))
         let interpreter: ProgramInterpreter = outputs.limiting(RedisInterpreter.limited(to: scriptTimeLimit))
         work.interpreter = interpreter
+        if let limit = memory?.limit { ScriptMemory.shared.limit(to: limit.bufferBytes) }
         programs = ProgramThreads(interpreter, time: time, memoryLimit: memory?.limit?.byteCount)
         if let limit = memory?.limit { work.admission.byteLimit = min(work.admission.byteLimit, limit.queueBytes) }
         queue = Mutex(Queue(work: work))

@@ -1,0 +1,38 @@
+import Dispatch
+import RedisCommands
+import Testing
+
+@testable import RedisScripts
+
+@Suite(.timeLimit(.minutes(5))) struct ScriptMemoryTests {
+    private let memory = ScriptMemory()
+
+    /// Runs a script on a thread of its own.
+    private func begin(_ source: String) -> Task<Reply?, Never> {
+        Task { [memory] in
+            await withCheckedContinuation { result in
+                DispatchQueue(label: "script").async { result.resume(returning: try? Key(memory: memory).eval(source)) }
+            }
+        }
+    }
+
+    @Test(arguments: [
+        "return #('x'):rep(5e6) / 5e6",
+        "local t, s = {}, ('x'):rep(1e5) for i = 1, 30 do t[i] = s end redis.pcall('echo', t) return 1",
+    ])
+    func `a large script waits while others have the budget, and a small one does not`(source: String) async throws {
+        memory.limit(to: 1)
+        memory.take(1)
+        let large = begin(source)
+        while memory.waitingCount == 0 { try await Task.sleep(for: .milliseconds(1)) }
+        #expect(await begin("return #('x'):rep(1e5)").value == .integer(100_000))
+        memory.release(1)
+        #expect(await large.value == .integer(1))
+    }
+
+    @Test func `a script that is ended gives its memory back`() async {
+        memory.limit(to: 1)
+        #expect(await begin("local t = {} for i = 1, 1e3 do t[i] = ('x'):rep(1e6) .. i end").value == nil)
+        #expect(await begin("return #('x'):rep(5e6)").value == .integer(5_000_000))
+    }
+}
