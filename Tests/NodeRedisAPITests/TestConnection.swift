@@ -18,12 +18,12 @@ final class TestConnection {
         to node: FakeNode = FakeNode(), configuration: RedisAPIConfiguration = RedisAPIConfiguration(),
         budget: ConnectionBudget = ConnectionBudget(limit: 8), tracer: RequestTracer? = nil,
         observer: RedisObserver? = nil, isOfAnotherProgram: Bool = false, reception: (any Reception)? = nil,
-        policy: Gate.Policy? = nil
+        policy: Gate.Policy? = nil, otherThread: @escaping @Sendable (@escaping @Sendable () -> Void) -> Void = { $0() }
     ) throws {
         self.node = node
         var configuration = configuration
         // An embedded event loop belongs to one thread.
-        configuration.performWithoutKey = { $0() }
+        configuration.performWithoutKey = otherThread
         let gate = Gate(
             before: node, policy: policy, reception: reception,
             writeTerms: { WriteTerms(owners: 3, write: .quorum, timeout: 1) })

@@ -1,4 +1,5 @@
 import Causality
+import ConnectionAdmission
 import Coordinator
 import NIOCore
 import RedisCommands
@@ -15,6 +16,23 @@ import Testing
         var configuration = RedisAPIConfiguration()
         configuration.runsTransactionsPerKey = perKey
         return try TestConnection(to: node, configuration: configuration)
+    }
+
+    @Test func `a long transaction that only reads leaves the event loop, and a short one does not`() throws {
+        let jobs = Mutex<[@Sendable () -> Void]>([])
+        let budget = ConnectionBudget(limit: 8)
+        var configuration = RedisAPIConfiguration()
+        configuration.scriptTimeLimit = .seconds(600)
+        let connection = try TestConnection(
+            to: node, configuration: configuration, budget: budget,
+            otherThread: { job in jobs.withLock { $0.append(job) } })
+        node.put("k", String(repeating: "a", count: 1 << 20))
+        #expect(execute("STRLEN k", on: connection) == "*1|:1048576|")
+        connection.send(text: "MULTI\r\n" + String(repeating: "BITCOUNT k\r\n", count: 10))
+        #expect(connection.send("EXEC", "PING") == "" && budget.unreadAnswers.byteCount >= 1 << 20)
+        for job in jobs.withLock({ $0 }) { job() }
+        #expect(connection.replies() == "*10|" + String(repeating: ":3145728|", count: 10) + "+PONG|")
+        #expect(budget.unreadAnswers.byteCount == 0)
     }
 
     /// Sends a transaction, and returns the reply to `EXEC`.

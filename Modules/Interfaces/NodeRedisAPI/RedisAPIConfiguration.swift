@@ -35,7 +35,7 @@ public struct RedisAPIConfiguration: Sendable {
     package var flushesAll = false
     /// The processor time of the scripts and transactions that need no proposer: those without a key or a write.
     package var scriptTimeLimit: Duration = RedisInterpreter.standardTimeLimit
-    /// Does the job of running scripts without a key, on any thread.
+    /// Runs scripts without a key, and long transactions that only read, on any thread.
     var performWithoutKey: @Sendable (@escaping @Sendable () -> Void) -> Void = RedisInterpreter.performWithoutKey
     /// Whether the node's writes are on a disk, for `CONFIG GET`.
     package var isOnDisk = true

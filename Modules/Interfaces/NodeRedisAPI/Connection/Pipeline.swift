@@ -26,6 +26,10 @@ struct Pipeline {
         var caller: Requester? { command.caller }
         /// Whether the step is a write that can return a value. The size of that has to be checked beforehand.
         var mayReturnOldValue: Bool { command.operations[index].mayReturnOldValue }
+        var transaction: ReadOnlyTransaction? { command.operations[index].transaction }
+
+        /// Notes what the ``transaction`` has made of the response that the pipeline gets next.
+        func note(result: Reply) { command.operations[index].knownResult = result }
 
         static func == (left: Step, right: Step) -> Bool { left.command === right.command && left.index == right.index }
 

@@ -111,7 +111,36 @@ extension RedisConnection {
         noteRefusal(in: response)
         let fits = hasRoom(for: response) || !call.step.mayReturnOldValue
         if fits, call.isProbe { return passToGate(call.step, isProbe: false, on: context.eventLoop) }
-        let response = fits ? response : .failed(.busy(retryAfterMilliseconds: 1000))
+        if case .found(let object) = response, let transaction = call.step.transaction {
+            return run(transaction, on: object, for: call, from: context.eventLoop)
+        }
+        finish(call, with: fits ? response : Self.noRoom)
+    }
+
+    private static let noRoom: Response = .failed(.busy(retryAfterMilliseconds: 1000))
+
+    /// Runs the commands here if they are quick, and otherwise on another thread. The value counts as unread meanwhile.
+    private func run(_ transaction: ReadOnlyTransaction, on object: Object, for call: Call, from loop: any EventLoop) {
+        let state: ProgramState = ProgramState(reading: object.latest(at: call.sent), at: api.wallClock())
+        if let result = transaction.quickReply(for: state) {
+            call.step.note(result: result)
+            return finish(call, with: .found(object))
+        }
+        let unread: UnreadAnswers = api.connections.unreadAnswers
+        guard unread.haveRoom else { return finish(call, with: Self.noRoom) }
+        unread.change(by: object.valueByteCount)
+        api.configuration.performWithoutKey {
+            let result: Reply = transaction.reply(for: state)
+            loop.execute {
+                unread.change(by: -object.valueByteCount)
+                call.step.note(result: result)
+                call.connection.finish(call, with: .found(object))
+            }
+        }
+    }
+
+    private func finish(_ call: Call, with response: Response) {
+        guard let context else { return }
         let next = pipeline.receive(
             response, for: call.step, sentAt: call.sent, now: api.wallClock, unsentBytes: unsentBytes)
         chargeLargeAmounts()

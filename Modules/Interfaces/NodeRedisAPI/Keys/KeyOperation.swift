@@ -51,6 +51,8 @@ struct KeyOperation {
     private(set) var isHit: Bool?
     /// Whether the connection has to end instead of sending the result.
     private(set) var endsConnection = false
+    /// The result of the ``transaction`` for the next response, if that is known already.
+    var knownResult: Reply?
     private var stage: Stage
     private var attempts = 0
 
@@ -83,6 +85,11 @@ struct KeyOperation {
     /// Whether the request is a get, which can be repeated.
     var isRead: Bool {
         if case .read = stage { true } else { false }
+    }
+
+    /// The commands that run on the result of the request, if these are of a transaction.
+    var transaction: ReadOnlyTransaction? {
+        if case .read(.commands(let transaction)) = stage { transaction } else { nil }
     }
 
     /// Whether this is a write whose result can contain the value. That of `DEL` does not.
@@ -131,7 +138,7 @@ struct KeyOperation {
         switch stage {
         case .read(let reading):
             isHit = object.latest(at: sent) != nil
-            return reading.reply(for: object, at: sent, now: now)
+            return knownResult.take() ?? reading.reply(for: object, at: sent, now: now)
         case .program(let origin):
             return Self.result(in: object, for: origin)
         case .write, .gaveWay:

@@ -10,7 +10,7 @@ enum Reading {
     /// The reply of a command for the value.
     case command(ValueCommand, [ByteBuffer])
     /// An array with the replies of several such commands.
-    case commands(Program, timeLimit: Duration)
+    case commands(ReadOnlyTransaction)
     case siblings
     /// The bytes of the key and of all of its values.
     case size(ofKey: Int)
@@ -31,16 +31,8 @@ enum Reading {
         case .command(let command, let arguments):
             var state = ProgramState(reading: latest, at: now())
             return command.run(arguments, on: &state)
-        case .commands(let program, let timeLimit):
-            var state = ProgramState(reading: latest, at: now())
-            do {
-                let replies = try program.run(on: &state, within: timeLimit) { _, _ in
-                    preconditionFailure("a read has a script")
-                }
-                return .array(replies)
-            } catch {
-                return Reply(error)
-            }
+        case .commands(let transaction):
+            return transaction.reply(for: ProgramState(reading: latest, at: now()))
         case .siblings:
             return .array(object.isDeleted(at: sent) ? [] : Self.siblings(of: object.ended(at: sent)))
         case .size(let keyBytes):
@@ -62,7 +54,7 @@ enum Reading {
 
 extension ProgramState {
     /// Creates the state for commands that only read. Its time is not later than the expiry of the value.
-    fileprivate init(reading sibling: Sibling?, at now: UInt64) {
+    init(reading sibling: Sibling?, at now: UInt64) {
         guard let sibling, case .value(let bytes, let contentType) = sibling.content else {
             self.init(nil, wall: now, valueByteLimit: 0)
             return

@@ -164,7 +164,7 @@ struct TransactionPlan {
     ) throws(Refusal) -> KeyOperation {
         let program = group.program
         if group.isReadOnly, condition == nil {
-            let reading = Reading.commands(program, timeLimit: router.scriptTimeLimit)
+            let reading = Reading.commands(ReadOnlyTransaction(program: program, timeLimit: router.scriptTimeLimit))
             return KeyOperation(reading: reading, of: key, options: router.readOptions)
         }
         guard let bytes = try? router.encoded(program) else {
