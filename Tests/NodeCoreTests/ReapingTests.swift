@@ -105,6 +105,21 @@ import WireFormat
         #expect(try cluster.get("gone", of: 1).values == ["old", "other"])
     }
 
+    @Test func `a value that a delete hides in the quarantine stays hidden when it is restored`() throws {
+        var object = Object()
+        for (epoch, content) in [(1, Sibling.Content.value(ByteBuffer(string: "v"), contentType: "")), (2, .tombstone)]
+        {
+            object.write(
+                content, expiry: 0, timestamp: HybridTimestamp(milliseconds: UInt64(epoch)),
+                seeing: .seen(CausalContext()), as: ActorID(node: NodeID(high: 1, low: UInt64(epoch)), epoch: 1))
+        }
+        let entry = TransferEntry(key: ByteBuffer(string: "hidden"), object: object)
+        for put in entry.restoringWrites(at: 0) { _ = try cluster.ask(.put(put), of: 2) }
+        let found = try cluster.get("hidden", of: 1)
+        #expect(found.values == ["v"])
+        if case .found(let restored) = found { #expect(restored.latest(at: 0) == nil) }
+    }
+
     @Test func `a new member adopts the generation, and has nothing to quarantine`() throws {
         try deleteAndReap()
         cluster.partition([3], from: [0, 1, 2])

@@ -64,10 +64,6 @@ struct Rewrite {
             }
         }
         guard var first = writes.first else { return false }
-        if entry.object.latest(at: time) == nil {
-            // The last write was a delete, or has expired. It has to stay the last one.
-            writes.append(PutRequest(key: entry.key, content: .tombstone))
-        }
         let purpose = "write \(Key(bytes: entry.key).quoted)"
         // A fallback knows nothing of the key, which would look like a delete.
         let read = GetRequest(key: entry.key, options: RequestOptions(sloppy: false))

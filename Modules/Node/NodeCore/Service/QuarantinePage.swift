@@ -81,12 +81,17 @@ extension TransferEntry {
     /// Returns the writes that restore the values of a quarantined object, except those that have expired by a time in
     /// milliseconds since 1970. They get new dots, because a reaped tombstone may have covered the old ones.
     ///
-    /// The oldest comes first. Send them one after another, so that the latest value stays the latest.
+    /// The oldest comes first. Send them one after another, so that the latest value stays the latest. If a delete
+    /// or an expired value hides the others from clients that get the last write, a delete comes last, to do the same.
     public func restoringWrites(at time: UInt64) -> [PutRequest] {
-        object.liveSiblings(at: time).sorted { ($0.timestamp, $0.dot) < ($1.timestamp, $1.dot) }.map {
+        let values: [PutRequest] = object.liveSiblings(at: time).sorted {
+            ($0.timestamp, $0.dot) < ($1.timestamp, $1.dot)
+        }.map {
             PutRequest(
                 key: key, content: $0.content, seeing: .seen(CausalContext()),
                 expiry: $0.expiry == 0 ? .never : .at(milliseconds: $0.expiry))
         }
+        guard !values.isEmpty, object.latest(at: time) == nil else { return values }
+        return values + [PutRequest(key: key, content: .tombstone, seeing: .seen(CausalContext()))]
     }
 }
