@@ -10,11 +10,14 @@ import VirtualDisk
 /// Records the reports to a shard. `@unchecked Sendable`, because only one thread uses it.
 private final class Recorder: StoreClient, @unchecked Sendable {
     var events: [String] = []
+    var expiries: [UInt64] = []
 
     func prepared(_ results: [(CallID, PreparedOperation)]) {
         for (call, result) in results {
             switch result {
-            case .written: events.append("prepared \(call.rawValue)")
+            case .written(let object, _):
+                events.append("prepared \(call.rawValue)")
+                expiries += object.siblings.map(\.expiry)
             case .refused: events.append("refused \(call.rawValue)")
             case .partitionDirtied(let range):
                 events.append("marked \(range.partition.index) for \(range.recipient.low)")
@@ -57,6 +60,17 @@ private final class Recorder: StoreClient, @unchecked Sendable {
                 ClientWrite(
                     token: UInt64(number), key: ByteBuffer(string: "key\(number)"),
                     content: .value(ByteBuffer(string: "v"), contentType: ""), seeing: .everythingHere)))
+    }
+
+    @Test mutating func `a time to live counts from the latest time that may be right`() throws {
+        let key = ByteBuffer(string: "k")
+        let write = ClientWrite(
+            token: 1, key: key, content: .value(key, contentType: ""), seeing: .everythingHere,
+            expiry: .after(milliseconds: 50))
+        _ = queue.submit([StoreQueue.Operation(call: CallID(rawValue: 1), operation: .write(write))], from: recorder)
+        var pass = queue.takeAll()
+        _ = pass.prepare(on: store, identity, time: CommonTime(1000, .disputed(by: 700)), clock: { .zero })
+        #expect(recorder.expiries == [1750])
     }
 
     /// Stores everything that waits, with two operations per commit. The commits with the numbers in `failing` fail.

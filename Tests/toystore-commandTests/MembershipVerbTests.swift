@@ -241,6 +241,16 @@ import WireFormat
             })
     }
 
+    @Test(arguments: ["catchup", "unready"])
+    func `wait waits for a member that does not vote yet`(kind: String) async throws {
+        var status = try JSONDecoder().decode(ClusterStatus.self, from: Data(Canned.status().utf8))
+        status.members[1].problems = [HealthProblem(kind: kind, message: "bo is behind")]
+        try await StoringNode.run(json: status.json) { node in
+            let late = await node.toystore("wait", "--at-most", "1ms")
+            #expect(late.status == .cannotServe && late.complaint.hasSuffix("still waiting: bo is behind\n"))
+        }
+    }
+
     @Test func `a change does not wait for a member that is down if the data has moved`() async throws {
         try await StoringNode.run(answering: { request in
             switch request {
