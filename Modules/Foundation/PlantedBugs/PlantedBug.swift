@@ -295,6 +295,8 @@
     case quorumCountsNonVoters
     /// The promises of refused writes fill the part of a disk that is kept for deletes.
     case promiseUsesRoomForDeletes
+    /// The same at a replica, which takes each promise for a key with a value for that of a delete.
+    case replicaGuessesIntent
 
     // MARK: Security
 

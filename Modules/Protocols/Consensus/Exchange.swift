@@ -12,6 +12,8 @@ package struct Exchange: Equatable, Sendable {
     package var fingerprint: UInt64
     /// The generation in which the attempt has begun.
     package var generation: ReapGeneration
+    /// Whether the batch is not known to make room, so that a replica with a full disk keeps its room for deletes.
+    package var leavesReserve: Bool = false
 
     package init(key: ByteBuffer, object: Object, hash: UInt64, fingerprint: UInt64, generation: ReapGeneration) {
         self.key = key
@@ -32,4 +34,6 @@ package enum ExchangeAnswer: Equatable, Sendable {
     case differentView
     /// It does not count now: it is catching up or overloaded, its copy is damaged, or its disk has failed.
     case abstains
+    /// It does not count, because its disk is too full.
+    case lacksRoom
 }

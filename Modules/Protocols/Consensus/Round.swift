@@ -35,6 +35,9 @@ package struct Round: Equatable, Sendable {
     /// The other replicas that can be reached.
     var peers: PositionSet { outstanding - (own.map { PositionSet($0) } ?? []) }
 
+    /// Returns whether the other replicas that can be reached are too few to decide.
+    package func needs(_ replicas: PositionSet) -> Bool { !isQuorum((map.replicas & map.reachable) - replicas) }
+
     /// Returns whether these replicas decide.
     package func isQuorum(_ replicas: PositionSet) -> Bool {
         let owners = (replicas & map.owners).count

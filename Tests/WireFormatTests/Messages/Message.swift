@@ -56,8 +56,16 @@ extension HandoffResponse: Message {
 }
 
 extension Request: Message {}
-extension Exchange: Message {}
-extension ExchangeAnswer: Message {}
+extension Exchange: Message {
+    func encodePlain(into buffer: inout ByteBuffer) {
+        var plain = self
+        plain.leavesReserve = false
+        plain.encode(into: &buffer)
+    }
+}
+extension ExchangeAnswer: Message {
+    func encodePlain(into buffer: inout ByteBuffer) { (self == .lacksRoom ? .abstains : self).encode(into: &buffer) }
+}
 extension ReplicaRequest: Message {}
 extension HandoffRequest: Message {
     func encodePlain(into buffer: inout ByteBuffer) {

@@ -42,7 +42,7 @@ struct Acceptor {
         }
         let task = RegisterTask(
             call: CallID(.served, slot), token: token.value, key: exchange.key, step: .exchange(exchange.object),
-            generation: exchange.generation)
+            generation: exchange.generation, intent: exchange.leavesReserve ? .stays : nil)
         effects.append(.store(task))
         return token
     }
@@ -56,7 +56,13 @@ struct Acceptor {
             }
         case .failure(let refusal):
             guard let work = work.remove(slot) else { return }
-            effects.append(.answer(refusal == .otherGeneration ? .differentView : .abstains, to: work.caller))
+            let answer: ExchangeAnswer =
+                switch refusal {
+                case .otherGeneration: .differentView
+                case .storage(.full): .lacksRoom
+                default: .abstains
+                }
+            effects.append(.answer(answer, to: work.caller))
         }
     }
 

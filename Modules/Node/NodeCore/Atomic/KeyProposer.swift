@@ -14,6 +14,8 @@ final class KeyProposer {
     var runner: KeyRunner = KeyRunner()
     /// The round in progress, by which its answers find it, and its replicas.
     var round: (slot: SlotID, plan: ReplicaPlan)?
+    /// The replicas that are too full for that round.
+    var full: PositionSet = []
     /// What the own copy answers once it is committed.
     var ownAnswer = ExchangeAnswer.abstains
     /// When to give up the round, or to end the pause after one.

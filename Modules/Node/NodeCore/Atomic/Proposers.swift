@@ -2,6 +2,7 @@ import Causality
 import Consensus
 import Coordinator
 import Hashing
+import PlantedBugs
 import Ring
 import StateMachines
 import Storage
@@ -72,9 +73,10 @@ struct Proposers {
             proposer.ownAnswer = counts ? .same : .abstains
             let step = proposer.coordination.performed(change.outcome, copy: change.copy)
             guard case .send(let object, let positions) = step else { return apply(step, proposer, slot, &context) }
-            let exchange = Exchange(
+            var exchange: Exchange = Exchange(
                 key: proposer.key, object: object, hash: change.hash, fingerprint: plan.bootFingerprint,
                 generation: proposer.coordination.generation)
+            exchange.leavesReserve = proposer.runner.intent != .shrinks && !PlantedBug.replicaGuessesIntent.isPlanted
             for position in positions {
                 let call = CallID(.puts, call.slot, position: position)
                 context.effects.append(.send(exchange, to: plan.node(at: position), call: call))
@@ -82,14 +84,7 @@ struct Proposers {
             // Members may have been lost while the store was working.
             failCalls(of: proposer, slot, &context)
         case .failure(let refusal):
-            proposer.coordination.abandon()
-            guard refusal != .otherGeneration else { return apply(.retry(atOnce: false), proposer, slot, &context) }
-            let failure = RequestShard.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)
-            if refusal == .storage(.full), proposer.runner.lacksRoom(failure) {
-                return run(for: .trial, proposer, slot, &context)
-            }
-            proposer.fail(into: &context.effects) { $0 == .notApplied ? failure : .storage("\(failure)", outcome: $0) }
-            beginBatch(proposer, slot, &context)
+            endAttempt(after: refusal, proposer, slot, &context)
         }
     }
 
@@ -155,7 +150,26 @@ struct Proposers {
     ) {
         proposer.expire(at: context.now, into: &context.effects)
         guard proposer.hasBatch else { return beginBatch(proposer, slot, &context) }
-        apply(proposer.coordination.receive(answer, from: position), proposer, slot, &context)
+        if answer == .lacksRoom, proposer.coordination.isAwaitingAnswers { proposer.full.insert(position) }
+        let step: AtomicCoordination.Step = proposer.coordination.receive(answer, from: position)
+        if case .retry = step, !proposer.full.isEmpty, proposer.coordination.round?.needs(proposer.full) == true {
+            return endAttempt(after: .storage(.full), proposer, slot, &context)
+        }
+        apply(step, proposer, slot, &context)
+    }
+
+    /// Goes on after a refusal of the own store, or of so many others that no quorum is left.
+    private mutating func endAttempt(
+        after refusal: StoreRefusal, _ proposer: KeyProposer, _ slot: SlotID, _ context: inout Context
+    ) {
+        proposer.coordination.abandon()
+        guard refusal != .otherGeneration else { return apply(.retry(atOnce: false), proposer, slot, &context) }
+        let failure = RequestShard.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)
+        if refusal == .storage(.full), proposer.runner.lacksRoom(failure) {
+            return run(for: .trial, proposer, slot, &context)
+        }
+        proposer.fail(into: &context.effects) { $0 == .notApplied ? failure : .storage("\(failure)", outcome: $0) }
+        beginBatch(proposer, slot, &context)
     }
 
     private mutating func failCalls(of proposer: KeyProposer, _ slot: SlotID, _ context: inout Context) {
@@ -307,15 +321,19 @@ struct Proposers {
             }
             return beginBatch(proposer, slot, &context)
         }
-        proposer.round = (roundSlot, plan)
+        (proposer.round, proposer.full) = ((roundSlot, plan), [])
         store(begin(round), of: proposer, call: CallID(.puts, roundSlot), &context)
         arm(proposer, slot)
     }
 
     private func store(_ step: RegisterStep, of proposer: KeyProposer, call: CallID, _ context: inout Context) {
         // A promise is for whatever the batch may write, and a vote without a write needs no further space.
-        let intent: Growth =
-            if case .promise = step { proposer.runner.intent } else { min(proposer.runner.intent, .stays) }
+        let intent: Growth? =
+            switch step {
+            case .promise: proposer.runner.intent
+            case .propose, .read: min(proposer.runner.intent, .stays)
+            case .exchange, .fold: nil
+            }
         let task = RegisterTask(
             call: call, token: proposer.token.value, key: proposer.key, step: step,
             generation: proposer.coordination.generation, intent: intent)

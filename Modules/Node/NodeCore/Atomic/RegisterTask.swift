@@ -14,8 +14,8 @@ package struct RegisterTask: Sendable {
     let step: RegisterStep
     /// The generation under which the copies in the step were read.
     let generation: ReapGeneration
-    /// The part of a full disk that the step may use if it writes no value.
-    var intent: Growth = .stays
+    /// The part of a full disk that the step may use if it writes no value; `nil` if its proposer has not said so.
+    var intent: Growth? = .stays
 
     /// The approximate size of the task in memory, in bytes.
     var byteCount: Int { 128 + key.readableBytes + step.incoming.encodedByteLimit }

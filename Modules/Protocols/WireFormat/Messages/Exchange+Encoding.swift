@@ -8,7 +8,7 @@ import StateMachines
 
 extension Exchange {
     package func encode(into buffer: inout ByteBuffer) {
-        let limit = 16 + ByteBuffer.varintByteLimit + ByteBuffer.prefixedByteLimit(key.readableBytes)
+        let limit = 19 + ByteBuffer.varintByteLimit + ByteBuffer.prefixedByteLimit(key.readableBytes)
         buffer.writeFields(byteLimit: limit + object.encodedByteLimit) { writer in
             writer.writeInteger(fingerprint)
             writer.writeInteger(hash)
@@ -16,6 +16,7 @@ extension Exchange {
             writer.writePrefixed(key)
             object.encode(into: &writer)
         }
+        if leavesReserve { buffer.writeExtension(.leavesReserve) { _ in } }
     }
 
     /// Decodes an exchange that fills the buffer. Key and values are slices of it.
@@ -29,7 +30,9 @@ extension Exchange {
                 key: key, object: try Object(decoding: &reader), hash: hash, fingerprint: fingerprint,
                 generation: generation)
         }
-        try buffer.decodeExtensions("exchange")
+        try buffer.decodeExtensions("exchange") { (tag, _) throws(DecodingFailure) in
+            if tag == .leavesReserve { leavesReserve = true }
+        }
     }
 }
 
@@ -44,6 +47,9 @@ extension ExchangeAnswer {
         case .same: buffer.writeInteger(Tag.same.rawValue)
         case .differentView: buffer.writeInteger(Tag.differentView.rawValue)
         case .abstains: buffer.writeInteger(Tag.abstains.rawValue)
+        case .lacksRoom:
+            buffer.writeInteger(Tag.abstains.rawValue)
+            buffer.writeExtension(.lacksRoom) { _ in }
         case .copy(let object):
             buffer.writeInteger(Tag.copy.rawValue)
             object.encode(into: &buffer)
@@ -59,6 +65,8 @@ extension ExchangeAnswer {
         case .abstains: self = .abstains
         case nil: throw .invalid("answer to an exchange")
         }
-        try buffer.decodeExtensions("answer to an exchange")
+        try buffer.decodeExtensions("answer to an exchange") { (tag, _) throws(DecodingFailure) in
+            if tag == .lacksRoom, self == .abstains { self = .lacksRoom }
+        }
     }
 }

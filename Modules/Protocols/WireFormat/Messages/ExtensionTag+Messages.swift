@@ -51,4 +51,8 @@ extension ExtensionTag {
     static let placement = ExtensionTag(rawValue: 24)
     /// In a ``MembershipExchange``, without content: the sender is catching up.
     static let catchingUp: ExtensionTag = ExtensionTag(rawValue: 25)
+    /// In the exchange of an atomic operation, without content: a promise must leave the room for deletes free.
+    static let leavesReserve: ExtensionTag = ExtensionTag(rawValue: 26)
+    /// In the answer of a replica that abstains, without content: its disk is too full.
+    static let lacksRoom: ExtensionTag = ExtensionTag(rawValue: 27)
 }

@@ -20,19 +20,21 @@ public enum SpaceUse: Sendable {
 extension SpaceUse {
     /// Returns what a step of an atomic operation is written for.
     ///
-    /// - Parameter intent: What the step of a client announces; `nil` for that of a replica.
-    init(ofRegisterStepFrom before: Object, to after: Object, intent: Growth?) {
+    /// - Parameters:
+    ///   - intent: What the proposer announces for a step that writes nothing itself.
+    ///   - isOfClient: Whether the step is the proposer's own, and not that of another replica.
+    init(ofRegisterStepFrom before: Object, to after: Object, intent: Growth?, isOfClient: Bool) {
         let growth: Growth
         if after.context != before.context {
             growth = Growth(from: before, to: after)
         } else if PlantedBug.promiseUsesRoomForDeletes.isPlanted {
             growth = .shrinks
         } else {
-            // A replica does not know what a promise is for. If the key has a value, it may be for its delete.
+            // Without an intent, the promise may be for a delete, if the key has a value.
             let hasValue: Bool = before.hidesValue || before.siblings.contains { $0.content != .tombstone }
             growth = intent ?? (hasValue ? .shrinks : .stays)
         }
-        self = growth == .shrinks ? .delete : growth == .grows && intent != nil ? .write : .copy
+        self = growth == .shrinks ? .delete : growth == .grows && isOfClient ? .write : .copy
     }
 }
 

@@ -174,12 +174,12 @@ public final class ObjectStore {
     /// - Parameters:
     ///   - incoming: What is merged into the local copy first. It was read under `generation`.
     ///   - isOfClient: Whether `change` may issue dots, so that the store must accept clients' writes.
-    ///   - intent: What a client's step announces if it writes nothing itself, as a promise does.
+    ///   - intent: What the proposer announces for a step that writes nothing itself, such as a promise.
     ///   - isRead: Whether `change` only looks at the copy, so that nothing depends on a sync.
     ///   - change: Changes the copy, with the actor for new dots.
     package func changeRegister<Outcome: Sendable>(
         token: UInt64, key: ByteBuffer, merging incoming: Object, generation: ReapGeneration, isOfClient: Bool,
-        intent: Growth = .stays, isRead: Bool = false, wall: UInt64, _ change: (inout Object, ActorID) -> Outcome
+        intent: Growth? = .stays, isRead: Bool = false, wall: UInt64, _ change: (inout Object, ActorID) -> Outcome
     ) -> Result<RegisterChange<Outcome>, StoreRefusal> {
         if let refusal = reader.refusal(ofCopyFrom: generation) { return .failure(refusal) }
         if isOfClient {
@@ -189,7 +189,7 @@ public final class ObjectStore {
         reader.shared.hasBegunVote.store(true, ordering: .sequentiallyConsistent)
         do throws(StoreRefusal) {
             let (outcome, copy, hash, actor) = try writer.changeRegister(
-                token: token, key: key, merging: incoming, intent: isOfClient ? intent : nil, wall: wall,
+                token: token, key: key, merging: incoming, intent: intent, isOfClient: isOfClient, wall: wall,
                 through: &gate, into: &batch, change)
             if !isRead { batch.needsSync = true }
             return .success(

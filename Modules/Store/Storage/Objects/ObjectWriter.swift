@@ -161,10 +161,8 @@ struct ObjectWriter {
     }
 
     /// Merges a copy into the local one, and lets `change` go on with it. A damaged copy is not rebuilt.
-    ///
-    /// - Parameter intent: What the step of a client announces; `nil` for that of a replica.
     mutating func changeRegister<Outcome>(
-        token: UInt64, key: ByteBuffer, merging incoming: Object, intent: Growth?, wall: UInt64,
+        token: UInt64, key: ByteBuffer, merging incoming: Object, intent: Growth?, isOfClient: Bool, wall: UInt64,
         through writeGate: inout WriteGate, into batch: inout Batch, _ change: (inout Object, ActorID) -> Outcome
     ) throws(StoreRefusal) -> (outcome: Outcome, copy: Object, hash: UInt64, actor: ActorID) {
         let copy: Batch.LocalCopy
@@ -184,14 +182,14 @@ struct ObjectWriter {
             return (outcome, object, object.hash(key: key), actor)
         }
         let byteCount = object.encodedByteLimit
-        let use: SpaceUse = SpaceUse(ofRegisterStepFrom: before, to: object, intent: intent)
+        let use: SpaceUse = SpaceUse(ofRegisterStepFrom: before, to: object, intent: intent, isOfClient: isOfClient)
         guard batch.hasRoom(for: key.readableBytes + byteCount, use) else {
             if use == .write { writeGate.checkedRoom(for: key.readableBytes + byteCount, found: false) }
             throw .storage(.full)
         }
         // The promise for a new key comes before its value, and already takes its place in the index.
         let addsValue = object.context != before.context && object.siblings.contains { $0.content != .tombstone }
-        let memoryUse: SpaceUse = intent != nil && (copy.isNew || addsValue) ? .write : addsValue ? .copy : .delete
+        let memoryUse: SpaceUse = isOfClient && (copy.isNew || addsValue) ? .write : addsValue ? .copy : .delete
         guard batch.hasMemory(for: byteCount, replacing: copy, memoryUse) else {
             throw .storage(.outOfMemory)
         }

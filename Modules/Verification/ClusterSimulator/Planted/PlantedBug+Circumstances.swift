@@ -116,6 +116,7 @@ extension PlantedBug {
         case .startVouchesForOwnClock, .disputedTimeIsTrusted: .disputedTime
         case .nonVoterIsReady, .quorumCountsNonVoters: .rollingRestart
         case .promiseUsesRoomForDeletes: .fullDisks
+        case .replicaGuessesIntent: .fullReplicas
         case .promiseIsAChange: .idleOperations
         case .gapWakesNobody: .overflowingJournals
         case .rangeOutrunsAMember: .sparseRange

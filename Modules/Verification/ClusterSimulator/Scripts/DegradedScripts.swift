@@ -103,6 +103,32 @@ struct DegradedScripts {
         }
     }
 
+    /// B and C have room only for deletes. Clients try to make a value larger at A, and then delete it.
+    func fillReplicas() throws(Violation) {
+        let (a, full): (SimulatedHost, ArraySlice<SimulatedHost>) = (key.owners[0], key.owners.dropFirst())
+        let name: String = String(buffer: key.key)
+        func set(byteCount: Int) -> Response? {
+            ask(.set(ByteBuffer(repeating: 48, count: byteCount), contentType: "", .never), of: name, at: a)
+        }
+        _ = set(byteCount: 8000)
+        cluster.run(for: 2000)
+        for host in full { host.fileSystem.setCapacity(host.fileSystem.usedBytes + World.diskReserve * 5 / 8) }
+
+        func usedBytes() -> Int { full.reduce(0) { $0 + ($1.node?.storageStatistics.logBytes ?? 0) } }
+        let before: Int = usedBytes()
+        for _ in 0..<20 {
+            guard case .failed(.storage(_, .notApplied)) = set(byteCount: 9000) else {
+                throw Violation(.roomIsReclaimed, "a value for full replicas is not refused without effect")
+            }
+        }
+        guard usedBytes() <= before else {
+            throw Violation(.roomIsReclaimed, "refused writes have taken \(usedBytes() - before) bytes")
+        }
+        guard case .written = ask(.delete, of: name, at: a) else {
+            throw Violation(.roomIsReclaimed, "full replicas refuse a delete")
+        }
+    }
+
     private static let term: Expiry = .after(milliseconds: 600_000)
 
     private func ask(

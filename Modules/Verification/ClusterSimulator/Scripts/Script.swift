@@ -52,6 +52,8 @@ package enum Script: String, CaseIterable, Sendable {
     case rollingRestart
     /// Clients go on with atomic operations while all disks are full.
     case fullDisks
+    /// The same, while only the proposer has room.
+    case fullReplicas
     /// Atomic operations write nothing while a consumer waits.
     case idleOperations
     /// A key is deleted and all nodes restart, while a consumer pauses for less than the history (``FeedScript``).
@@ -132,6 +134,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .disputedTime: try DegradedScripts(key: key).disputeTime()
         case .rollingRestart: try DegradedScripts(key: key).rollRestart()
         case .fullDisks: try DegradedScripts(key: key).fillDisks()
+        case .fullReplicas: try DegradedScripts(key: key).fillReplicas()
         case .idleOperations: try FeedScript(key: key).writeNothing()
         case .shortPause, .longPause: try FeedScript(key: key).pause(isLong: self == .longPause)
         case .restoredFeed: try FeedScript(key: key).restoreAll()
