@@ -479,26 +479,11 @@ let package = Package(
             name: "toystore-failover", dependencies: ["StateMachines", "Coordinator", "ClusterClient", argumentParser],
             path: "Benchmarks/Failover", exclude: ["run"], swiftSettings: settings),
         executable(
-            "toystore-embedded-gets", in: "Benchmarks/EmbeddedGets",
-            ["Coordinator", "AsyncNodeService", "NodeRuntime", "Toystore", logging]),
-        executable(
-            "toystore-http-requests", in: "Benchmarks/HTTPRequests",
-            ["StateMachines", "Causality", "Coordinator", "Ring", "NodeCore", "NodeHTTPAPI", nioCore, nioPosix]),
-        executable(
-            "toystore-metrics-cost", in: "Benchmarks/MetricsCost",
-            [
-                "StateMachines", "Ring", "Coordinator", "Storage", "WireFormat", "NodeCore", "NodeMetrics",
-                "NodeRuntime", logging,
-            ]),
-        executable(
             "toystore-storage-table", in: "Benchmarks/StorageTable",
             ["PosixDisk", "Hashing", "Ring", "StateMachines", "Storage"]),
         executable(
             "toystore-placement-table", in: "Benchmarks/PlacementTable",
             ["StateMachines", "Hashing", "Ring", "ProcessOutput"]),
-        executable(
-            "toystore-rpc-echo", in: "Benchmarks/RPCEcho",
-            ["StateMachines", "WireFormat", "RPC", nioCore, nioPosix]),
     ],
     swiftLanguageModes: [.v6]
 )
