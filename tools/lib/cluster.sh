@@ -1,4 +1,5 @@
 # Functions for tools/run, tools/demo and the black-box tests. Sourced, not run.
+source "$(dirname "${BASH_SOURCE[0]}")/builds.sh"
 
 # bold TEXT: prints the text, in bold on a terminal.
 bold() {
@@ -10,26 +11,29 @@ say() {
     echo "$(bold "==") $1"
 }
 
-# build_release [--tls] ROOT PRODUCT…: builds in release mode, into the folder `release_programs`; ends the script on
-# failure. Colours are off, because they change the compiler's arguments, and a build from a pipe would be repeated on a
-# terminal. A trait changes them too, so the build with TLS has a folder of its own.
+# build_release [--tls] [--quick] ROOT PRODUCT…: builds into the folder `release_programs`, optimized unless it is to be
+# quick; ends the script on failure. Colours are off, because they change the compiler's arguments, and a build from a
+# pipe would be repeated on a terminal. A trait and other options change them too, so each has a folder of its own.
 build_release() {
-    local root product begun options=() scratch=.build duration="about 5 minutes on two cores"
-    if [[ $1 == --tls ]]; then
-        scratch=.build/release-tls duration="longer than one without TLS, because it includes BoringSSL"
-        options=(--traits TLS --scratch-path "$scratch")
+    local root product begun options=("${release_options[@]}") scratch=.build mode=release tls='' minutes=6
+    while [[ $1 == --* ]]; do
+        [[ $1 == --tls ]] && tls=-tls
+        [[ $1 == --quick ]] && mode=debug minutes=3 options=("${quick_options[@]}")
         shift
-    fi
-    root=$1 release_programs=$1/$scratch/release
+    done
+    [[ $mode == debug ]] && scratch=.build/quick$tls
+    [[ $mode == release && -n $tls ]] && scratch=.build/release-tls
+    options+=(--scratch-path "$scratch" ${tls:+--traits TLS})
+    root=$1 release_programs=$1/$scratch/$mode
     shift
     for product in "$@"; do
         begun=$SECONDS
         if [[ -x $release_programs/$product ]]; then
             say "building $product (only what has changed)"
         else
-            say "building $product: the first release build takes $duration"
+            say "building $product: the first build takes about $minutes minutes on two cores${tls:+, and more for TLS}"
         fi
-        if ! (cd "$root" && swift build -c release --no-color-diagnostics "${options[@]}" --product "$product"); then
+        if ! (cd "$root" && swift build --no-color-diagnostics "${options[@]}" --product "$product"); then
             echo "$product could not be built; see the compiler's output above" >&2
             exit 1
         fi
