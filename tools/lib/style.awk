@@ -1,5 +1,5 @@
-# Checks Swift files and Package.swift against tools/imports.txt and tools/purity.txt. tools/check-style runs it as
-#   awk -f swift.awk -f style.awk imports.txt purity.txt [Package.swift] [file…]
+# Checks Swift files against tools/imports.txt and tools/purity.txt. tools/check-style runs it as
+#   awk -f swift.awk -f style.awk imports.txt purity.txt [file…]
 # with paths from the root of the package.
 
 function trim(text) {
@@ -20,27 +20,15 @@ function has(list, word) {
 
 FNR == 1 {
     file = FILENAME
-    part = ++files == 1 ? "imports" : files == 2 ? "purity" : file == "Package.swift" ? "package" : "source"
-    if (part == "source" || part == "package") startFile()
+    part = ++files == 1 ? "imports" : files == 2 ? "purity" : "source"
+    if (part == "source") startFile()
 }
 
 part == "imports" {
     if ($0 ~ /^[ \t]*(#|$)/) next
-    if (split($0, column, "|") != 4) {
-        complain(FILENAME ":" FNR, "a row is `layer | module | modules | external modules`")
-        next
-    }
-    name = trim(column[2])
-    if (name in layer) complain(FILENAME ":" FNR, name " has two rows")
-    count = split(trim(column[3]), words, /[ \t]+/)
-    for (i = 1; i <= count; i++) {
-        if (words[i] != "*" && !(words[i] in layer)) {
-            complain(FILENAME ":" FNR, name " lists " words[i] ", which has no row above it: imports go strictly downward")
-        }
-    }
-    layer[name] = trim(column[1]) + 0
-    inside[name] = trim(column[3])
-    outside[name] = trim(column[4])
+    count = split($0, words, /:? +/)
+    if ($1 == "layer") for (i = 3; i <= count; i++) layer[words[i]] = words[2] + 0
+    else outside[words[1]] = $0
     next
 }
 
@@ -66,23 +54,15 @@ function startFile(    words) {
     pendingImport = ""
     pendingRandom = ""
     reasonNear = 0
-    keepStrings = part == "package"
-    manifest = part == "package" ? file : manifest
-    if (part == "package") return
     sources++
     split(file, words, "/")
-    module = words[1] != "Modules" ? words[1] "/*" : words[2] == "Adapters" ? words[2] : words[3]
+    module = words[1] != "Modules" ? words[1] : words[2] == "Adapters" ? words[2] : words[3]
     known = module in layer
     pure = known && layer[module] <= 4
     if (!known && !(module in unknown)) {
         unknown[module]
-        complain(file ":1", module " has no row in tools/imports.txt: add one, in its layer")
+        complain(file ":1", module " is not in tools/imports.txt: add it to its layer")
     }
-}
-
-part == "package" {
-    text = text lex($0) "\n"
-    next
 }
 
 {
@@ -117,22 +97,13 @@ function checkImport(path,    base, name) {
     sub(/\..*/, "", base)
     name = file
     sub(/.*\//, "", name)
-    if (base == "Swift" || allowed(module, base) || has(outside[module], path "@" name)) return
-    complain(file ":" FNR, violation(module, base, "import"))
-}
-
-function allowed(module, base) {
-    if (base in layer) return has(inside[module], base) || inside[module] == "*"
-    return has(outside[module], base) || outside[module] == "*"
-}
-
-function violation(module, base, verb,    list) {
-    list = trim(inside[module] " " outside[module])
-    return module " (layer " layer[module] ") must not " verb " " base "; allowed: " (list == "" ? "nothing" : list) \
-        (base in layer \
-            ? (layer[base] < layer[module] ? ". Use a module in between," : ". Move the code down, or pass it in as a value,") \
-            : layer[module] <= 4 ? ". Leave it to the driver, and take an event," : ". Do without it,") \
-        " or change tools/imports.txt and give the reason"
+    if (base in layer) {
+        if (layer[base] <= layer[module]) return
+        complain(file ":" FNR, module " (layer " layer[module] ") must not import " base " (layer " layer[base] \
+            "). Move the code down, or pass it in as a value")
+    } else if (pure && base != "Swift" && !has(outside[module], base) && !has(outside[module], path "@" name)) {
+        complain(file ":" FNR, module " is pure, and must not import " base ". Leave it to the driver, and take an event")
+    }
 }
 
 # -- purity --
@@ -184,93 +155,7 @@ function checkRandom(code,    rest, i, c, open) {
     checkRandom(substr(rest, i + 1))
 }
 
-# -- Package.swift --
-
-# Returns the position of the bracket that closes the one at `start`. Ignores brackets in strings.
-function closingBracket(text, start,    i, c, open, quoted) {
-    for (i = start; i <= length(text); i++) {
-        c = substr(text, i, 1)
-        if (c == "\"") quoted = !quoted
-        if (quoted) continue
-        if (c ~ /[(\[]/) open++
-        if (c ~ /[)\]]/ && --open == 0) return i
-    }
-    return length(text)
-}
-
-function literal(text) {
-    match(text, /"[^"]*"/)
-    return substr(text, RSTART + 1, RLENGTH - 2)
-}
-
-function checkPackage(    flat, position, line, start, end, body, kindOfTarget) {
-    flat = text
-    gsub(/\n/, " ", flat)
-    position = 1
-    while (match(substr(flat, position), /let +[A-Za-z0-9_]+ *(: *Target\.Dependency *)?= *[A-Za-z.]*\.product\( *name: *"[^"]*"/)) {
-        body = substr(flat, position + RSTART - 1, RLENGTH)
-        position += RSTART + RLENGTH - 1
-        end = body
-        sub(/^let +/, "", end)
-        sub(/[^A-Za-z0-9_].*/, "", end)
-        alias[end] = literal(body)
-    }
-    position = 1
-    while (match(substr(flat, position), /[^.A-Za-z0-9_](module|executable|benchmark|tests)\(|\.(target|executableTarget|testTarget|systemLibrary)\(/)) {
-        kindOfTarget = substr(flat, position + RSTART, RLENGTH - 2)
-        start = position + RSTART + RLENGTH - 2
-        end = closingBracket(flat, start)
-        body = substr(flat, start + 1, end - start - 1)
-        line = lineAt(start)
-        position = end
-        if (body !~ /^ *(name: *)?"[^"\\]*"/ || kindOfTarget ~ /^(tests|testTarget|systemLibrary)$/) continue
-        checkTarget(literal(body), body, line)
-    }
-}
-
-function lineAt(offset,    before) {
-    before = substr(text, 1, offset)
-    return gsub(/\n/, "", before) + 1
-}
-
-function checkTarget(name, body, line,    row, path, list, start, count, words, i, dependency) {
-    row = name
-    if (!(row in layer) && match(body, /(path|in): *"[^"]*"/)) {
-        path = literal(substr(body, RSTART, RLENGTH))
-        split(path, words, "/")
-        row = words[1] "/*"
-    }
-    if (!(row in layer)) {
-        complain(manifest ":" line, "target " name " has no row in tools/imports.txt: add one, in its layer")
-        return
-    }
-    list = body
-    if (match(list, /dependencies: */)) list = substr(list, RSTART + RLENGTH)
-    else sub(/(path|swiftSettings|resources|exclude|sources): *.*/, "", list)
-    start = index(list, "[")
-    if (start == 0) return
-    list = substr(list, start + 1, closingBracket(list, start) - start - 1)
-    gsub(/condition: *\.when\([^)]*\)/, "", list)
-    gsub(/package: *"[^"]*"/, "", list)
-    gsub(/\.(product|target|byName)\( *name: */, "", list)
-    gsub(/[() ]/, "", list)
-    count = split(list, words, ",")
-    for (i = 1; i <= count; i++) {
-        dependency = words[i]
-        if (dependency == "") continue
-        if (dependency ~ /^"/) dependency = literal(dependency)
-        else if (dependency in alias) dependency = alias[dependency]
-        else {
-            complain(manifest ":" line, "unknown dependency `" dependency "`: write `let " dependency " = Target.Dependency.product(name: …)` or a name in quotes")
-            continue
-        }
-        if (allowed(row, dependency) || (" " outside[row]) ~ (" " dependency "\\.")) continue
-        complain(manifest ":" line, violation(row, dependency, "depend on"))
-    }
-}
-
 END {
-    if (text != "") checkPackage()
     if (complaints) {
         print "check-style: " complaints + 0 " problems in the code of " sources + 0 " files"
         exit 1

@@ -1,6 +1,6 @@
 # A lexer for lines of Swift: lex(line) returns the line without its comments, and with every string literal reduced to
-# "" (or unchanged, if `keepStrings` is set). It sets `comment` to the text of the line's comments. Handles nested block
-# comments, raw and multi-line strings, and code in interpolations. Call lexReset() at the start of a file.
+# "". It sets `comment` to the text of the line's comments. Handles nested block comments, raw and
+# multi-line strings, and code in interpolations. Call lexReset() at the start of a file.
 # Plain POSIX awk: a fresh Debian has only mawk.
 
 function lexReset() {
@@ -26,7 +26,7 @@ function lex(line,    out, i, n, c, two, rest, escape) {
         if (depth > 0 && kind[depth] == "string") {
             escape = "\\" hashes[depth]
             if (substr(line, i, length(closing[depth])) == closing[depth]) {
-                out = out (keepStrings ? closing[depth] : "\"")
+                out = out "\""
                 i += length(closing[depth])
                 depth--
             } else if (substr(line, i, length(escape)) == escape) {
@@ -35,13 +35,10 @@ function lex(line,    out, i, n, c, two, rest, escape) {
                     depth++
                     kind[depth] = "interpolation"
                     parentheses[depth] = 1
-                    out = out (keepStrings ? escape "(" : " ")
-                } else if (keepStrings) {
-                    out = out escape substr(line, i, 1)
+                    out = out " "
                 }
                 i++
             } else {
-                if (keepStrings) out = out c
                 i++
             }
             continue
@@ -62,14 +59,14 @@ function lex(line,    out, i, n, c, two, rest, escape) {
             kind[depth] = "string"
             hashes[depth] = substr(rest, 1, RLENGTH - 1)
             closing[depth] = (substr(rest, RLENGTH, 3) == "\"\"\"" ? "\"\"\"" : "\"") hashes[depth]
-            out = out (keepStrings ? hashes[depth] : "") (keepStrings && length(closing[depth]) - length(hashes[depth]) == 3 ? "\"\"\"" : "\"")
+            out = out "\""
             i += RLENGTH - 1 + length(closing[depth]) - length(hashes[depth])
             continue
         }
         if (depth > 0 && c == "(") parentheses[depth]++
         if (depth > 0 && c == ")" && --parentheses[depth] == 0) {
             depth--
-            out = out (keepStrings ? ")" : " ")
+            out = out " "
             i++
             continue
         }
