@@ -12,7 +12,7 @@ struct KeptCommand: AsyncParsableCommand {
             violates an invariant.
             """)
 
-    @Argument(help: "The file with the list: Tests/Simulation/kept-seeds.txt, or one written by `soak --failures`.")
+    @Argument(help: "The file with the list, as `soak --failures` writes it.")
     var list: String
 
     @Option(parsing: .unconditional, help: "Number of concurrent runs, one thread each.")

@@ -12,8 +12,7 @@ public struct RunOptions: Sendable {
     public var faults = FaultKind.allCases
     /// Whether all these classes are on, as far as they go together. If not, the seed chooses some of them.
     public var areFaultsFixed = false
-    /// Whether nodes reap tombstones. Without that, a run also has neither drills nor very late messages, like
-    /// the runs in which the oldest kept seeds were found.
+    /// Whether nodes reap tombstones. Without that, a run also has neither drills nor very late messages.
     public var isReaping = true
     /// Whether a further client lists keys. Its requests change the course of a run, so seeds do not draw this.
     public var isListing = false

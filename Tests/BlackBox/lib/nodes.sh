@@ -33,7 +33,7 @@ fail() {
 # Ports that two concurrent scripts are unlikely to share, below those that the system assigns. A node takes three in a
 # row, so the base ports end with 0, 3 or 6.
 next_port=$((12000 + (BASHPID % 1500) * 10 + (BASHPID % 3) * 3))
-# tools/test gives scripts that run beside others a range of their own.
+# tools/test gives each lane of scripts a range of their own.
 [[ -n ${FIRST_PORT-} ]] && next_port=$((FIRST_PORT + (BASHPID % 100) * 10 + (BASHPID % 3) * 3))
 new_port() {
     port=$(free_port "$next_port") || fail "no port is free"
