@@ -21,7 +21,7 @@ if [[ -z ${OLD_PROGRAMS-} ]]; then
     git -C "$root" archive "$release" | tar -x -C "$folder/release" ||
         fail "this clone lacks the commit $release: run git fetch --unshallow, or set OLD_PROGRAMS"
     for product in toystore-node toystore; do
-        swift build --package-path "$folder/release" -debug-info-format none --product "$product" \
+        swift build --package-path "$folder/release" "${quick_options[@]}" --product "$product" \
             >"$folder/build.log" 2>&1 || fail "$product of $release does not build" "$folder/build.log"
     done
 fi
