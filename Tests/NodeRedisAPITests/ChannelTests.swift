@@ -208,7 +208,7 @@ func push(_ words: String..., count: Int? = nil, type: String = "*") -> String {
     @Test func `names, messages and subscriptions have limits`() throws {
         let long = String(repeating: "n", count: 4097)
         #expect(subscriber.send("SUBSCRIBE a \(long)") == "-REFUSED the name of a channel has at most 4096 bytes|")
-        #expect(subscriber.send("PSUBSCRIBE \(long)").hasPrefix("-ERR a pattern has at most"))
+        #expect(subscriber.send("PSUBSCRIBE \(long)").hasPrefix("-REFUSED a pattern has at most"))
         let large = String(repeating: "m", count: 1 << 20 + 1)
         let reply = publisher.send(text: "*3\r\n$7\r\nPUBLISH\r\n$1\r\na\r\n$\(large.count)\r\n\(large)\r\n")
         publisher.wait(.milliseconds(1))

@@ -17,6 +17,13 @@ import Testing
         #expect(try key.eval("return 1") == .integer(1))
     }
 
+    @Test(arguments: ["call", "pcall"])
+    func `a script that meets a limit of a command has no effect`(function: String) {
+        let source = "redis.call('sadd', KEYS[1], 1) return redis.\(function)('srandmember', KEYS[1], -1000000)"
+        #expect(key.refusal(of: source)?.hasSuffix("random elements. The script had no effect") == true)
+        #expect(key.value == nil)
+    }
+
     /// A table of 30 entries whose length is 2^29.
     private static let sparse =
         "local t = {\((0...29).map { "[\(1 << $0)] = 1" }.joined(separator: ", "))} "

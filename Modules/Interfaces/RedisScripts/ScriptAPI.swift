@@ -123,6 +123,7 @@ struct ScriptAPI {
             }
         }
         let reply = command.run(arguments, on: context.value)
+        if let reason = CommandError.refusal(in: reply) { throw .refused(String(reason)) }
         guard reply.packedByteLimit <= budget.exchange else { throw budget.lackOfMemory }
         return reply
     }

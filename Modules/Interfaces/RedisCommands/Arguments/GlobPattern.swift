@@ -37,7 +37,7 @@ package struct GlobPattern: Sendable {
     package init(argument: ByteBuffer) throws(CommandError) {
         guard argument.readableBytes <= RequestLimits.keyBytes, let pattern = GlobPattern(Array(buffer: argument))
         else {
-            throw CommandError(
+            throw .refused(
                 "a pattern has at most \(RequestLimits.keyBytes) bytes, and at most "
                     + "\(Self.wildcardByteLimit) from its first wildcard on")
         }

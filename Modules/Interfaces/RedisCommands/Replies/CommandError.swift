@@ -18,6 +18,11 @@ package struct CommandError: Error, Equatable {
     /// Returns the error for a limit that Redis does not have. Its code is not `ERR`, which phpredis does not throw.
     package static func refused(_ message: String) -> CommandError { CommandError(message, code: "REFUSED") }
 
+    /// Returns the message of a reply that is such an error.
+    package static func refusal(in reply: Reply) -> Substring? {
+        if case .error(let text) = reply, text.hasPrefix("REFUSED ") { text.dropFirst(8) } else { nil }
+    }
+
     package static func argumentCount(of command: String) -> CommandError {
         CommandError("wrong number of arguments for '\(command)' command")
     }
