@@ -17,15 +17,16 @@ import Testing
     }
 
     @Test(arguments: [
-        "return #('x'):rep(5e6) / 5e6",
-        "local t, s = {}, ('x'):rep(1e5) for i = 1, 30 do t[i] = s end redis.pcall('echo', t) return 1",
+        "return #('x'):rep(9e6) / 9e6",
+        "local t, s = {}, ('x'):rep(1e5) for i = 1, 90 do t[i] = s end redis.pcall('echo', t) return 1",
     ])
     func `a large script waits while others have the budget, and a small one does not`(source: String) async throws {
         memory.limit(to: 1)
         memory.take(1)
         let large = begin(source)
         while memory.waitingCount == 0 { try await Task.sleep(for: .milliseconds(1)) }
-        #expect(await begin("return #('x'):rep(1e5)").value == .integer(100_000))
+        let small = "local n = 0 for i = 1, 300 do n = n + #(('x'):rep(1e5) .. i) end return 1"
+        #expect(await begin(small).value == .integer(1))
         memory.release(1)
         #expect(await large.value == .integer(1))
     }
@@ -33,6 +34,6 @@ import Testing
     @Test func `a script that is ended gives its memory back`() async {
         memory.limit(to: 1)
         #expect(await begin("local t = {} for i = 1, 1e3 do t[i] = ('x'):rep(1e6) .. i end").value == nil)
-        #expect(await begin("return #('x'):rep(5e6)").value == .integer(5_000_000))
+        #expect(await begin("return #('x'):rep(9e6)").value == .integer(9_000_000))
     }
 }

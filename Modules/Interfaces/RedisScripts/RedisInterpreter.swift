@@ -12,14 +12,16 @@ package enum RedisInterpreter {
 
     /// Returns a function that decodes and runs a `Program`, and returns the packed array of its replies.
     ///
-    /// - Parameter timeLimit: The processor time of one program.
-    package static func limited(to timeLimit: Duration) -> ProgramInterpreter {
+    /// - Parameters:
+    ///   - timeLimit: The processor time of one program.
+    ///   - memory: What large scripts wait for. A thread keeps that of its first script.
+    package static func limited(to timeLimit: Duration, sharing memory: ScriptMemory = .shared) -> ProgramInterpreter {
         { (bytes, state) throws(RequestFailure) in
             guard let program = try? Program(decoding: bytes) else {
                 throw .invalid("the node that coordinates this key cannot read the program: upgrade it")
             }
             return try program.output(on: &state, within: timeLimit) { (script, context) throws(RequestFailure) in
-                try engine().run(script, in: &context)
+                try engine(sharing: memory).run(script, in: &context)
             }
         }
     }
@@ -55,9 +57,9 @@ package enum RedisInterpreter {
     // No thread sees the engine of another.
     private nonisolated(unsafe) static let engines = ThreadSpecificVariable<ScriptEngine>()
 
-    private static func engine() throws(RequestFailure) -> ScriptEngine {
+    private static func engine(sharing memory: ScriptMemory = .shared) throws(RequestFailure) -> ScriptEngine {
         if let engine = engines.currentValue { return engine }
-        let engine = try ScriptEngine()
+        let engine = try ScriptEngine(memory: memory)
         engines.currentValue = engine
         return engine
     }

@@ -21,10 +21,13 @@ package final class ScriptMemory: Sendable {
 
     /// The budget of this process.
     package static let shared: ScriptMemory = ScriptMemory()
-    /// What a script may hold without the budget, in bytes.
-    static let unsharedBytes: Int = 2 << 20
+    /// What a script may hold without the budget, in bytes. Garbage alone does not get there before it is collected.
+    static let unsharedBytes: Int = 8 << 20
 
     private let state: Mutex<State> = Mutex(State())
+
+    /// Creates a budget without a limit.
+    package init() {}
 
     /// The number of scripts that wait.
     var waitingCount: Int { state.withLock { $0.waiting.count } }

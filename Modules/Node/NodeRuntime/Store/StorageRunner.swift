@@ -71,7 +71,8 @@ final class StorageRunner: Sendable {
         // Any node can be the proposer for a Redis client of another one.
         let outputs = ProgramOutputs(byteLimit: min(memory?.limit?.bufferBytes ?? .max, 128 << 20))
         let interpreter: ProgramInterpreter = outputs.limiting(RedisInterpreter.limited(to: scriptTimeLimit))
-        work.interpreter = interpreter
+        // The write thread runs only quick scripts, and must not wait for others.
+        work.interpreter = outputs.limiting(RedisInterpreter.limited(to: scriptTimeLimit, sharing: ScriptMemory()))
         if let limit = memory?.limit { ScriptMemory.shared.limit(to: limit.bufferBytes) }
         programs = ProgramThreads(interpreter, time: time, memoryLimit: memory?.limit?.byteCount)
         if let limit = memory?.limit { work.admission.byteLimit = min(work.admission.byteLimit, limit.queueBytes) }
