@@ -127,10 +127,12 @@ extension RedisConnection {
             return finish(call, with: .found(object))
         }
         let unread: UnreadAnswers = api.connections.unreadAnswers
-        guard unread.haveRoom else { return finish(call, with: Self.noRoom) }
+        guard unread.haveRoom, let channel = context?.channel else { return finish(call, with: Self.noRoom) }
+        let latest: NIODeadline = .now() + TimeAmount(RequestOptions.standardTimeout)
         unread.change(by: object.valueByteCount)
         api.configuration.performWithoutKey {
-            let result: Reply = transaction.reply(for: state)
+            let isWanted: Bool = channel.isActive && NIODeadline.now() < latest
+            let result: Reply = isWanted ? transaction.reply(for: state) : Reply(.tryAgain, "the node is overloaded")
             loop.execute {
                 unread.change(by: -object.valueByteCount)
                 call.step.note(result: result)
