@@ -37,6 +37,9 @@ package struct BatchRun: Sendable {
 
         package var growth: Growth { Growth(from: basis.copy, to: object) }
 
+        /// Whether the batch may make room. One that finds and leaves no value may delete what only others have.
+        package var mayMakeRoom: Bool { growth == .shrinks || object.isDeleted(at: 0) }
+
         /// Returns whether a run on this copy would have found the same, and issued the same dots.
         func holds(for copy: Object, _ store: StoreContext) -> Bool {
             if PlantedBug.staleRunIsCast.isPlanted { return store.now <= latest }

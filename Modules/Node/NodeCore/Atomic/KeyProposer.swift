@@ -61,7 +61,7 @@ final class KeyProposer {
     func beginBatch() -> Bool {
         batch = waiting.prefix(Self.batchLimit).map { $0 }
         waiting.removeFirst(batch.count)
-        (coordination, failures) = (AtomicCoordination(), 0)
+        (coordination, failures, full) = (AtomicCoordination(), 0, [])
         runner.beginBatch()
         return !batch.isEmpty
     }

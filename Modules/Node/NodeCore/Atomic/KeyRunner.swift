@@ -37,6 +37,8 @@ struct KeyRunner {
     private(set) var refusalOfGrowth: RequestFailure?
     /// What the batch does to the key, as far as that is known.
     private(set) var intent: Growth = .grows
+    /// Whether a trial has found that the batch may make room; `nil` before one.
+    private(set) var mayMakeRoom: Bool?
     private var outdatedCount: Int = 0
     /// The number of operations that have run within ``quickTime`` the last time.
     private var quickCount: Int = 0
@@ -45,7 +47,7 @@ struct KeyRunner {
     var countForStore: Int? { outdatedCount >= Self.outdatedLimit && quickCount > 0 ? quickCount : nil }
 
     mutating func beginBatch() {
-        (refusalOfGrowth, intent, outdatedCount, quickCount) = (nil, .grows, 0, 0)
+        (refusalOfGrowth, intent, mayMakeRoom, outdatedCount, quickCount) = (nil, .grows, nil, 0, 0)
     }
 
     /// Notes that the disk has no room for a step. Returns whether a trial may help, because there has been none.
@@ -65,6 +67,6 @@ struct KeyRunner {
         guard let pending else { return }
         margin = min(2 * pending.began.nanoseconds(to: now), Self.marginLimit)
         quickCount = Int(Int64(result.responses.count) * Self.quickTime / max(result.duration, Self.quickTime))
-        if case .trial = pending.purpose { intent = result.growth }
+        if case .trial = pending.purpose { (intent, mayMakeRoom) = (result.growth, result.mayMakeRoom) }
     }
 }

@@ -76,7 +76,7 @@ struct Proposers {
             var exchange: Exchange = Exchange(
                 key: proposer.key, object: object, hash: change.hash, fingerprint: plan.bootFingerprint,
                 generation: proposer.coordination.generation)
-            exchange.leavesReserve = proposer.runner.intent != .shrinks && !PlantedBug.replicaGuessesIntent.isPlanted
+            exchange.leavesReserve = proposer.runner.mayMakeRoom != true && !PlantedBug.replicaGuessesIntent.isPlanted
             for position in positions {
                 let call = CallID(.puts, call.slot, position: position)
                 context.effects.append(.send(exchange, to: plan.node(at: position), call: call))
@@ -291,6 +291,11 @@ struct Proposers {
     }
 
     private mutating func prepare(_ proposer: KeyProposer, _ slot: SlotID, _ context: inout Context) {
+        if !proposer.full.isEmpty, proposer.runner.mayMakeRoom == nil {
+            // The others have not been enough, and a full replica takes part if the batch makes room.
+            proposer.coordination.abandon()
+            return run(for: .trial, proposer, slot, &context)
+        }
         if proposer.coordination.round != nil { proposer.failures += 1 }
         attemptCount += 1
         context.effects.append(.countAttempt(isRetry: proposer.failures > 0))

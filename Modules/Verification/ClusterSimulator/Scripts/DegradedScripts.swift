@@ -103,7 +103,8 @@ struct DegradedScripts {
         }
     }
 
-    /// B and C have room only for deletes. Clients try to make a value larger at A, and then delete it.
+    /// B and C have room only for deletes. Clients try to make a value larger at A, then make it smaller, and
+    /// delete it while C is silent.
     func fillReplicas() throws(Violation) {
         let (a, full): (SimulatedHost, ArraySlice<SimulatedHost>) = (key.owners[0], key.owners.dropFirst())
         let name: String = String(buffer: key.key)
@@ -124,8 +125,13 @@ struct DegradedScripts {
         guard usedBytes() <= before else {
             throw Violation(.roomIsReclaimed, "refused writes have taken \(usedBytes() - before) bytes")
         }
+        guard case .written = set(byteCount: 4000) else {
+            throw Violation(.roomIsReclaimed, "full replicas refuse a smaller value")
+        }
+        _ = cluster.holds.add([.prepare, .accept], to: key.owners[2])
+        defer { cluster.holds.lose() }
         guard case .written = ask(.delete, of: name, at: a) else {
-            throw Violation(.roomIsReclaimed, "full replicas refuse a delete")
+            throw Violation(.roomIsReclaimed, "a full replica refuses a delete while another one is silent")
         }
     }
 
