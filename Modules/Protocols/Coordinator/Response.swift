@@ -83,6 +83,8 @@ extension RequestFailure: CustomStringConvertible {
                 + (outcome == .notApplied
                     ? "\(available) can be reached" : Wording.count(available, "has", "have") + " confirmed the write")
                 + Self.list(missing) + Self.sentence(outcome)
+        case .timeout(let required, let available, _, let outcome) where required > 0 && available >= required:
+            "the deadline passed while the node was working on the key" + Self.sentence(outcome)
         case .timeout(let required, let available, let missing, let outcome):
             "the deadline passed: " + Wording.count(required, "answer is", "answers are") + " needed and "
                 + Wording.count(available, "has", "have") + " arrived" + Self.list(missing) + Self.sentence(outcome)
