@@ -3,7 +3,8 @@
 Commands are in blocks of the type `console`. A prompt names the machines on which a command runs, as in `n1,n2$`; a
 bare `$` is the reader's own machine. A command continues after a backslash, and to the end of a here-document. The
 other lines are its output, in which `…` stands for any text, or for any lines if it is alone. Spacing is ignored. A
-command must succeed, and print nothing but what is shown.
+command must succeed, and print nothing but what is shown. After a prompt of redis-cli, such as `127.0.0.1:7402>`, a
+command is typed into that program, which keeps one connection for each address.
 
 Each block is run, unless the line before it is `<!-- not run: REASON -->`. `<!-- run: OPTION, … -->` changes how:
 
@@ -77,6 +78,8 @@ def _commands_of_block(lines, first, options):
             found[-1].text += "\n" + line
         elif prompt := re.fullmatch(r"([a-z0-9,]*)\$ (.*)", line):
             found.append(Command(number, prompt[1].split(","), prompt[2], options))
+        elif prompt := re.fullmatch(r"([\d.]+:\d+)(?:\[\d+\])?(?:\(TX\))?> (.*)", line):
+            found.append(Command(number, [prompt[1]], prompt[2], options))
         elif found:
             found[-1].shown.append(line)
         else:

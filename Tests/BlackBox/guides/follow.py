@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 
 from document import Mistake, commands
-from machines import Server, Workstation
+from machines import RedisTerminal, Server, Workstation
 
 PATIENCE_SECONDS = 120
 
@@ -32,7 +32,9 @@ def follow(document, programs, folder, is_transcript):
     is_installed = not any("tools/run" in command.text for command in steps)
     for command in steps:
         for name in command.machines:
-            if name not in machines:
+            if name not in machines and ":" in name:
+                machines[name] = RedisTerminal(name)
+            elif name not in machines:
                 machines[name] = Server(name, folder, programs) if name else Workstation(folder, programs, is_installed)
             status, output = outcome(command, machines[name], 15 if is_transcript else PATIENCE_SECONDS)
             if status is None:

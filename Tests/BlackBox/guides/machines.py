@@ -1,9 +1,11 @@
 """The machines on which a reader types: shells in namespaces, connected by a bridge. This needs namespaces itself."""
 
 import os
+import re
 import select
 import shlex
 import subprocess
+import tty
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -83,3 +85,36 @@ class Server(Machine):
         number = name[1:] if name[1:].isdigit() else 100
         self._prepare(f"ip link set lo up && ip address add 10.0.0.{number}/24 dev eth0 && ip link set eth0 up")
         self._prepare(f"nft {shlex.quote(FIREWALL)}")
+
+
+class RedisTerminal:
+    """A terminal on the reader's own machine, in which redis-cli keeps one connection to an address."""
+
+    PROMPT = re.compile(r"^[\d.]+:\d+\S*> \Z", re.MULTILINE)
+
+    def __init__(self, address):
+        host, port = address.split(":")
+        self._terminal, device = os.openpty()
+        tty.setraw(device)
+        # On a dumb terminal, redis-cli does not redraw its line.
+        environment = {"TERM": "dumb", "REDISCLI_HISTFILE": os.devnull, "PATH": os.defpath}
+        subprocess.Popen(
+            ["redis-cli", "-h", host, "-p", port], env=environment, stdin=device, stdout=device, stderr=device
+        )
+        status, output = self._read(60)
+        if status != 0:
+            raise RuntimeError(f"redis-cli does not connect to {address}: {output}")
+
+    def run(self, command, seconds):
+        """Returns 0, or None if the prompt has not come back in time, and the reply."""
+        os.write(self._terminal, f"{command}\n".encode())
+        return self._read(seconds)
+
+    def _read(self, seconds):
+        received = b""
+        while select.select([self._terminal], [], [], seconds)[0]:
+            received += os.read(self._terminal, 65536)
+            text = received.decode(errors="replace")
+            if prompt := self.PROMPT.search(text):
+                return 0, text[: prompt.start()]
+        return None, received.decode(errors="replace")
