@@ -11,7 +11,8 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib/namespace.sh"
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 cd "$root" || exit 1
 
-documents=(README.md Modules/Guides/{Concepts,ApplicationGuide,HTTP,Redis,RedisRecipes,OperatorsGuide,Security,Backups}.md)
+documents=(README.md Modules/Guides/{Concepts,ApplicationGuide,HTTP,Redis,RedisRecipes}.md
+    Modules/Guides/{OperatorsGuide,Security,Backups,CommandLine,Settings,Overload}.md)
 options=()
 [[ ${1-} == --transcript ]] && options=("$1") documents=("${2?which document?}")
 

@@ -166,7 +166,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has values that no other member has vouched for."
+          summary: "{{ $labels.instance }} has values that no other member has confirmed."
           description: "Restore or discard them with toystore quarantine."
 
   # Only a certificate of --tls-cert has an expiry. Those that the secret derives never expire.

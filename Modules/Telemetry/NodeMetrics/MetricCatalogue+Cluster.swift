@@ -89,7 +89,7 @@ extension MetricCatalogue {
     static let transfers: [Metric] = [
         .counter(
             "toystore_hints_total", "Hints that this node has created for replicas that missed a write.", of: .hint),
-        .gauge("toystore_pending_hints", "Hints and strays that this node still has to deliver.") {
+        .gauge("toystore_pending_hints", "Hints and non-owned copies that this node still has to deliver.") {
             $0.statistics.hintsPending
         },
         .gauge("toystore_hint_recipients", "Members for which this node has hints.") { $0.hintRecipientCount },

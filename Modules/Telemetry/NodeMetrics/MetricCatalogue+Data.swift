@@ -46,13 +46,13 @@ extension MetricCatalogue {
         .gauge("toystore_reaping_paused", "1 if an operator has paused the reaping.") {
             $0.statistics.reaping?.isPaused
         },
-        .gauge("toystore_revalidating", "1 while the store serves nothing, until others have vouched for its copies.") {
+        .gauge("toystore_revalidating", "1 while the store serves nothing, until others have confirmed its copies.") {
             $0.statistics.reaping?.isRevalidating
         },
         .counter("toystore_revalidations_total", "Revalidations that have begun.", of: .revalidation),
         .counter(
             "toystore_unchecked_partitions_total",
-            "Partitions that a revalidation kept although nobody could vouch for them. Deleted keys may be back.",
+            "Partitions that a revalidation kept although nobody could confirm them. Deleted keys may be back.",
             of: .uncheckedPartition),
         .gauge("toystore_quarantined_keys", "Keys in this node's quarantine, which wait for an operator.") {
             $0.statistics.quarantinedKeys

@@ -46,7 +46,7 @@ extension ObservationLogger {
                 hasMissedGenerations
                 ? "has missed deletes, as after a restore from a backup or its removal" : "has lost records"
             logger.warning(
-                "this node's store \(cause): it serves nothing until other members have vouched for its copies")
+                "this node's store \(cause): it serves nothing until other members have confirmed its copies")
         case .revalidated(let replaced, let unchecked):
             logger.notice(
                 "the store was checked, and serves again; `toystore quarantine` lists values that only it had, most of which were deleted",
