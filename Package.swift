@@ -115,6 +115,8 @@ let package = Package(
         tests("StateMachines"),
         module("Hashing", in: "Foundation", ["StateMachines"]),
         tests("Hashing", ["StateMachines"]),
+        module("JSONText", in: "Foundation"),
+        tests("JSONText"),
         module("VirtualTime", in: "Verification", [heap]),
         tests("VirtualTime", ["StateMachines"]),
         // Layer 1
@@ -281,7 +283,7 @@ let package = Package(
             "NodeHTTPAPI", in: "Interfaces",
             [
                 "KeyQueries", "StateMachines", "Causality", "Coordinator", "NodeCore", "AsyncNodeService",
-                "ConnectionAdmission",
+                "ConnectionAdmission", "JSONText",
                 nioHTTP1, nioCore, "NodeGate", serviceLifecycle, "WireFormat", "RequestTracing", tracing,
                 "Ring", "Gossip", "ReplicaHandoff", "NodeDashboard", "NodeMetrics",
             ], embedding: ["openapi.json"]),
@@ -290,9 +292,11 @@ let package = Package(
             [
                 "StateMachines", "Causality", "Coordinator", "Ring", "NodeCore", "ConnectionAdmission", nioHTTP1,
                 serviceLifecycle, nioCore, nioPosix, nioEmbedded, logging, "RequestTracing", "TraceExport", tracing,
-                "NodeDashboard", "NodeGate", "KeyQueries",
+                "NodeDashboard", "NodeGate", "KeyQueries", "JSONText",
             ]),
-        module("RedisCommands", in: "Interfaces", ["StateMachines", "Causality", "Coordinator", "Consensus", deque]),
+        module(
+            "RedisCommands", in: "Interfaces",
+            ["StateMachines", "Causality", "Coordinator", "Consensus", "JSONText", deque]),
         tests("RedisCommands", ["StateMachines", "Causality", "Coordinator"], excluding: ["Cases"]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Foundation/CLua"),
@@ -312,7 +316,7 @@ let package = Package(
                 "RequestTracing", tracing, inMemoryTracing, "NodeGate", "Consensus", "RedisCommands", "RedisScripts",
                 "KeyQueries", "AccessControl",
             ], excluding: ["Cases"]),
-        module("ProcessOutput", in: "Foundation", [deque, logging]),
+        module("ProcessOutput", in: "Foundation", ["JSONText", deque, logging]),
         tests("ProcessOutput", [logging]),
         // Layer 6
         module(

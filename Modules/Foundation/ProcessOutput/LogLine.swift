@@ -1,4 +1,5 @@
 import Glibc
+import JSONText
 public import Logging
 
 /// A line of a log, as text or as a JSON object.
@@ -88,18 +89,17 @@ public struct LogLine: Sendable {
     private static let commonNames: Set = ["time", "level", "node", "module", "message"]
 
     private var json: [UInt8] {
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.write("time", timestamp)
-        writer.write("level", level.rawValue)
-        writer.write("node", node)
-        writer.write("module", module)
-        writer.write("message", message)
+        var writer: JSONWriter = JSONWriter(escaping: .log)
+        writer.begin("{")
+        writer.write("time", .string(timestamp))
+        writer.write("level", .string(level.rawValue))
+        writer.write("node", .string(node))
+        writer.write("module", .string(module))
+        writer.write("message", .string(message))
         for (key, value) in metadata.sorted(by: { $0.key < $1.key }) {
-            writer.write(name: Self.commonNames.contains(key) ? key + "_" : key)
-            writer.write(value)
+            writer.write(Self.commonNames.contains(key) ? key + "_" : key, value)
         }
-        writer.endObject()
+        writer.end("}")
         return writer.bytes + [UInt8(ascii: "\n")]
     }
 }

@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import FoundationEssentials
+import JSONText
 import NIOHTTP1
 import StateMachines
 

@@ -1,3 +1,4 @@
+import JSONText
 import NIOHTTP1
 import StateMachines
 
@@ -21,7 +22,8 @@ struct BatchReader {
     private var valueCount = 0
 
     private init(_ bytes: UnsafeRawBufferPointer) {
-        scanner = JSONScanner(bytes)
+        // The body may begin with a byte order mark.
+        scanner = JSONScanner(bytes, from: bytes.starts(with: [0xef, 0xbb, 0xbf]) ? 3 : 0)
     }
 
     /// Returns the operations in a body, which may have `limit` of them.

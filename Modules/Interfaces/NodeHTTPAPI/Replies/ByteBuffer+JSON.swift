@@ -1,19 +1,14 @@
 import Causality
 import FoundationEssentials
+import JSONText
 import StateMachines
 
+// Documents with values are written straight into the body of their response, so that the values are not copied again.
 extension ByteBuffer {
     /// Writes text as a string of JSON.
     mutating func writeJSON(_ text: String) {
         writeStaticString("\"")
-        for byte in text.utf8 {
-            switch byte {
-            case UInt8(ascii: "\""): writeStaticString("\\\"")
-            case UInt8(ascii: "\\"): writeStaticString("\\\\")
-            case ..<0x20: writeString("\\u00\(byte >> 4)\(String(byte & 0xf, radix: 16))")
-            default: writeInteger(byte)
-            }
-        }
+        JSONEscaping.numbers.escape(text.utf8) { writeInteger($0) }
         writeStaticString("\"")
     }
 

@@ -1,3 +1,4 @@
+import JSONText
 import StateMachines
 
 /// Reads the stored form of a collection, or the same in any other spelling of JSON: anybody can write such a value.
@@ -13,11 +14,11 @@ struct CollectionReader {
     init(_ json: ByteBuffer?, of kind: ValueKind) throws {
         self.kind = kind
         self.json = json ?? ByteBuffer()
-        tokens =
-            try json?.withUnsafeReadableBytes {
-                var scanner = Scanner(bytes: $0, kind: kind)
-                return try scanner.collection()
-            } ?? []
+        do {
+            tokens = try json?.withUnsafeReadableBytes { try Self.tokens(in: $0, of: kind) } ?? []
+        } catch let error as JSONScanner.Malformed {
+            throw CommandError.malformed(kind, at: error.offset)
+        }
     }
 
     /// The number of strings and numbers.
@@ -53,44 +54,26 @@ struct CollectionReader {
     }
 
     private static func unescaped(_ text: ByteBuffer) -> ByteBuffer? {
-        text.withUnsafeReadableBytes { bytes in
-            var (rest, result) = (bytes[...], [UInt8]())
-            result.reserveCapacity(bytes.count)
-            while let byte = rest.popFirst() {
-                if byte != UInt8(ascii: "\\") {
-                    result.append(byte)
-                } else if let character = character(afterBackslash: &rest) {
-                    UTF8.encode(character) { result.append($0) }
-                } else {
-                    return nil
-                }
-            }
-            return ByteBuffer(bytes: result)
-        }
+        text.withUnsafeReadableBytes(JSONEscaping.unescape).map { ByteBuffer(bytes: $0) }
     }
 
-    private static func character(afterBackslash rest: inout Slice<UnsafeRawBufferPointer>) -> Unicode.Scalar? {
-        func codeUnit() -> Int? {
-            let digits = rest.prefix(4).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
-            rest = rest.dropFirst(4)
-            return digits.count == 4 ? digits.reduce(0) { $0 << 4 | $1 } : nil
+    private static func tokens(in bytes: UnsafeRawBufferPointer, of kind: ValueKind) throws -> [Token] {
+        let (open, close): (Unicode.Scalar, Unicode.Scalar) = kind.isObject ? ("{", "}") : ("[", "]")
+        var (scanner, tokens): (JSONScanner, [Token]) = (JSONScanner(bytes), [])
+        tokens.reserveCapacity(min(bytes.count / 4, 64))
+        try scanner.expect(open)
+        if scanner.peek() != UInt8(ascii: close) {
+            repeat {
+                tokens.append(try scanner.string())
+                guard kind.isObject else { continue }
+                try scanner.expect(":")
+                let isNumber: Bool = kind == .sortedSet && scanner.peek() != UInt8(ascii: "\"")
+                tokens.append(try isNumber ? scanner.number() : scanner.string())
+            } while scanner.skip(",")
         }
-        guard let letter = rest.popFirst().map(Unicode.Scalar.init) else { return nil }
-        switch letter {
-        case "\"", "\\", "/": return letter
-        case "n": return "\n"
-        case "r": return "\r"
-        case "t": return "\t"
-        case "b": return "\u{8}"
-        case "f": return "\u{c}"
-        case "u":
-            guard let first = codeUnit() else { return nil }
-            guard first & 0xfc00 == 0xd800, rest.starts(with: "\\u".utf8) else { return Unicode.Scalar(first) }
-            rest = rest.dropFirst(2)
-            guard let second = codeUnit(), second & 0xfc00 == 0xdc00 else { return nil }
-            return Unicode.Scalar(0x10000 + ((first & 0x3ff) << 10 | second & 0x3ff))
-        default: return nil
-        }
+        try scanner.expect(close)
+        try scanner.expectEnd()
+        return tokens
     }
 }
 
@@ -107,67 +90,16 @@ private struct Token {
     var range: Range<Int> { Int(bounds.start)..<Int(bounds.end) }
 }
 
-private struct Scanner {
-    let bytes: UnsafeRawBufferPointer
-    let kind: ValueKind
-    var offset = 0
-
-    mutating func collection() throws -> [Token] {
-        let (open, close): (Unicode.Scalar, Unicode.Scalar) = kind.isObject ? ("{", "}") : ("[", "]")
-        var tokens: [Token] = []
-        tokens.reserveCapacity(min(bytes.count / 4, 64))
-        try expect(open)
-        if next() != close {
-            repeat {
-                tokens.append(try string())
-                guard kind.isObject else { continue }
-                try expect(":")
-                tokens.append(try kind == .sortedSet && next() != "\"" ? number() : string())
-            } while skip(",")
-        }
-        try expect(close)
-        guard next() == nil else { throw CommandError.malformed(kind, at: offset) }
-        return tokens
-    }
-
-    private var current: Unicode.Scalar? { offset < bytes.count ? Unicode.Scalar(bytes[offset]) : nil }
-
-    /// Skips white space, and returns what follows it.
-    private mutating func next() -> Unicode.Scalar? {
-        while let mark = current, mark == " " || mark == "\n" || mark == "\r" || mark == "\t" { offset += 1 }
-        return current
-    }
-
-    private mutating func skip(_ mark: Unicode.Scalar) -> Bool {
-        guard next() == mark else { return false }
-        offset += 1
-        return true
-    }
-
-    private mutating func expect(_ mark: Unicode.Scalar) throws {
-        guard skip(mark) else { throw CommandError.malformed(kind, at: min(offset, bytes.count)) }
-    }
-
-    private mutating func string() throws -> Token {
+extension JSONScanner {
+    fileprivate mutating func string() throws(Malformed) -> Token {
         try expect("\"")
-        var (end, hasEscapes) = (offset, false)
-        while end < bytes.count, bytes[end] != UInt8(ascii: "\"") {
-            if bytes[end] == UInt8(ascii: "\\") { (end, hasEscapes) = (end + 1, true) }
-            end += 1
-        }
-        let range = offset..<end
-        offset = end
-        try expect("\"")
+        guard let (range, hasEscapes) = restOfString() else { throw Malformed(offset: bytes.count) }
         return Token(range: range, hasEscapes: hasEscapes)
     }
 
     /// Skips what may belong to a number. It is checked when it is read.
-    private mutating func number() -> Token {
-        let start = offset
-        while let mark = current, ("+"..."9").contains(mark) && mark != "," || mark == "e" || mark == "E" {
-            offset += 1
-        }
-        return Token(range: start..<offset)
+    fileprivate mutating func number() -> Token {
+        Token(range: word { ("+"..."9").contains($0) && $0 != "," || $0 == "e" || $0 == "E" })
     }
 }
 

@@ -1,3 +1,4 @@
+import JSONText
 import StateMachines
 
 /// Writes the stored form of a collection: JSON without white space. The module's page has the format.
@@ -13,42 +14,49 @@ struct CollectionWriter {
     }
 
     private let kind: ValueKind
-    /// An array takes many small pieces faster than a `ByteBuffer`.
-    private var json: [UInt8] = []
+    private var json: JSONWriter
 
     init(of kind: ValueKind, capacity: Int) {
         self.kind = kind
-        json.reserveCapacity(capacity)
-        put(kind.isObject ? "{" : "[")
+        json = JSONWriter(escaping: .letters, capacity: capacity)
+        json.begin(kind.isObject ? "{" : "[")
     }
 
     /// Adds an element to a list.
     mutating func write(_ element: ByteBuffer) {
-        if json.count > 1 { put(",") }
-        put(string: element)
+        element.withUnsafeReadableBytes { bytes in
+            let text: UnsafeBufferPointer<UInt8> = bytes.assumingMemoryBound(to: UInt8.self)
+            switch Self.spelling(of: text) {
+            case .plain: json.writeString { $0 += text }
+            case .escaped: json.write(string: text)
+            case .binary:
+                json.writeString {
+                    $0 += Self.binaryPrefix
+                    $0 += Base64URL.encode(element).utf8
+                }
+            }
+        }
     }
 
     /// Adds a member to a hash, a set or a sorted set.
     mutating func write(_ member: Member) {
         write(member.name)
-        if kind.isObject { put(":") }
-        if let value = member.value { put(string: value) }
-        if kind == .sortedSet { json += Self.text(of: member.score).utf8 }
+        if kind.isObject { json.endName() }
+        if let value = member.value { write(value) }
+        if kind == .sortedSet { json.write(json: Self.text(of: member.score)) }
     }
 
     mutating func finish() -> ByteBuffer {
-        put(kind.isObject ? "}" : "]")
-        return ByteBuffer(bytes: json)
+        json.end(kind.isObject ? "}" : "]")
+        return ByteBuffer(bytes: json.bytes)
     }
-
-    private mutating func put(_ mark: Unicode.Scalar) { json.append(UInt8(ascii: mark)) }
 
     /// Returns the number of bytes that an element adds, with the mark after it.
     static func byteCount(of element: ByteBuffer) -> Int {
         element.withUnsafeReadableBytes { bytes in
             switch spelling(of: bytes.assumingMemoryBound(to: UInt8.self)) {
             case .plain: 3 + bytes.count
-            case .escaped: 3 + bytes.count + bytes.count { escape(of: $0) != nil }
+            case .escaped: 3 + bytes.count + bytes.count { JSONEscaping.letters.shortEscape(of: $0) != nil }
             case .binary: 3 + binaryPrefix.count + (4 * bytes.count + 2) / 3
             }
         }
@@ -65,44 +73,12 @@ struct CollectionWriter {
         Int(exactly: score)?.description ?? (score.isFinite ? score.description : "\"\(score)\"")
     }
 
-    private mutating func put(string: ByteBuffer) {
-        put("\"")
-        string.withUnsafeReadableBytes { bytes in
-            let text = bytes.assumingMemoryBound(to: UInt8.self)
-            switch Self.spelling(of: text) {
-            case .plain:
-                json += text
-            case .escaped:
-                for byte in text {
-                    let letter = Self.escape(of: byte)
-                    if letter != nil { put("\\") }
-                    json.append(letter.map(UInt8.init(ascii:)) ?? byte)
-                }
-            case .binary:
-                json += Self.binaryPrefix
-                json += Base64URL.encode(string).utf8
-            }
-        }
-        put("\"")
-    }
-
     private static func spelling(of text: UnsafeBufferPointer<UInt8>) -> Spelling {
         guard !text.starts(with: binaryPrefix) else { return .binary }
         if text.allSatisfy({ $0 >= 0x20 && $0 < 0x80 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }) {
             return .plain
         }
-        let isText = text.allSatisfy { $0 >= 0x20 || escape(of: $0) != nil }
+        let isText = text.allSatisfy { $0 >= 0x20 || JSONEscaping.letters.shortEscape(of: $0) != nil }
         return isText && String(validating: text, as: UTF8.self) != nil ? .escaped : .binary
-    }
-
-    private static func escape(of byte: UInt8) -> Unicode.Scalar? {
-        switch Unicode.Scalar(byte) {
-        case "\"": "\""
-        case "\\": "\\"
-        case "\n": "n"
-        case "\r": "r"
-        case "\t": "t"
-        default: nil
-        }
     }
 }
