@@ -279,11 +279,13 @@ let package = Package(
                 "format.js", "cluster.js", "summary.js", "ring.js", "charts.js", "members.js", "maintenance.js",
                 "keys.js", "bytes.js", "editor.js", "listing.js", "live.js", "explanation.js", "changes.js",
             ].map { "Page/\($0)" }),
+        module("HTTPServing", in: "Interfaces", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1]),
+        tests("HTTPServing", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1, nioEmbedded, nioPosix]),
         module(
             "NodeHTTPAPI", in: "Interfaces",
             [
                 "KeyQueries", "StateMachines", "Causality", "Coordinator", "NodeCore", "AsyncNodeService",
-                "ConnectionAdmission", "JSONText",
+                "ConnectionAdmission", "HTTPServing", "JSONText",
                 nioHTTP1, nioCore, "NodeGate", serviceLifecycle, "WireFormat", "RequestTracing", tracing,
                 "Ring", "Gossip", "ReplicaHandoff", "NodeDashboard", "NodeMetrics",
             ], embedding: ["openapi.json"]),
@@ -292,7 +294,7 @@ let package = Package(
             [
                 "StateMachines", "Causality", "Coordinator", "Ring", "NodeCore", "ConnectionAdmission", nioHTTP1,
                 serviceLifecycle, nioCore, nioPosix, nioEmbedded, logging, "RequestTracing", "TraceExport", tracing,
-                "NodeDashboard", "NodeGate", "KeyQueries", "JSONText",
+                "NodeDashboard", "NodeGate", "KeyQueries", "HTTPServing", "JSONText",
             ]),
         module(
             "RedisCommands", in: "Interfaces",

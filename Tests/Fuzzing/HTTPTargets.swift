@@ -7,6 +7,7 @@ import RequestTracing
 import StateMachines
 import WireFormat
 
+@testable import HTTPServing
 @testable import NodeHTTPAPI
 
 extension FuzzTarget {
@@ -52,13 +53,14 @@ extension FuzzTarget {
                 request.headers.add(
                     name: String(Substring(name)), value: String(Substring(line.dropFirst(name.count + 1))))
             }
-            interpret(RequestHead(request), access)
+            interpret(HTTPHead(request), access)
         }
     }
 
-    private static func interpret(_ head: RequestHead, _ access: HTTPAccess) {
-        _ = (head.isKeptAlive, head.offer, head.mayHaveLongBody(limit: 1024))
-        _ = (try? head.check(), try? head.bodyLength(limit: 1024), try? access.check(head, isOpen: false))
+    private static func interpret(_ http: HTTPHead, _ access: HTTPAccess) {
+        let head: RequestHead = RequestHead(http)
+        _ = (http.isKeptAlive, http.offer, http.mayHaveLongBody(limit: 1024))
+        _ = (try? http.check(), try? http.bodyLength(limit: 1024), try? access.check(head, isOpen: false))
         _ = head.traceParent.flatMap { TraceCarrier(traceParent: $0, traceState: head.traceState) }
         do throws(Problem) {
             if head.method == .OPTIONS { _ = try Reply(optionsFor: head) }

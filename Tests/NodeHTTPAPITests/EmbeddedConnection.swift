@@ -1,11 +1,11 @@
 import ConnectionAdmission
 import NIOCore
 import NIOEmbedded
-import NIOHTTP1
 import NodeCore
 import StateMachines
 import Synchronization
 
+@testable import HTTPServing
 @testable import NodeHTTPAPI
 
 /// Collects observations.
@@ -24,6 +24,7 @@ struct EmbeddedConnection {
     let channel = EmbeddedChannel()
     let node: FakeNode
     let api: HTTPAPI
+    let state: HTTPConnection<APIHandler>
     let observations = Observations()
 
     init(
@@ -34,11 +35,10 @@ struct EmbeddedConnection {
         configuration.wallClock = node.clock
         configure(&configuration)
         api = HTTPAPI(service: node, configuration: configuration, observer: observations.add)
-        guard let account = ClientAccount(in: api.connections, at: .zero, close: {}) else { throw ChannelError.eof }
-        let decoder = RequestDecoder(limits: NIOHTTPDecoderLimitConfiguration())
-        try channel.pipeline.syncOperations.addHandlers(
-            ByteToMessageHandler(decoder),
-            HTTPConnection(api: api, decoder: decoder, account: account))
+        guard let account = ClientAccount(in: api.server.connections, at: .zero, close: {}) else {
+            throw ChannelError.eof
+        }
+        state = try api.server.open(channel, with: APIHandler(of: api, for: channel), account: account)
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
     }
 

@@ -5,6 +5,7 @@ import NodeGate
 import StateMachines
 import Testing
 
+@testable import HTTPServing
 @testable import NodeHTTPAPI
 
 @Suite("Events")
@@ -75,7 +76,7 @@ struct EventTests {
     @Test("A stream ends at once when the server stops")
     func stop() throws {
         let connection = try streaming()
-        try connection.channel.pipeline.syncOperations.handler(type: HTTPConnection.self).stop()
+        connection.state.stop()
         connection.advance(0)
         #expect(connection.observations.all.last == .closed(.stopped))
         #expect(try connection.received().chunks == "<end>")

@@ -1,5 +1,6 @@
 import ConnectionAdmission
 import Coordinator
+import HTTPServing
 import KeyQueries
 import NIOCore
 import NIOEmbedded
@@ -174,7 +175,7 @@ struct FeedTests {
     @Test func `a page is rejected if unread responses have used up their budget meanwhile`() throws {
         let connection = try EmbeddedConnection()
         try connection.get("/v1/changes?wait=1m")
-        let account = ClientAccount(in: connection.api.connections, at: .zero, close: {})
+        let account = ClientAccount(in: connection.api.server.connections, at: .zero, close: {})
         var other = try #require(account)
         defer { other.close() }
         other.setUnread(1 << 30)

@@ -1,3 +1,4 @@
+import HTTPServing
 import NIOHTTP1
 import Testing
 
@@ -7,7 +8,7 @@ import Testing
 struct FieldTests {
     private func challenges(_ fields: HTTPHeaders) -> [String] {
         HTTPLogin.challenges(
-            for: RequestHead(HTTPRequestHead(version: .http1_1, method: .GET, uri: "/", headers: fields)))
+            for: RequestHead(HTTPHead(HTTPRequestHead(version: .http1_1, method: .GET, uri: "/", headers: fields))))
     }
 
     @Test func `blanks after a value are not part of it`() async throws {

@@ -1,4 +1,5 @@
 import Coordinator
+import HTTPServing
 import StateMachines
 import Testing
 

@@ -5,6 +5,7 @@ import NodeCore
 import StateMachines
 import Testing
 
+@testable import HTTPServing
 @testable import NodeHTTPAPI
 
 @Suite("Observations of the HTTP server")
@@ -41,7 +42,8 @@ struct ObservationTests {
                 return
             }
             let api = HTTPAPI(service: FakeNode(), connections: budget, observer: observations.add)
-            try api.serve(EmbeddedChannel())
+            let channel = EmbeddedChannel()
+            try api.server.serve(channel, with: APIHandler(of: api, for: channel))
         }
         #expect(observations.all == [.opened(isRestricted: true), .refused])
     }
@@ -77,15 +79,13 @@ struct ObservationTests {
             (
                 .displaced,
                 { connection in
-                    _ = connection.api.connections.admit(at: .zero, close: {})
+                    _ = connection.api.server.connections.admit(at: .zero, close: {})
                     try connection.send(Self.get + "\r\n")
                 }
             ),
             (
                 .stopped,
-                { connection in
-                    try connection.channel.pipeline.syncOperations.handler(type: HTTPConnection.self).stop()
-                }
+                { $0.state.stop() }
             ),
             (
                 .transport("\(ChannelError.inputClosed)"),

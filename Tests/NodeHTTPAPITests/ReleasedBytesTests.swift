@@ -4,6 +4,7 @@ import NIOEmbedded
 import StateMachines
 import Testing
 
+@testable import HTTPServing
 @testable import NodeHTTPAPI
 
 /// Holds back all output, like the socket of a client that does not read.
@@ -23,18 +24,17 @@ struct ReleasedBytesTests {
         let chunk = "6\r\nabcdef\r\n"
         try connection.send("PUT /v1/kv/key HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n" + chunk)
         #expect(try connection.statuses() == [])
-        #expect(!connection.api.bodies.take(5))
+        #expect(!connection.api.server.bodies.take(5))
         try connection.send(chunk)
         #expect(try connection.statuses() == [503])
-        #expect(connection.api.bodies.take(10))
+        #expect(connection.api.server.bodies.take(10))
     }
 
     @Test func `a body grows in place, and is not copied for each piece`() throws {
         let connection = try EmbeddedConnection()
-        let handler = try connection.channel.pipeline.syncOperations.handler(type: HTTPConnection.self)
         func address() -> Int? {
-            guard case .receiving(let reception) = handler.phase else { return nil }
-            return reception.body.withUnsafeReadableBytes { Int(bitPattern: $0.baseAddress) }
+            guard connection.state.phase == .receiving else { return nil }
+            return connection.state.body.bytes.withUnsafeReadableBytes { Int(bitPattern: $0.baseAddress) }
         }
         try connection.send("PUT /v1/kv/key HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\n")
         let first = try #require(address())

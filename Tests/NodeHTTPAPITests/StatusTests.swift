@@ -4,6 +4,7 @@ import NodeCore
 import StateMachines
 import Testing
 
+@testable import HTTPServing
 @testable import NodeHTTPAPI
 
 @Suite("Status")

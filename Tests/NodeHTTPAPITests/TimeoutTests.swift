@@ -3,6 +3,7 @@ import NIOEmbedded
 import StateMachines
 import Testing
 
+@testable import HTTPServing
 @testable import NodeHTTPAPI
 
 /// Holds back output, like the socket of a client that does not read.
@@ -77,7 +78,7 @@ struct TimeoutTests {
         #expect(connection.isOpen)
         connection.advance(1)
         #expect(connection.isOpen == (padding == 0))
-        #expect(connection.api.bodies.take(connection.api.configuration.bodyByteLimit) == (padding > 0))
+        #expect(connection.api.server.bodies.take(connection.api.configuration.bodyByteLimit) == (padding > 0))
         _ = try connection.channel.finish(acceptAlreadyClosed: true)
     }
 

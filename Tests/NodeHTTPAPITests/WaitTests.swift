@@ -6,6 +6,7 @@ import NIOEmbedded
 import StateMachines
 import Testing
 
+@testable import HTTPServing
 @testable import NodeHTTPAPI
 
 @Suite("Requests that wait")
@@ -61,12 +62,11 @@ struct WaitTests {
     @Test(arguments: waits)
     func `a wait has no timer and no buffer, and the idle timeout applies again after it`(target: String) throws {
         let connection = try EmbeddedConnection()
-        let handler = try connection.channel.pipeline.syncOperations.handler(type: HTTPConnection.self)
         try connection.get("/healthz")
         #expect(try connection.statuses() == [200])
         try connection.get(target)
         connection.advance(590)
-        #expect(connection.isOpen && handler.timer == nil && handler.outbound.capacity == 0)
+        #expect(connection.isOpen && !connection.state.timer.isArmed && connection.state.output.pending.capacity == 0)
         #expect(try connection.answer(.failed(.busy(retryAfterMilliseconds: 1))).hasPrefix("HTTP/1.1 503 "))
         connection.advance(59)
         #expect(connection.isOpen)

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import HTTPServing
 import StateMachines
 import Testing
 

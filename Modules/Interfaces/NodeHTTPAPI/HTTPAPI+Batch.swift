@@ -1,5 +1,6 @@
 import ConnectionAdmission
 import Coordinator
+import HTTPServing
 import NIOHTTP1
 import NodeCore
 import NodeGate

@@ -1,5 +1,6 @@
 import ConnectionAdmission
 import Coordinator
+import HTTPServing
 import KeyQueries
 import NodeCore
 import NodeGate

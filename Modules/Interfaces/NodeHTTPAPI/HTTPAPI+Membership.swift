@@ -1,5 +1,6 @@
 import Coordinator
 import FoundationEssentials
+import HTTPServing
 import NIOHTTP1
 import NodeCore
 import NodeGate

@@ -1,6 +1,7 @@
 import Causality
 import ConnectionAdmission
 import Coordinator
+import HTTPServing
 import NIOHTTP1
 import NodeCore
 import NodeGate

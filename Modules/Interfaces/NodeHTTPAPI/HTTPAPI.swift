@@ -1,7 +1,7 @@
 public import ConnectionAdmission
 import Coordinator
+import HTTPServing
 public import NIOCore
-import NIOHTTP1
 public import NodeCore
 import NodeGate
 public import RequestTracing
@@ -14,15 +14,13 @@ public struct HTTPAPI: Sendable {
     let gate: Gate
     let configuration: HTTPAPIConfiguration
     let access: HTTPAccess
-    /// The open connections, counted together with those of other listeners.
-    let connections: ConnectionBudget
+    /// The connections and their budgets. Another API shares them by adding its port to this server.
+    package let server: HTTPServer
     let observer: HTTPObserver?
     let tracer: RequestTracer?
     let events: EventFeed
-    /// Memory for the bodies of all requests in flight.
-    let bodies: ByteBudget
     /// Response bytes that clients have not read yet, over all connections.
-    var answers: UnreadAnswers { connections.unreadAnswers }
+    var answers: UnreadAnswers { server.connections.unreadAnswers }
 
     /// Creates the HTTP interface of `service`, which is retained.
     ///
@@ -41,13 +39,15 @@ public struct HTTPAPI: Sendable {
         self.observer = observer
         self.events = events
         self.configuration = configuration
-        self.connections =
+        let connections: ConnectionBudget =
             connections
             ?? ConnectionBudget(limit: configuration.connectionLimit, unreadByteLimit: configuration.answerByteLimit)
+        server = HTTPServer(
+            limits: configuration.serverLimits, connections: connections, bodyByteLimit: configuration.bodyByteLimit,
+            wallClock: configuration.wallClock, prepareChannel: configuration.prepareChannel)
         access = HTTPAccess(
             hosts: configuration.allowedHosts, origins: configuration.allowedOrigins, onRefusal: configuration.onRefusal
         )
-        bodies = ByteBudget(configuration.bodyByteLimit)
     }
 
     /// Creates a server for this API.
@@ -61,42 +61,13 @@ public struct HTTPAPI: Sendable {
         host: String, port: Int, on group: any EventLoopGroup,
         onListening: @escaping @Sendable (Int) async -> Void = { _ in }
     ) -> HTTPApplication {
-        var listener = Listener(
-            for: .http, at: Endpoint(host: host, port: port), on: group, prepareChannel: configuration.prepareChannel
-        ) { try serve($0) }
-        listener.allowsHalfClosure = true
-        // Most requests are shorter, and a client that waits keeps the buffer.
-        listener.firstReadBytes = 1024
-        listener.watermarks = .init(low: 8 << 10, high: 16 << 10)
-        return HTTPApplication(
-            service: ListenerService(listener, stopGrace: configuration.stopGrace) { endpoint in
-                observer?(.listening(endpoint))
-                await onListening(endpoint.port)
-            })
-    }
-
-    /// Serves a new channel, on its event loop, if there is room for another connection.
-    func serve(_ channel: any Channel) throws {
-        let visitor = try gate.reception?.receive(channel, via: .http)
-        let handlers = channel.pipeline.syncOperations
-        guard let account = ClientAccount(of: channel, in: connections, usesReserve: true) else {
-            observer?(.refused)
-            var reply = Reply(noRoom)
-            reply.fields[.connection] = "close"
-            var answer = ByteBuffer()
-            reply.writeHead(into: &answer)
-            answer.writeImmutableBuffer(reply.body)
-            return try handlers.addHandler(RefusingHandler(answer: answer, linger: .seconds(1)))
+        let service: ListenerService = server.service(at: Endpoint(host: host, port: port), on: group) { channel in
+            try APIHandler(of: self, for: channel)
+        } onListening: { endpoint in
+            observer?(.listening(endpoint))
+            await onListening(endpoint.port)
         }
-        var limits = NIOHTTPDecoderLimitConfiguration()
-        limits.maxHeaderFieldSize = configuration.headerByteLimit
-        limits.maxHeaderListSize = configuration.headerListByteLimit
-        limits.maxHeaderFieldCount = configuration.headerCountLimit
-        let decoder = RequestDecoder(limits: limits)
-        try handlers.addHandlers(
-            ByteToMessageHandler(decoder),
-            HTTPConnection(api: self, decoder: decoder, account: account, visitor: visitor))
-        observer?(.opened(isRestricted: account.isRestricted))
+        return HTTPApplication(service: service)
     }
 
     /// The rejection of a request because a limit is reached.

@@ -1,6 +1,8 @@
 import ConnectionAdmission
 import Coordinator
 import FoundationEssentials
+import HTTPServing
+import NIOHTTP1
 public import NodeMetrics
 
 /// Limits, timeouts and access rules of the HTTP interface. The defaults suit a node of any size.
@@ -74,6 +76,17 @@ public struct HTTPAPIConfiguration: Sendable {
 
     /// The defaults.
     public init() {}
+
+    var serverLimits: HTTPServer.Limits {
+        var limits: HTTPServer.Limits = HTTPServer.Limits()
+        (limits.idleTimeout, limits.requestTimeout, limits.stopGrace) = (idleTimeout, requestTimeout, stopGrace)
+        (limits.stallTimeout, limits.pressedStallTimeout) = (stallTimeout, pressedStallTimeout)
+        (limits.lingerTimeout, limits.lingerByteLimit) = (lingerTimeout, lingerByteLimit)
+        limits.head.maxHeaderFieldSize = headerByteLimit
+        limits.head.maxHeaderListSize = headerListByteLimit
+        limits.head.maxHeaderFieldCount = headerCountLimit
+        return limits
+    }
 
     private static func systemWallClock() -> UInt64 {
         // A clock before 1970 is broken: at 0, nothing has expired.

@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import HTTPServing
 import NIOHTTP1
 import StateMachines
 

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import HTTPServing
 import NIOCore
 public import NodeCore
 import NodeGate

@@ -1,7 +1,7 @@
 import Coordinator
+import HTTPServing
 import KeyQueries
 import NIOHTTP1
-import NodeGate
 import StateMachines
 
 /// A feed as server-sent events: turns each answer of the node into bytes, and decides on the next query.
@@ -23,14 +23,13 @@ struct ChangeStream {
 
     /// The next query. The first one does not wait, so that its failure is the status of the response.
     private(set) var request: ChangesRequest
-    let client: RequestContext
     private let style: PageStyle
     /// Whether the next query waits for the client to read.
     var awaitsClient: Bool = false
     private var retries: Int = 0
 
-    init(_ request: ChangesRequest, as style: PageStyle, for client: RequestContext) {
-        (self.request, self.style, self.client) = (request, style, client)
+    init(_ request: ChangesRequest, as style: PageStyle) {
+        (self.request, self.style) = (request, style)
         self.request.wait = .zero
     }
 

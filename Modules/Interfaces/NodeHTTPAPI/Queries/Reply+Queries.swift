@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import FoundationEssentials
+import HTTPServing
 import KeyQueries
 import NIOHTTP1
 import StateMachines

@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import HTTPServing
 import KeyQueries
 import NIOHTTP1
 import StateMachines

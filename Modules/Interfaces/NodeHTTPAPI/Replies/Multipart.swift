@@ -1,4 +1,5 @@
 import Causality
+import HTTPServing
 import StateMachines
 
 /// Values as the parts of one multipart body (RFC 2046, section 5.1).
@@ -20,9 +21,9 @@ struct Multipart {
         for sibling in siblings {
             guard case .value(let bytes, let type) = sibling.content else { continue }
             buffer.writeString("--\(boundary)\r\nContent-Type: \(MediaType.ofStored(type))\r\n")
-            buffer.writeString("\(ReplyField.written.rawValue): \(sibling.timestamp.text)\r\n")
+            buffer.writeString("\(Reply.Field.written.name): \(sibling.timestamp.text)\r\n")
             if let expires = sibling.expiryText {
-                buffer.writeString("\(ReplyField.expires.rawValue): \(expires)\r\n")
+                buffer.writeString("\(Reply.Field.expires.name): \(expires)\r\n")
             }
             buffer.writeString("\r\n")
             buffer.writeImmutableBuffer(bytes)

@@ -1,4 +1,5 @@
 import Causality
+import HTTPServing
 import NIOHTTP1
 import StateMachines
 

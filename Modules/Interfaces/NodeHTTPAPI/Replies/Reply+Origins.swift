@@ -1,3 +1,4 @@
+import HTTPServing
 import NIOHTTP1
 
 // What web pages of other origins may do and read (CORS; Fetch standard, section 3.2).

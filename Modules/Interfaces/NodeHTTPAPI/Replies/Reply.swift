@@ -1,83 +1,45 @@
 import FoundationEssentials
+import HTTPServing
 import NIOHTTP1
 import StateMachines
 
-/// The header fields of responses.
-enum ReplyField: String {
-    case acceptEncoding = "Accept-Encoding"
-    case allow = "Allow"
-    case authenticate = "WWW-Authenticate"
-    case cacheControl = "Cache-Control"
-    case connection = "Connection"
-    case contentLength = "Content-Length"
-    case contentType = "Content-Type"
-    case date = "Date"
-    case eTag = "ETag"
-    case retryAfter = "Retry-After"
-    case transferEncoding = "Transfer-Encoding"
-    case vary = "Vary"
-    case securityPolicy = "Content-Security-Policy"
-    case typeOptions = "X-Content-Type-Options"
-    /// Whether nginx may buffer the response.
-    case proxyBuffering = "X-Accel-Buffering"
-    /// The causal context of a read or write: opaque, in base64url.
-    case context = "X-Toystore-Context"
-    /// When the value was written, by its coordinator's clock (RFC 3339).
-    case written = "X-Toystore-Written"
-    /// When the value expires (RFC 3339); only if it does.
-    case expires = "X-Toystore-Expires"
-    /// Whether a write was an atomic operation; only if it has a condition, names `atomic` or is an increment.
-    case atomic = "X-Toystore-Atomic"
-    /// The ID of the request's trace, as logs and collectors show it; only if the request was traced.
-    case traceID = "X-Toystore-Trace-Id"
+typealias Reply = HTTPReply
 
-    case allowedOrigin = "Access-Control-Allow-Origin"
-    case allowedMethods = "Access-Control-Allow-Methods"
-    case allowedFields = "Access-Control-Allow-Headers"
-    case allowedPrivateNetwork = "Access-Control-Allow-Private-Network"
-    case exposedFields = "Access-Control-Expose-Headers"
-    case maximumAge = "Access-Control-Max-Age"
+/// Sends a part of a long response, and returns when the client has read nearly all of it. The status and the fields of
+/// the first part are those of the response. Throws if the task is cancelled, because the rest is not needed.
+typealias PartSender = @Sendable (Reply) async throws -> Void
+
+extension Reply.Field {
+    static let acceptEncoding: Self = Self("Accept-Encoding")
+    static let allow: Self = Self("Allow")
+    static let authenticate: Self = Self("WWW-Authenticate")
+    static let eTag: Self = Self("ETag")
+    static let retryAfter: Self = Self("Retry-After")
+    static let vary: Self = Self("Vary")
+    static let securityPolicy: Self = Self("Content-Security-Policy")
+    static let typeOptions: Self = Self("X-Content-Type-Options")
+    /// Whether nginx may buffer the response.
+    static let proxyBuffering: Self = Self("X-Accel-Buffering")
+    /// The causal context of a read or write: opaque, in base64url.
+    static let context: Self = Self("X-Toystore-Context")
+    /// When the value was written, by its coordinator's clock (RFC 3339).
+    static let written: Self = Self("X-Toystore-Written")
+    /// When the value expires (RFC 3339); only if it does.
+    static let expires: Self = Self("X-Toystore-Expires")
+    /// Whether a write was an atomic operation; only if it has a condition, names `atomic` or is an increment.
+    static let atomic: Self = Self("X-Toystore-Atomic")
+    /// The ID of the request's trace, as logs and collectors show it; only if the request was traced.
+    static let traceID: Self = Self("X-Toystore-Trace-Id")
+
+    static let allowedOrigin: Self = Self("Access-Control-Allow-Origin")
+    static let allowedMethods: Self = Self("Access-Control-Allow-Methods")
+    static let allowedFields: Self = Self("Access-Control-Allow-Headers")
+    static let allowedPrivateNetwork: Self = Self("Access-Control-Allow-Private-Network")
+    static let exposedFields: Self = Self("Access-Control-Expose-Headers")
+    static let maximumAge: Self = Self("Access-Control-Max-Age")
 }
 
-/// A response that has not been written to a connection yet.
-struct Reply {
-    var status: HTTPResponseStatus
-    var fields = Fields()
-    var body = ByteBuffer()
-    /// Whether the connection ends after this response.
-    var closesConnection = false
-    /// Whether the body is only the beginning of a stream, whose length is not known.
-    var isStream = false
-
-    /// Header fields in the order in which they were set.
-    struct Fields {
-        private(set) var list: [(field: ReplyField, value: String)] = []
-
-        subscript(field: ReplyField) -> String? {
-            get { list.first { $0.field == field }?.value }
-            set {
-                if let place = list.firstIndex(where: { $0.field == field }) {
-                    list.remove(at: place)
-                }
-                guard let newValue else { return }
-                if list.isEmpty {
-                    // The number of fields in the response to a read.
-                    list.reserveCapacity(8)
-                }
-                list.append((field, newValue))
-            }
-        }
-
-        /// Adds a line, even if the field has one.
-        mutating func add(_ field: ReplyField, _ value: String) {
-            list.append((field, value))
-        }
-    }
-
-    init(_ status: HTTPResponseStatus) {
-        self.status = status
-    }
-
+extension Reply {
     /// Creates a response with a JSON body. That of an error ends with a newline, because people read it in terminals.
     init(_ status: HTTPResponseStatus, json value: some Encodable, type: String = "application/json") {
         self.init(status)
@@ -122,36 +84,6 @@ struct Reply {
     static let alive = Reply(.ok, json: ["status": "alive"])
 }
 
-extension Reply {
-    /// Writes everything before the body. The length is given unless the response is a stream, so that a response
-    /// without its body (to HEAD) is framed as well.
-    func writeHead(into buffer: inout ByteBuffer) {
-        buffer.writeStaticString("HTTP/1.1 ")
-        buffer.writeString(String(status.number))
-        buffer.writeStaticString(" ")
-        buffer.writeString(status.reasonPhrase)
-        buffer.writeStaticString("\r\n")
-        for (field, value) in fields.list {
-            Self.write(field, value, into: &buffer)
-        }
-        // Without this field, caches choose a lifetime (RFC 9111, section 4.2.2): Chromium keeps a 300 for ever.
-        if fields[.cacheControl] == nil {
-            buffer.writeStaticString("Cache-Control: no-store\r\n")
-        }
-        if status.mayHaveBody, !isStream {
-            Self.write(.contentLength, String(body.readableBytes), into: &buffer)
-        }
-        buffer.writeStaticString("\r\n")
-    }
-
-    private static func write(_ field: ReplyField, _ value: String, into buffer: inout ByteBuffer) {
-        buffer.writeString(field.rawValue)
-        buffer.writeStaticString(": ")
-        buffer.writeString(value)
-        buffer.writeStaticString("\r\n")
-    }
-}
-
 extension JSONEncoder {
     /// An encoder that gives equal values equal bytes, whatever the iteration order of a dictionary.
     static var canonical: JSONEncoder {
@@ -164,7 +96,4 @@ extension JSONEncoder {
 extension HTTPResponseStatus {
     /// The status as a number, for JSON.
     var number: Int { Int(code) }
-
-    /// Whether a response with this status has a `Content-Length` (RFC 9110, section 6.4.1).
-    var mayHaveBody: Bool { code >= 200 && code != 204 && code != 304 }
 }

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import HTTPServing
 import NIOCore
 import NIOHTTP1
 import NodeDashboard

@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import HTTPServing
 import KeyQueries
 import StateMachines
 

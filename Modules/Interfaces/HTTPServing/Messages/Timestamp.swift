@@ -2,7 +2,7 @@
 ///
 /// Computes the civil calendar from a number of days as in Howard Hinnant's "chrono-compatible low-level date
 /// algorithms", which avoids a formatter for each response.
-struct Timestamp {
+package struct Timestamp {
     private let year: UInt64
     private let month: UInt64
     private let day: UInt64
@@ -15,7 +15,7 @@ struct Timestamp {
     private static let limit: UInt64 = 253_402_300_799_999
 
     /// Converts milliseconds since 1970 to the calendar, without leap seconds. A time beyond the limit becomes that.
-    init(milliseconds: UInt64) {
+    package init(milliseconds: UInt64) {
         let milliseconds: UInt64 = min(milliseconds, Self.limit)
         millisecond = milliseconds % 1000
         let seconds = milliseconds / 1000
@@ -34,7 +34,7 @@ struct Timestamp {
     }
 
     /// The time in RFC 3339, in UTC: `2025-11-22T18:37:00.123Z`.
-    var rfc3339: String {
+    package var rfc3339: String {
         let (hour, minute, second) = (secondOfDay / 3600, secondOfDay / 60 % 60, secondOfDay % 60)
         return "\(padded(year, 4))-\(padded(month, 2))-\(padded(day, 2))"
             + "T\(padded(hour, 2)):\(padded(minute, 2)):\(padded(second, 2)).\(padded(millisecond, 3))Z"
@@ -42,7 +42,7 @@ struct Timestamp {
 
     /// Returns the milliseconds since 1970 of a time as ``rfc3339`` writes it, in which the milliseconds are optional.
     /// Returns `nil` for any other text.
-    static func milliseconds(rfc3339 text: String) -> UInt64? {
+    package static func milliseconds(rfc3339 text: String) -> UInt64? {
         guard text.utf8.count <= 32, text.last == "Z" else { return nil }
         let full: String = text.contains(".") ? text : String(text.dropLast()) + ".000Z"
         let numbers: [UInt32] = full.split { !$0.isNumber }.compactMap { UInt32($0) }

@@ -6,29 +6,41 @@ import Tracing
 import WireFormat
 
 /// The span of a request for keys, from its head to its response. The node's spans are its children.
-extension HTTPConnection {
+struct RequestTrace {
+    /// `nil` unless the current request is traced.
+    private var span: RequestSpan?
+
+    /// The ID of the trace.
+    var id: String? { span?.carrier.traceParent?.traceID }
+
     /// Starts the span of a request, if it is to be traced.
-    func beginSpan(of request: ParsedRequest, _ head: RequestHead) {
-        guard let tracer = api.tracer, let route = request.tracedRoute else { return }
+    mutating func begin(_ request: ParsedRequest, _ head: RequestHead, in tracer: RequestTracer) {
+        guard let route = request.tracedRoute else { return }
         let carrier = head.traceParent.flatMap { TraceCarrier(traceParent: $0, traceState: head.traceState) }
         guard let context = tracer.context(ofClient: carrier),
             let span = tracer.startSpan("\(head.method.rawValue) \(route)", kind: .server, in: context)
         else { return }
         // The conventions ask for the path too, but it contains the key.
         span.describe(httpMethod: head.method.rawValue, route: route)
-        currentRequest.span = span
+        self.span = span
+    }
+
+    /// Calls `serve` in the context of the span, if there is one.
+    func withinSpan(_ serve: () -> Void) {
+        guard let span else { return serve() }
+        ServiceContext.withValue(span.context) { serve() }
     }
 
     /// Ends the span of a traced request with the status of its response.
-    func endSpan(with status: Int) {
-        guard let span = currentRequest.span.take() else { return }
+    mutating func end(with status: Int) {
+        guard let span = span.take() else { return }
         span.set(.httpStatus, to: status)
         span.end(status < 500 ? .success("\(status)") : .error("\(status)"))
     }
 
     /// Ends the span of a traced request whose connection has ended before the response.
-    func abandonSpan() {
-        currentRequest.span.take()?.end(.error("abandoned"))
+    mutating func abandon() {
+        span.take()?.end(.error("abandoned"))
     }
 }
 

@@ -1,0 +1,42 @@
+import HTTPServing
+import NIOCore
+import NodeGate
+
+/// One client's stream of the node's events.
+final class EventStream {
+    private let responder: APIResponder
+    private var subscription: EventFeed.Subscription?
+
+    private var api: HTTPAPI { responder.handler.api }
+
+    init(with responder: APIResponder) {
+        self.responder = responder
+    }
+
+    /// Subscribes to the events, and responds with the beginning of the stream.
+    func begin(withStatus: Bool, from source: StatusSource, after lastEventID: String?) {
+        var reply: Reply = .eventStream
+        if responder.canStream {
+            let limit: Int = api.configuration.streamByteLimit
+            let subscriber: EventFeed.Subscriber = EventFeed.Subscriber(wantsStatus: withStatus) { [responder] bytes in
+                responder.eventLoop.execute { responder.push(bytes, unreadByteLimit: limit) }
+            }
+            guard let stream = api.events.subscribe(subscriber, to: source, limits: api.configuration) else {
+                return responder.respond(with: Reply(api.noRoom).resumable(after: lastEventID))
+            }
+            (subscription, reply.body) = stream
+            responder.scheduleHeartbeat(after: api.configuration.keepAliveInterval)
+        }
+        responder.beginStream(with: reply)
+    }
+
+    func keepAlive() {
+        guard subscription != nil else { return }
+        responder.scheduleHeartbeat(after: api.configuration.keepAliveInterval)
+        responder.push(.keepAliveComment, unreadByteLimit: api.configuration.streamByteLimit)
+    }
+
+    func cancel() {
+        if let subscription = subscription.take() { api.events.unsubscribe(subscription) }
+    }
+}
