@@ -487,9 +487,6 @@ let package = Package(
         executable(
             "toystore-storage-table", in: "Benchmarks/StorageTable",
             ["PosixDisk", "Hashing", "Ring", "StateMachines", "Storage"]),
-        executable(
-            "toystore-placement-table", in: "Benchmarks/PlacementTable",
-            ["StateMachines", "Hashing", "Ring", "ProcessOutput"]),
     ],
     swiftLanguageModes: [.v6]
 )

@@ -81,6 +81,20 @@ stop_nodes() {
     started=() pids=()
 }
 
+# Makes room for a new cluster, which gets half an hour of its own.
+remove_cluster() {
+    stop_nodes
+    rm -rf "${folder:?}/nodes"
+    SECONDS=0
+}
+
+# Kills n3, and waits until n1 has noticed that.
+kill_third() {
+    kill_now "${pids[3]}"
+    unset 'pids[3]'
+    await 'any(.members[]; .reachable | not)'
+}
+
 # for_keys PREFIX COUNT FIELDS: sends a batch operation with these fields for each of the keys PREFIX-0, PREFIX-1, …,
 # through n1 and n2.
 for_keys() {

@@ -8,15 +8,14 @@ public enum PlacementExperiment {
     public static func run(runs: Int, seed: UInt64 = 1) -> ExperimentReport {
         var report = ExperimentReport("Placement, N=3, \(runs) rings of each model, seed \(seed)")
         addBalance(runs, seed, to: &report)
+        addSizes(seed, to: &report)
+        addWeights(seed, to: &report)
         addLosses(seed, to: &report)
         addStrategies(runs, seed, to: &report)
         return report
     }
 
     // MARK: - Balance and movement
-
-    /// The number of production rings for each result, each with other identities.
-    private static let rings: UInt64 = 5
 
     private static func addBalance(_ runs: Int, _ seed: UInt64, to report: inout ExperimentReport) {
         var table = [
@@ -41,7 +40,7 @@ public enum PlacementExperiment {
         // The predictions for rendezvous hashing with independent draws and the same bound. The production ring may be
         // better.
         for (partitions, balance, join, leave) in [(4096, 1.055, 1.58, 1.64), (16_384, 1.051, 1.15, 1.19)] {
-            let ours = movement(members: 99, partitions: partitions, seed: seed)
+            let ours: Movement = movement(members: 99, zones: 3, partitions: partitions, seed: seed)
             table.append([
                 "production ring, Q=\(partitions), 99 members, 3 zones", "\(balance)",
                 ExperimentReport.text(ours.balance, 3), "\(join)", ExperimentReport.text(ours.join, 2), "\(leave)",
@@ -51,52 +50,9 @@ public enum PlacementExperiment {
             report.require(ours.join <= join * 1.02, "join, Q=\(partitions): \(ours.join), more than \(join)")
             report.require(ours.leave <= leave * 1.02, "leave, Q=\(partitions): \(ours.leave), more than \(leave)")
             report.require(
-                ours.brokenZones == 0, "Q=\(partitions): \(ours.brokenZones) partitions have two owners in a zone")
+                ours.brokenZones == 0, "Q=\(partitions): \(ours.brokenZones) partitions have owners in too few zones")
         }
         report.table(table)
-    }
-
-    /// Returns the worst balance, and the mean movement when one member joins or leaves.
-    private static func movement(
-        members count: Int, partitions: Int, seed: UInt64
-    ) -> (balance: Double, join: Double, leave: Double, brokenZones: Int) {
-        guard let configuration = RingConfiguration(partitions: partitions) else { return (.nan, .nan, .nan, 0) }
-        var result = (balance: 0.0, join: 0.0, leave: 0.0, brokenZones: 0)
-        for seed in seed..<seed + rings {
-            let members = members(count + 1, zones: 3, seed: seed)
-            let ring = HashRing(Membership(members.dropLast()), configuration: configuration)
-            result.balance = max(result.balance, imbalance(of: ring))
-            let larger = HashRing(Membership(members), configuration: configuration)
-            let smaller = HashRing(Membership(members.dropLast(2)), configuration: configuration)
-            result.join += excess(from: ring, to: larger, of: members[count]) / Double(rings)
-            result.leave += excess(from: ring, to: smaller, of: members[count - 1]) / Double(rings)
-            for partition in ring.partitions {
-                let zones = ring.replicas(of: partition).prefix(3).map { ring.members[Int($0)].zone }.sorted()
-                result.brokenZones += zip(zones, zones.dropFirst()).contains { $0 == $1 } ? 1 : 0
-            }
-        }
-        return result
-    }
-
-    private static func imbalance(of ring: HashRing) -> Double {
-        let owned = ring.members.indices.map { Double(ring.ownedCount(of: MemberIndex($0))) }
-        return (owned.max() ?? 0) * Double(owned.count) / owned.reduce(0, +)
-    }
-
-    /// Returns how many copies move for each one that has to: those of the member that joins or leaves.
-    private static func excess(from old: HashRing, to new: HashRing, of member: Member) -> Double {
-        guard let plan = RingPlan(from: old, to: new) else { return .nan }
-        let owned = [old, new].map { ring in ring.index(of: member.id).map(ring.ownedCount(of:)) ?? 0 }
-        return Double(plan.transfers) / Double(max(owned[0] + owned[1], 1))
-    }
-
-    private static func members(_ count: Int, zones: Int, seed: UInt64) -> [Member] {
-        var generator = SeededGenerator(seed: seed)
-        return (0..<count).map { number in
-            Member(
-                id: NodeID(from: &generator), name: "node \(number)", host: "127.0.0.1", port: 7400,
-                zone: "zone \(number % zones)", state: .up, holdings: .none(of: 1))
-        }
     }
 
     // MARK: - Losses
