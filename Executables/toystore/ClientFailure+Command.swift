@@ -11,7 +11,7 @@ extension ClientFailure {
         switch self {
         case _ where isDenied: .denied
         case .failed(.preconditionFailed): .no
-        case _ where lacksKeyQueries || isTimeDisputed: .cannotServe
+        case _ where code == .lacksKeyQueries || code == .timeIsDisputed: .cannotServe
         case .failed(.unattainable), .failed(.tooLarge), .failed(.invalid), .tooLarge, .invalid: .usage
         case .failed, .unreachable, .noAnswer, .malformedAnswer, .busy, .cancelled, .closed: .cannotServe
         }
@@ -40,7 +40,7 @@ extension ClientFailure {
             "Make sure that toystore and the nodes are of the same release."
         case .failed(.refused(.query, .invalid("query"))):
             "The node runs an earlier release that lacks this command: upgrade it, or use another --node."
-        case _ where lacksKeyQueries || isTimeDisputed:
+        case _ where code == .lacksKeyQueries || code == .timeIsDisputed:
             "Run toystore status to see the members."
         case .failed(.unavailable):
             "Run toystore status to see which members are missing, or require fewer replicas."
@@ -61,17 +61,8 @@ extension ClientFailure {
         }
     }
 
-    /// Whether a member runs a release without ordered listings and feeds.
-    private var lacksKeyQueries: Bool {
-        if case .failed(.invalid(let reason)) = self { reason.hasPrefix("ordered listings and feeds:") } else { false }
-    }
-
-    private var isTimeDisputed: Bool {
-        if case .failed(.invalid(let reason)) = self {
-            RequestFailure.invalid(reason) == .timeIsDisputed
-        } else {
-            false
-        }
+    private var code: KeyFailure.Code? {
+        if case .failed(let failure) = self { KeyFailure(failure).code } else { nil }
     }
 
     typealias Verdict = (status: ExitStatus, advice: String)
@@ -83,7 +74,7 @@ extension ClientFailure {
         switch self {
         case _ where outcome == .unknown:
             (.unknown, "Read the key with --strict before you repeat the command.")
-        case .failed(.invalid(let reason)) where reason.hasPrefix("atomic operations:"):
+        case .failed where code == .lacksAtomicOperations:
             (.cannotServe, "Run toystore status to see the members.")
         case .failed(.unavailable):
             (.cannotServe, "Run toystore status to see which members are missing.")

@@ -31,53 +31,61 @@ struct KeyWrite {
             return try await cluster.withClient(
                 on: console, to: purpose, writes: true, verdict: { conditions.atomic ? $0.atomicVerdict : $0.verdict }
             ) { (client) async throws(ClientFailure) in
-                if let written = try await attempt(change, with: client) {
-                    return WriteReport(key: key, context: written.context.text, atomic: true)
-                }
-                let written = try await client.perform(
-                    PutRequest(
-                        key: key.bytes, content: value.map { .value($0, contentType: contentType) } ?? .tombstone,
-                        seeing: seen, precondition: precondition, expiry: Expiry(timeToLive: timeToLive),
-                        options: options))
-                return WriteReport(key: key, context: written.context.text, atomic: precondition == .none ? nil : false)
+                let put: PutRequest = PutRequest(
+                    key: key.bytes, content: value.map { .value($0, contentType: contentType) } ?? .tombstone,
+                    seeing: seen, precondition: precondition, expiry: try Expiry(timeToLive: timeToLive),
+                    options: options)
+                return try await perform(put, or: AtomicRequest(change, of: key.bytes, if: condition), with: client)
             }
         } catch {
             throw conditions.explaining(error, of: key)
         }
     }
 
-    /// Makes the change atomically. Returns `nil` if nothing was written, and a plain write is to follow.
-    private func attempt(
-        _ change: AtomicRequest.Change, with client: ToystoreClient
-    ) async throws(ClientFailure) -> WriteResult? {
-        guard conditions.atomic || precondition != .none else { return nil }
-        if let obstacle = try await obstacle(with: client) {
-            guard conditions.atomic else { return nil }
-            throw .invalid(obstacle)
-        }
-        let condition: AtomicCondition =
-            switch precondition {
-            case .none: .always
-            case .absent: .absent
-            case .present: .present
-            case .unchanged(let context): .unchanged(since: ContextToken(context, key: key.bytes))
+    private func perform(
+        _ put: PutRequest, or request: AtomicRequest, with client: ToystoreClient
+    ) async throws(ClientFailure) -> WriteReport {
+        var plain: PutRequest = put
+        if conditions.atomic || precondition != .none {
+            var write: AtomicOrPlain = try await choose(put, or: request.command().operation, with: client)
+            var step: AtomicOrPlain.Step = .send(write.first)
+            while case .send(.atomic(let command)) = step {
+                step = write.receive(try await client.perform(command, isDelete: put.content == .tombstone)) { 0 }
             }
-        let request = AtomicRequest(change, of: key.bytes, if: condition)
-        return try await client.perform(request, givesWay: conditions.atomic ? .never : .withoutMajority)?.written
+            if case .done(let response) = step, let dot = response.dot {
+                let written: WriteResult = WriteResult(dot, of: key.bytes, seeing: .everythingHere)
+                return WriteReport(key: key, context: written.context.text, atomic: true)
+            }
+            if case .send(.put(let next)) = step { plain = next }
+        }
+        let written: WriteResult = try await client.perform(plain)
+        return WriteReport(key: key, context: written.context.text, atomic: precondition == .none ? nil : false)
     }
 
-    /// Returns what the options ask for that an atomic write does not do.
-    private func obstacle(with client: ToystoreClient) async throws(ClientFailure) -> String? {
-        if seen != .everythingHere, precondition == .none || precondition == .present {
-            return "an atomic write replaces all values, so add --if-unchanged or leave out --context"
+    private func choose(
+        _ put: PutRequest, or operation: AtomicOperation, with client: ToystoreClient
+    ) async throws(ClientFailure) -> AtomicOrPlain {
+        // The number of owners matters only for other quorums than a majority. The node applies its own default.
+        var terms: WriteTerms = WriteTerms(owners: 1, write: .quorum, timeout: 0)
+        if options.writeQuorums.contains(where: { $0.size != .quorum }) {
+            terms.owners = try await client.locate(key.bytes).owners.count
         }
-        let sizes = [options.write, options.primaryWrite, options.durableWrite].compactMap { $0 }
-        guard sizes.contains(where: { $0 != .quorum }) else { return nil }
-        let owners = try await client.locate(key.bytes).owners.count
-        let majority = QuorumSize.quorum.resolved(owners: owners)
-        // A smaller quorum is met too, but without --atomic it asks for a write that needs fewer owners.
-        let accepted = (conditions.atomic ? 1 : majority)...majority
-        return sizes.allSatisfy { accepted.contains($0.resolved(owners: owners)) }
-            ? nil : "an atomic write waits for \(majority) of \(owners) owners, so leave out --w, --pw and --dw"
+        do {
+            return try AtomicOrPlain(put, as: operation, isAtomic: conditions.atomic ? true : nil, under: terms)
+        } catch {
+            guard case .quorum(_, let majority, let owners) = error else {
+                throw .invalid("an atomic write replaces all values, so add --if-unchanged or leave out --context")
+            }
+            throw .invalid("an atomic write waits for \(majority) of \(owners) owners, so leave out --w, --pw and --dw")
+        }
+    }
+
+    private var condition: AtomicCondition {
+        switch precondition {
+        case .none: .always
+        case .absent: .absent
+        case .present: .present
+        case .unchanged(let context): .unchanged(since: ContextToken(context, key: key.bytes))
+        }
     }
 }

@@ -19,10 +19,10 @@ struct RequestMakerTests {
         RequestMaker(plan, keys: keys, mix: mix, generator: SeededGenerator(seed: seed))
     }
 
-    func request(_ maker: RequestMaker) throws -> Request {
+    func request(_ maker: RequestMaker) throws -> KeyRequest {
         var buffer = ByteBuffer()
         maker.encode(into: &buffer)
-        return try Request(decoding: &buffer)
+        return try KeyRequest(decoding: &buffer)
     }
 
     @Test("Each key is used once, and a request that was not sent stays the current one")
@@ -52,6 +52,8 @@ struct RequestMakerTests {
             maker.sent()
             kinds.insert(maker.isPut)
             switch try request(maker) {
+            case .atomic:
+                Issue.record("an atomic operation")
             case .get(let get):
                 #expect(!maker.isPut && get.options == plan.options)
             case .put(let put):
@@ -73,7 +75,7 @@ struct RequestMakerTests {
             plan.write = write
             var maker = RequestMaker(plan, keys: .random(count: 1), mix: .putOnly, generator: SeededGenerator(seed: 1))
             _ = maker.draw()
-            if case .put(let put) = try request(maker) { return put.atomic } else { return nil }
+            if case .atomic(let command) = try request(maker) { return command.operation } else { return nil }
         }
         #expect(try operation(.put) == nil)
         #expect(try operation(.increment) == AtomicOperation(.increment(1)))

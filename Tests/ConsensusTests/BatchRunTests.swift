@@ -6,9 +6,9 @@ import Testing
 @testable import Consensus
 
 @Suite struct BatchRunTests {
-    private static let full = RequestFailure.storage("full", outcome: .notApplied)
+    private static let full = KeyFailure.storage("full", outcome: .notApplied)
     /// Writes the program as the value, and returns it.
-    private static let interpreter: ProgramInterpreter = { (program, state) throws(RequestFailure) in
+    private static let interpreter: ProgramInterpreter = { (program, state) throws(KeyFailure) in
         state.value = .init(program)
         return program
     }
@@ -28,7 +28,7 @@ import Testing
     /// Each program takes `step` nanoseconds.
     private func run(
         _ operations: [AtomicOperation], on object: Object = Object(), at time: CommonTime = CommonTime(100_000),
-        refusal: RequestFailure? = nil, step: Int64 = 0, latest: Int64 = .max
+        refusal: KeyFailure? = nil, step: Int64 = 0, latest: Int64 = .max
     ) -> BatchRun.Result {
         var now = -step
         let basis = BatchRun.Basis(object, actor: actor(1), limits: SiblingLimits())
@@ -86,7 +86,7 @@ import Testing
     }
 
     @Test func `a proposer that has read no other clock neither sets nor judges an expiry`() {
-        let (time, busy) = (CommonTime(900_000, .unchecked), Response.failed(.busy(retryAfterMilliseconds: 100)))
+        let (time, busy) = (CommonTime(900_000, .unchecked), KeyResponse.failed(.busy(retryAfterMilliseconds: 100)))
         let judged = run([AtomicOperation(.none)], on: object("first", expiry: 200_000), at: time)
         #expect(judged.responses == [busy] && !judged.hasWritten)
         let written = run([set("a", .after(milliseconds: 5)), set("b")], at: time)

@@ -34,9 +34,7 @@ import Testing
         var evaluation = evaluation(of: [])
         let responses = [2, -5, 1].map { evaluation.apply(AtomicOperation(.increment($0))) }
         #expect(responses.map(describe) == ["wrote 2", "wrote -3", "wrote -2"])
-        let counters = responses.map { response -> UInt64 in
-            if case .written(let dot, _) = response { dot.counter } else { 0 }
-        }
+        let counters = responses.map { $0.dot?.counter }
         #expect(counters == [1, 2, 3] && texts(of: evaluation.object) == ["-2"])
     }
 

@@ -11,11 +11,13 @@ func texts(of object: Object) -> [String] {
     object.siblings.compactMap { if case .value(let bytes, _) = $0.content { String(buffer: bytes) } else { nil } }
 }
 
-func describe(_ response: Response?) -> String {
+func describe(_ response: KeyResponse?) -> String {
     switch response {
     case .written(_, let object): (["wrote"] + (object.map(texts) ?? [])).joined(separator: " ")
     case .found(let object): (["found"] + texts(of: object)).joined(separator: " ")
+    case .returned(let bytes, _, let dot): (dot == nil ? "found " : "wrote ") + String(buffer: bytes)
     case .absent: "absent"
+    case .fellBack: "fell back"
     case .failed(let failure): "\(failure)"
     case nil: "too late"
     }

@@ -66,8 +66,9 @@ extension FuzzTarget {
             AtomicOperation(.set(key, contentType: "text/plain", nil), if: .expires(within: 1...2)),
             AtomicOperation(.increment(-1), if: .unchanged(since: CausalContext())), AtomicOperation(.program(key)),
         ]
-        let requests: [Request] =
-            MessageGenerator.samples { $0.request() } + operations.map { .put(PutRequest(key: key, atomic: $0)) }
+        let requests: [KeyRequest] =
+            MessageGenerator.samples { KeyRequest($0.request()) }
+            + operations.map { .atomic(AtomicCommand($0, on: key)) }
         let trace: TraceCarrier? = TraceCarrier(traceParent: traceParent, traceState: "a=b")
         let traced: ByteBuffer = encoded { buffer in
             requests[0].encode(into: &buffer)
@@ -84,9 +85,13 @@ extension FuzzTarget {
             message { $0.statistics() }, message { $0.formationNote() },
             message([Exchange(key: key, object: promise, hash: 5, fingerprint: 4, generation: .first)]),
             message([ExchangeAnswer.same, .copy(promise)]),
+            FuzzTarget(seeds: [encoded { KeyResponse.failed(.denied("no")).encode(into: &$0, isExtended: true) }]) {
+                var rest: ByteBuffer = $0
+                _ = try? KeyResponse(decoding: &rest).answering(operations[0])
+            },
             FuzzTarget(seeds: [traced]) { input in
                 var (rest, trace): (ByteBuffer, TraceCarrier?) = (input, nil)
-                _ = try? Request(decoding: &rest, trace: &trace)
+                _ = try? KeyRequest(decoding: &rest, trace: &trace)
                 _ = trace?.traceParent
             },
             FuzzTarget(tables, isUnique: false, decode: RoutingTable.init, encode: { $0.encode(into: &$1) }) {

@@ -12,7 +12,7 @@ final class AtomicCluster: ClusterUnderTest {
 
     private enum Event {
         case timer(WorkloadTimer)
-        case request(Request, Int)
+        case request(KeyRequest, Int)
         case response(Response, Int)
     }
 
@@ -48,7 +48,7 @@ final class AtomicCluster: ClusterUnderTest {
         return workload.keys
     }
 
-    func submit(_ request: Request, operation: Int, to node: Int) {
+    func submit(_ request: KeyRequest, operation: Int, to node: Int) {
         guard generator.chance(1, in: 16) else { return schedule(.request(request, operation), after: delay()) }
         let outcome: RequestFailure.Outcome = generator.chance(1, in: 3) ? .notApplied : .unknown
         let failure = RequestFailure.timeout(required: 2, available: 1, outcome: outcome)
@@ -69,7 +69,7 @@ final class AtomicCluster: ClusterUnderTest {
 
     private func makes(_ kind: Mistake) -> Bool { mistake == kind && generator.chance(1, in: 16) }
 
-    private func serve(_ request: Request, _ number: Int) {
+    private func serve(_ request: KeyRequest, _ number: Int) {
         let before = writes[request.key]
         let response = perform(request)
         if makes(.appliesTwice) { _ = perform(request) }
@@ -77,22 +77,24 @@ final class AtomicCluster: ClusterUnderTest {
         schedule(.response(response, number), after: delay())
     }
 
-    private func perform(_ request: Request) -> Response {
+    private func perform(_ request: KeyRequest) -> Response {
         let wall = UInt64(now / 1_000_000) + 1
         var last = writes[request.key]?.last
         if case .get = request, makes(.readsOldValue) { last = writes[request.key]?.dropLast().last }
         let old = last.flatMap { $0.isLive(at: mistake == .neverExpires ? 1 : wall) ? $0 : nil }
         let found = old.map { Response.found(Object($0)) } ?? .absent
-        guard case .put(let put) = request else { return found }
+        if case .get = request { return found }
+        let atomic: AtomicOperation? = if case .atomic(let command) = request { command.operation } else { nil }
         func write(_ bytes: ByteBuffer?, until expiry: UInt64 = 0, returning value: ByteBuffer? = nil) -> Response {
             counter += 1
             let sibling = Sibling(counter, bytes, expiry: expiry)
             writes[request.key, default: []].append(sibling)
-            let returned = put.atomic?.returned == .oldValue ? old?.bytes : value
+            let returned = atomic?.returned == .oldValue ? old?.bytes : value
             return .written(dot: sibling.dot, object: returned.map { Object(Sibling(counter, $0)) })
         }
-        guard let operation = put.atomic else {
-            if case .value(let bytes, _) = put.content { return write(bytes) } else { return write(nil) }
+        guard let operation = atomic else {
+            guard case .put(let put) = request, case .value(let bytes, _) = put.content else { return write(nil) }
+            return write(bytes)
         }
         let isMet =
             switch operation.condition {

@@ -17,7 +17,7 @@ private final class SharedCopyCluster: ClusterUnderTest {
     private enum Step {
         case event(Event)
         /// A request reaches its node.
-        case arrival(Request, operation: Int, node: Int)
+        case arrival(KeyRequest, operation: Int, node: Int)
     }
 
     private(set) var now: Int64 = 0
@@ -36,7 +36,7 @@ private final class SharedCopyCluster: ClusterUnderTest {
         steps.append((now + nanoseconds, .event(.timer(timer))))
     }
 
-    func submit(_ request: Request, operation: Int, to node: Int) {
+    func submit(_ request: KeyRequest, operation: Int, to node: Int) {
         let delay = generator.chance(1, in: 50) ? 10_000_000_000 : generator.logUniform(100_000...100_000_000)
         steps.append((now + delay, .arrival(request, operation: operation, node: node)))
     }
@@ -57,8 +57,10 @@ private final class SharedCopyCluster: ClusterUnderTest {
         return nil
     }
 
-    private func respond(to request: Request, at node: Int) -> Response {
+    private func respond(to request: KeyRequest, at node: Int) -> Response {
         switch request {
+        case .atomic:
+            return .failed(.invalid("not a plain request"))
         case .get(let get):
             return objects[get.key].map { .found($0) } ?? .absent
         case .put(let put):

@@ -34,7 +34,7 @@ import WireFormat
         -> Response
     {
         let operation = AtomicOperation(.set(ByteBuffer(string: value), contentType: "", .never), givesWay: givesWay)
-        return try cluster.ask(.put(PutRequest(key: key, atomic: operation)), of: owners[owner])
+        return try cluster.ask(.atomic(AtomicCommand(operation, on: key)), of: owners[owner])
     }
 
     /// Reads as the Redis port does.
@@ -52,9 +52,9 @@ import WireFormat
 
     @Test func `a strict read that began before its node knew the time neither judges nor buries a lock`() throws {
         let lock = AtomicOperation(.set(ByteBuffer(string: "holder"), contentType: "", .after(milliseconds: 60_000)))
-        #expect(try cluster.ask(.put(PutRequest(key: key, atomic: lock)), of: owners[0]).dot != nil)
+        #expect(try cluster.ask(.atomic(AtomicCommand(lock, on: key)), of: owners[0]).dot != nil)
         let node = try #require(cluster.hosts[owners[1]].node)
-        let get = Request.get(GetRequest(key: key, options: RequestOptions(sloppy: false)))
+        let get = KeyRequest.get(GetRequest(key: key, options: RequestOptions(sloppy: false)))
         node.inbox.emit(.shard(0, .request(get.withFixedExpiry(at: CommonTime(.max, .unchecked)), from: .client(999))))
         cluster.run(.seconds(2))
         #expect(cluster.answer(to: 999) == .failed(.busy(retryAfterMilliseconds: 100)))
@@ -101,7 +101,7 @@ import WireFormat
         let owners = try cluster.owners(of: "k")
         func increment(_ givesWay: AtomicOperation.GivingWay) throws -> Response {
             let operation = AtomicOperation(.increment(1), givesWay: givesWay)
-            return try cluster.ask(.put(PutRequest(key: key, atomic: operation)), of: owners[0])
+            return try cluster.ask(.atomic(AtomicCommand(operation, on: key)), of: owners[0])
         }
         _ = try cluster.put("k", "1", of: 0, RequestOptions(write: .all))
         if hasVote { #expect(try increment(.never).dot != nil) }
@@ -119,7 +119,7 @@ import WireFormat
         func set(if condition: AtomicOperation.Condition) throws -> Response {
             let operation = AtomicOperation(
                 .set(key, contentType: "", .never), if: condition, givesWay: .withoutMajority)
-            return try cluster.ask(.put(PutRequest(key: key, atomic: operation)), of: owners[0])
+            return try cluster.ask(.atomic(AtomicCommand(operation, on: key)), of: owners[0])
         }
         cluster.partition(Array(owners[1...]), from: (0..<5).filter { !owners[1...].contains($0) })
         if loss == .known { cluster.run(.seconds(30)) }
@@ -133,11 +133,12 @@ import WireFormat
         var configuration = ShardConfiguration()
         configuration.write = write
         var shard = RequestShard(configuration: configuration, view: try #require(cluster.hosts[owners[0]].node).view)
-        var effects = Effects<ShardEffect>()
-        let put = PutRequest(key: key, atomic: AtomicOperation(.delete, givesWay: .withoutMajority))
-        shard.receive(.request(.put(put), from: .client(1)), at: .zero, into: &effects)
-        let reads = effects.takeAll().contains { if case .load = $0 { true } else { false } }
-        let proposes = !shard.atomicEffects.isEmpty
+        var effects = Effects<RequestEffect>()
+        let delete = AtomicCommand(AtomicOperation(.delete, givesWay: .withoutMajority), on: key)
+        shard.handle(.request(.atomic(delete), from: .client(1)), at: .zero, into: &effects)
+        let all = effects.takeAll()
+        let reads = all.contains { if case .load = $0 { true } else { false } }
+        let proposes = all.contains { if case .atomic = $0 { true } else { false } }
         #expect(reads == (write == .all) && proposes != reads)
     }
 
@@ -160,8 +161,8 @@ import WireFormat
         .map { $0 != nil }
         try #require(haveCopy == [false, true, false])
 
-        let delete = PutRequest(key: key, atomic: AtomicOperation(.delete, givesWay: .withoutVote))
-        let response = try cluster.ask(.put(delete), of: owners[2])
+        let delete = AtomicCommand(AtomicOperation(.delete, givesWay: .withoutVote), on: key)
+        let response = try cluster.ask(.atomic(delete), of: owners[2])
         #expect(response.dot != nil, "\(response)")
     }
 
@@ -174,7 +175,7 @@ import WireFormat
         let view = ClusterView(ring: HashRing(membership, configuration: cluster.ring), own: node.id, unreachable: [])
         let program = AtomicOperation(.program(key))
         #expect(node.view.refusal(of: program) == nil)
-        #expect(view.refusal(of: program)?.refusesAtomicOperations == true)
+        #expect(view.refusal(of: program)?.code == .lacksAtomicOperations)
         #expect(view.refusal(of: AtomicOperation(.delete)) == nil)
     }
 
@@ -249,7 +250,7 @@ import WireFormat
     @Test func `answers that a paused proposer reads after the deadline do not count`() throws {
         let operation = AtomicOperation(.increment(1))
         let client = cluster.submit(
-            .put(PutRequest(key: key, atomic: operation, timeout: 1_000_000_000)), to: owners[0])
+            .atomic(AtomicCommand(operation, on: key, timeout: 1_000_000_000)), to: owners[0])
         for _ in 0..<100_000 where try stored(at: 1).isEmpty && stored(at: 2).isEmpty { cluster.run(.microseconds(5)) }
         try #require(cluster.answer(to: client) == nil)
         cluster.hosts[owners[0]].busyUntil = cluster.world.now + 2_000_000_000

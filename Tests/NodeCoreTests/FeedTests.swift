@@ -96,8 +96,8 @@ extension [KeyState] {
     @Test func `a consumer that waits is woken by a write after many operations that have written nothing`() throws {
         let start = try cluster.changes(ChangesRequest(prefix: prefix)).cursor
         let query = begin(.changes(ChangesRequest(prefix: prefix, cursor: start, wait: .seconds(60))))
-        let idle = PutRequest(key: ByteBuffer(string: "a/idle"), atomic: AtomicOperation(.delete))
-        for _ in 0..<400 { _ = try cluster.ask(.put(idle), of: 0) }
+        let idle = AtomicCommand(AtomicOperation(.delete), on: ByteBuffer(string: "a/idle"))
+        for _ in 0..<400 { _ = try cluster.ask(.atomic(idle), of: 0) }
         cluster.run(.milliseconds(100))
         let eventCount = cluster.world.trace.eventCount
         cluster.run(.seconds(1))
@@ -115,7 +115,7 @@ extension [KeyState] {
         cluster.run(.seconds(120))
         var pages = [try cluster.changes(request)]
         for key in keys {
-            _ = try cluster.ask(.put(PutRequest(key: ByteBuffer(string: key), atomic: AtomicOperation(.none))), of: 0)
+            _ = try cluster.ask(.atomic(AtomicCommand(AtomicOperation(.none), on: ByteBuffer(string: key))), of: 0)
         }
         while pages.last?.hasMore == true, pages.count < 30 {
             request.cursor = pages.last?.cursor
@@ -203,7 +203,7 @@ extension [KeyState] {
         let created = waitForKey(.hasValue)
         #expect(answer(to: created) == nil)
         try put("k")
-        guard case .key(let response?, _) = answer(to: created), let context = response.context else {
+        guard case .key(let response?, _) = answer(to: created), let context = Response(response).context else {
             throw Violation(.goodput, "no answer")
         }
         let (changed, brief, deleted) = (
@@ -213,7 +213,7 @@ extension [KeyState] {
         guard case .key(nil, _) = answer(to: brief) else { throw Violation(.goodput, "the time does not end") }
         try put("k", "2")
         guard case .key(let next?, _) = answer(to: changed) else { throw Violation(.goodput, "no answer") }
-        #expect(next.values == ["2"] && answer(to: deleted) == nil)
+        #expect(Response(next).values == ["2"] && answer(to: deleted) == nil)
         try cluster.delete("k")
         #expect(answer(to: deleted) != nil)
     }
@@ -240,7 +240,7 @@ extension [KeyState] {
     @Test func `a wait ends if no owner has a write that the client has seen`() throws {
         let waiting = waitForKey(.changed(since: [try contextAhead()]))
         guard case .key(let response?, _) = answer(to: waiting) else { throw Violation(.goodput, "no answer") }
-        #expect(response.values == ["good"])
+        #expect(Response(response).values == ["good"])
     }
 
     @Test func `a wait does not go back while an owner that may have the write is down`() throws {

@@ -186,7 +186,7 @@ final class KeyTrace {
 
     /// Writes the key through a node, and waits for the response.
     func put(_ value: String, to name: String, _ options: RequestOptions = RequestOptions()) {
-        send(VirtualCluster.write(Self.key, value, options), to: name)
+        if let request = Request(VirtualCluster.write(Self.key, value, options)) { send(request, to: name) }
     }
 
     /// Deletes the key through a node, and waits for the response.
@@ -212,7 +212,7 @@ final class KeyTrace {
         add("client → \(name)", text(of: request))
         lastTime = cluster.now
         showsTime = true
-        let client = cluster.submit(request, to: host(name))
+        let client = cluster.submit(KeyRequest(request), to: host(name))
         _ = cluster.run(within: .seconds(10)) { cluster.answer(to: client) != nil }
         showsTime = false
     }

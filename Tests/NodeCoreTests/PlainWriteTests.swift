@@ -119,10 +119,10 @@ import WireFormat
     }
 
     @Test(arguments: [
-        RequestFailure.storage("full", outcome: .notApplied), .tooManySiblings(limit: 100),
+        KeyFailure.storage("full", outcome: .notApplied), .tooManySiblings(limit: 100),
         .unavailable(required: 2, available: 1, missing: [], outcome: .notApplied),
     ])
-    func `no failure of a second write says that the write was not applied`(failure: RequestFailure) {
+    func `no failure of a second write says that the write was not applied`(failure: KeyFailure) {
         #expect(failure.afterFirstWrite.outcome == .unknown)
     }
 

@@ -22,7 +22,7 @@ import VirtualTime
     }
 
     private func increment() throws -> Int {
-        let request = Request.put(PutRequest(key: ByteBuffer(string: "k"), atomic: AtomicOperation(.increment(1))))
+        let request = KeyRequest.atomic(AtomicCommand(AtomicOperation(.increment(1)), on: ByteBuffer(string: "k")))
         return cluster.submit(try #require(SimulatedProgram.request(like: request)), to: coordinator)
     }
 
@@ -47,9 +47,8 @@ import VirtualTime
         cluster.onEffects = { _, effects in
             for case .begin(let task) in effects { if case .run = task.work { runCount += 1 } }
         }
-        let put = PutRequest(
-            key: ByteBuffer(string: "k"), atomic: AtomicOperation(.increment(1)), timeout: 200_000_000)
-        let request = try #require(SimulatedProgram.request(like: .put(put)))
+        let command = AtomicCommand(AtomicOperation(.increment(1)), on: ByteBuffer(string: "k"), timeout: 200_000_000)
+        let request = try #require(SimulatedProgram.request(like: .atomic(command)))
         // Every end of a run is lost, as if the program went on.
         for _ in 0..<10 {
             _ = cluster.submit(request, to: coordinator)

@@ -11,14 +11,14 @@ import WireFormat
 /// Requests of clients and operators to a virtual cluster.
 extension VirtualCluster {
     /// Sends a request to a node without waiting. ``answer(to:)`` returns the response.
-    func submit(_ request: Request, to index: Int) -> Int { script.submit(request, to: index) }
+    func submit(_ request: KeyRequest, to index: Int) -> Int { script.submit(request, to: index) }
 
     func answer(to client: Int) -> Response? { script.responses[client] }
 
     /// Sends a request to a node, and waits for the response. Checks that it arrives by the request's deadline.
-    func ask(_ request: Request, of index: Int) throws -> Response {
+    func ask(_ request: KeyRequest, of index: Int) throws -> Response {
         let client = submit(request, to: index)
-        let timeout = Duration.nanoseconds(request.options.timeout ?? 5_000_000_000)
+        let timeout = Duration.nanoseconds(request.timeout ?? 5_000_000_000)
         let isAnswered = run(within: timeout) { answer(to: client) != nil }
         #expect(isAnswered, "host \(index) has not answered by the deadline; seed \(seed)")
         return try #require(answer(to: client))
@@ -38,7 +38,7 @@ extension VirtualCluster {
     static func write(
         _ key: String, _ value: String, seeing: WriteContext = .everythingHere,
         _ options: RequestOptions = RequestOptions()
-    ) -> Request {
+    ) -> KeyRequest {
         .put(
             PutRequest(
                 key: ByteBuffer(string: key),

@@ -197,7 +197,7 @@ extension ServedNode {
                 _ = line.enter(.get(GetRequest(key: ByteBuffer(string: "k"))), in: context) {
                     { passage, request in
                         if case .open(let pass) = passage { pass.finish(with: .absent) }
-                        report.yield((token.record.name, request.options.timeout))
+                        report.yield((token.record.name, request.timeout))
                     }
                 }
             }

@@ -18,7 +18,7 @@ import WireFormat
 /// A request at one interface, and the operations that the gate has to see for it.
 struct Visit: Sendable {
     let name: String
-    let interface: ClientInterface
+    let interface: RequestInterface
     /// In any order.
     let operations: [ClientOperation]
     /// Sends the request, and returns the answer or the failure as text.

@@ -27,15 +27,17 @@ struct AtomicTests {
         return object
     }
 
-    private static func written(_ object: Object) -> Response { .written(dot: object.siblings[0].dot, object: object) }
+    private static func written(_ object: Object) -> KeyResponse {
+        .written(dot: object.siblings[0].dot, object: object)
+    }
     private static func context(_ object: Object) -> String { ContextToken(object.context, key: key).text }
     private static func tag(_ object: Object) -> String { "\"\(context(object))\"" }
 
     /// Sends a request to a node that answers from a script, and returns the response and what the node was asked.
     private func ask(
         _ method: String, _ query: String = "", _ fields: [String: String] = [:], body: String = "",
-        terms: WriteTerms? = Self.terms, script: [Response] = []
-    ) async throws -> (response: RawResponse, requests: [Request]) {
+        terms: WriteTerms? = Self.terms, script: [KeyResponse] = []
+    ) async throws -> (response: RawResponse, requests: [KeyRequest]) {
         let node = FakeNode(terms: terms)
         node.withState { $0.script = script }
         let response = try await TestServer.run(node: node) { server in
@@ -47,9 +49,9 @@ struct AtomicTests {
     private func request(
         _ change: AtomicOperation.Change, if condition: AtomicOperation.Condition,
         givesWay: AtomicOperation.GivingWay = .never
-    ) -> Request {
+    ) -> KeyRequest {
         let operation = AtomicOperation(change, if: condition, siblings: .all, returning: .object, givesWay: givesWay)
-        return .put(PutRequest(key: Self.key, atomic: operation))
+        return .atomic(AtomicCommand(operation, on: Self.key))
     }
 
     @Test func `a write with a condition is one atomic operation, and has the tag of its result`() async throws {
@@ -84,7 +86,7 @@ struct AtomicTests {
         let terms = WriteTerms(owners: owners, write: write, timeout: 1)
         let (response, requests) = try await ask("PUT", query, Self.absent, terms: terms)
         #expect(try response["X-Toystore-Atomic"] ?? response.problem().parameter == expected)
-        let sent = requests.map { if case .put(let put) = $0 { "\(put.atomic != nil)" } else { "" } }
+        let sent = requests.map { if case .atomic = $0 { "true" } else { "false" } }
         #expect(sent == (Bool(expected) == nil ? [] : [expected]))
     }
 
@@ -107,25 +109,26 @@ struct AtomicTests {
     }
 
     @Test func `the fallback is the plain write, in the rest of the time`() async throws {
-        let (response, requests) = try await ask("PUT", "", Self.absent, body: "1", script: [.absent])
+        let (response, requests) = try await ask("PUT", "", Self.absent, body: "1", script: [.fellBack(Object())])
         #expect(response.status == 204 && response["X-Toystore-Atomic"] == "false")
         try #require(requests.count == 2)
         for (query, left) in [("", Int64(3_000_000_000)), ("timeout=3s", 1_000_000_000), ("timeout=1s", 1_000_000)] {
             let write = try KeyWrite(
                 key: Self.key, content: .tombstone, fields: KeyWrite.Fields(ifMatch: "*", contextName: ""),
                 parameters: QueryParameters(query: query[...], known: [.timeout], limits: HTTPAPIConfiguration()))
-            let step = WriteSteps(write: write, terms: Self.terms)
-                .step(after: requests[0], .found(Self.object("0")), elapsed: 2_000_000_000)
+            var steps = WriteSteps(write: write, terms: Self.terms)
+            _ = steps.begin()
+            let step = steps.step(after: .fellBack(Self.object("0")), elapsed: 2_000_000_000)
             let plain = PutRequest(
                 key: Self.key, content: .tombstone, precondition: .present, options: RequestOptions(timeout: left))
-            let sent: Request? = if case .send(let request) = step { request } else { nil }
+            let sent: KeyRequest? = if case .send(let request) = step { request } else { nil }
             #expect(sent == .put(plain))
         }
     }
 
     @Test func `a delete of a key without a value succeeds if its condition holds`() async throws {
         let (deleted, alive) = (Self.object(nil), Self.object("1"))
-        let cases: [([String: String], Response, Int)] = [
+        let cases: [([String: String], KeyResponse, Int)] = [
             ([:], .found(alive), 204), (Self.absent, .absent, 204), (Self.absent, .found(alive), 412),
             (["If-Match": Self.tag(deleted)], .found(deleted), 204), (["If-Match": Self.tag(alive)], .absent, 412),
             (Self.absent, .failed(.timeout(required: 2, available: 1, outcome: .notApplied)), 503),
@@ -150,7 +153,7 @@ struct AtomicTests {
     }
 
     @Test func `a 503 was not applied, and an unknown outcome does not invite a repetition`() async throws {
-        let cases: [(RequestFailure, Int)] = [
+        let cases: [(KeyFailure, Int)] = [
             (.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied), 503),
             (.timeout(required: 2, available: 1, outcome: .notApplied), 503),
             (.unavailable(required: 2, available: 1, missing: [], outcome: .unknown), 504),

@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Failures as problems")
 struct FailureTests {
-    private static let failures: [(RequestFailure, Int, String)] = [
+    private static let failures: [(KeyFailure, Int, String)] = [
         (
             .unavailable(
                 required: 2, available: 1, missing: [MissingMember(id: NodeID(high: 0, low: 1), name: "n2")],
@@ -56,7 +56,7 @@ struct FailureTests {
                         #expect(response["Retry-After"] == "2")
                     case .tooLarge(let limit), .tooManySiblings(let limit):
                         #expect(problem.limit == limit)
-                    case .preconditionFailed, .invalid, .storage:
+                    default:
                         break
                     }
                 }

@@ -8,13 +8,13 @@ import StateMachines
 import Synchronization
 
 /// A node that keeps objects in a dictionary, and fails requests for chosen keys.
-final class FakeNode: NodeService {
+final class FakeNode: NodeService, KeyService {
     struct State {
         var objects: [ByteBuffer: Object] = [:]
-        var requests: [Request] = []
-        var failures: [ByteBuffer: RequestFailure] = [:]
+        var requests: [KeyRequest] = []
+        var failures: [ByteBuffer: KeyFailure] = [:]
         /// The responses to the next requests, whatever they are.
-        var script: [Response] = []
+        var script: [KeyResponse] = []
         var readiness = Readiness.ready(hasQuorum: true)
         /// What operators have asked for, and the answer that they get.
         var plans: [PlanRequest] = []
@@ -62,8 +62,9 @@ final class FakeNode: NodeService {
         { self.state.withLock { $0.wall } }
     }
 
-    func serve(_ request: Request, via _: ClientInterface, completion: @escaping @Sendable (Response) -> Void) {
-        let (response, arrival) = state.withLock { state -> (Response?, CheckedContinuation<Void, Never>?) in
+    func perform(_ request: KeyRequest, via _: RequestInterface, completion: @escaping @Sendable (KeyResponse) -> Void)
+    {
+        let (response, arrival) = state.withLock { state -> (KeyResponse?, CheckedContinuation<Void, Never>?) in
             state.requests.append(request)
             guard state.heldKeys.contains(request.key) else { return (answer(request, &state), nil) }
             state.held.append {
@@ -78,12 +79,14 @@ final class FakeNode: NodeService {
         }
     }
 
-    private func answer(_ request: Request, _ state: inout State) -> Response {
+    private func answer(_ request: KeyRequest, _ state: inout State) -> KeyResponse {
         if !state.script.isEmpty { return state.script.removeFirst() }
         if let failure = state.failures[request.key] {
             return .failed(failure)
         }
         switch request {
+        case .atomic:
+            return .failed(.preconditionFailed)
         case .get(let get):
             return state.objects[get.key].map { .found($0) } ?? .absent
         case .put(let put):
@@ -191,4 +194,8 @@ final class FakeNode: NodeService {
     func readiness(completion: @escaping @Sendable (Readiness) -> Void) {
         completion(state.withLock { $0.readiness })
     }
+}
+
+extension KeyRequest {
+    var options: RequestOptions { Request(self)?.options ?? RequestOptions(sloppy: false, timeout: timeout) }
 }

@@ -37,7 +37,7 @@ struct WaitTests {
         try connection.get("/v1/kv/k?wait=0s", ["If-None-Match": Self.tag])
         let text = try connection.answer(.key(.found(Self.state.object), time: Sample.time))
         #expect(text.hasPrefix("HTTP/1.1 200 ") && text.hasSuffix("\r\n\r\nx") && text.contains("ETag: \(Self.tag)"))
-        let expiring = Response.found(Sample.state("k", "x", expiry: 10).object)
+        let expiring = KeyResponse.found(Sample.state("k", "x", expiry: 10).object)
         for (time, status): (UInt64, Int) in [(9, 200), (11, 404)] {
             try connection.get("/v1/kv/k?wait=1s", method: "HEAD")
             let head = try connection.answer(.key(expiring, time: time))

@@ -94,8 +94,8 @@ extension MetricsRecorder {
     @Test func `a response is matched with the request of its caller, once`() {
         var pending = PendingRequests(shard: 3)
         let (key, caller) = (ByteBuffer(string: "key"), Caller.connection(0, requestID: 7))
-        pending.note(.request(.put(PutRequest(key: key, content: .tombstone)), from: caller), via: .rpc, at: .zero)
-        pending.note(.request(.get(GetRequest(key: key)), from: .client(7)), via: .http, at: .zero)
+        pending.note(.put(PutRequest(key: key, content: .tombstone)), from: caller, via: .rpc, at: .zero)
+        pending.note(.get(GetRequest(key: key)), from: .client(7), via: .http, at: .zero)
         let answered = pending.finish(caller, with: .failed(.preconditionFailed), at: Instant(nanoseconds: 5))
         #expect(
             answered
@@ -106,21 +106,21 @@ extension MetricsRecorder {
     @Test func `atomic operations are counted by their outcomes, and conditional plain writes are not`() {
         let (recorder, key) = (MetricsRecorder(shards: 1, factory: nil), ByteBuffer(string: "key"))
         var pending = PendingRequests(shard: 0)
-        func count(_ put: PutRequest, _ response: Response) -> [CountedEvent] {
+        func count(_ request: KeyRequest, _ response: KeyResponse) -> [CountedEvent] {
             let before = CountedEvent.allCases.map(recorder.count(of:))
-            pending.note(.request(.put(put), from: .client(1)), via: .http, at: .zero)
+            pending.note(request, from: .client(1), via: .http, at: .zero)
             if let request = pending.finish(.client(1), with: response, at: .zero) { recorder.record(request) }
             return CountedEvent.allCases.filter { recorder.count(of: $0) != before[$0.rawValue] }
         }
-        let strict = PutRequest(key: key, atomic: AtomicOperation(.delete))
-        let yielding = PutRequest(key: key, atomic: AtomicOperation(.delete, givesWay: .withoutVote))
-        let written = Response.written(dot: Dot(actor: ActorID(node: .zero, epoch: 1), counter: 1), object: nil)
+        let strict = KeyRequest.atomic(AtomicCommand(AtomicOperation(.delete), on: key))
+        let yielding = KeyRequest.atomic(AtomicCommand(AtomicOperation(.delete, givesWay: .withoutVote), on: key))
+        let written = KeyResponse.written(dot: Dot(actor: ActorID(node: .zero, epoch: 1), counter: 1), object: nil)
         #expect(count(strict, written) == [.atomicDone])
         #expect(count(yielding, .failed(.preconditionFailed)) == [.atomicConditionFailed])
         #expect(count(strict, .absent) == [.atomicConditionFailed])
-        #expect(count(yielding, .absent) == [.atomicFallback])
+        #expect(count(yielding, .fellBack(Object())) == [.atomicFallback])
         #expect(count(strict, .failed(.invalid("not a number"))) == [.atomicNotApplied])
         #expect(count(strict, .failed(.storage("full", outcome: .unknown))) == [.atomicUnknown])
-        #expect(count(PutRequest(key: key, content: .tombstone, precondition: .absent), written) == [])
+        #expect(count(.put(PutRequest(key: key, content: .tombstone, precondition: .absent)), written) == [])
     }
 }

@@ -25,7 +25,8 @@ import Testing
         return try commands.map { command in
             try connect(isStrict: isStrict).send(command)
             switch try #require(node.held.last).request {
-            case .put(let put): return put.atomic.map { "\($0.givesWay)" } ?? "plain"
+            case .put: return "plain"
+            case .atomic(let command): return "\(command.operation.givesWay)"
             case .get(let get) where get.options.sloppy: return get.isStrictForRegisters ? "read" : "sloppy"
             case .get(let get): return get.options.read == .quorum ? "strict" : "strict without a majority"
             }
@@ -103,12 +104,12 @@ import Testing
         connection.release()
         let again = try #require(node.held.first?.request)
         let delete = AtomicOperation(.delete, givesWay: .withoutVote)
-        #expect(again == .put(PutRequest(key: ByteBuffer(string: "a"), atomic: delete)))
+        #expect(again == .atomic(AtomicCommand(delete, on: ByteBuffer(string: "a"))))
         #expect(connection.release() == ":1|" && node.siblings(of: "a").isEmpty)
     }
 
     @Test(arguments: [
-        (RequestFailure.busy(retryAfterMilliseconds: 1), "TRYAGAIN not applied"),
+        (KeyFailure.busy(retryAfterMilliseconds: 1), "TRYAGAIN not applied"),
         (.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied), "CLUSTERDOWN not applied"),
         (.timeout(required: 2, available: 1, outcome: .notApplied), "CLUSTERDOWN not applied"),
         (.storage("full", outcome: .notApplied), "REFUSED not applied"),
@@ -117,7 +118,7 @@ import Testing
         (.storage("full", outcome: .unknown), "UNCERTAIN outcome unknown"),
     ])
     func `an error begins with its outcome, and an unknown one has no code that clients retry`(
-        failure: RequestFailure, beginning: String
+        failure: KeyFailure, beginning: String
     ) throws {
         node.failures[ByteBuffer(string: "a")] = failure
         #expect(try connect().send("INCR a") == "-\(beginning): \(failure)|")

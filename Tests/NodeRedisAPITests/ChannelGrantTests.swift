@@ -14,7 +14,7 @@ import Testing
         let isEncrypted = true
         var caller: Requester { login.withLock { $0 } }
 
-        func receive(_ channel: any Channel, via interface: ClientInterface) -> any Visitor { self }
+        func receive(_ channel: any Channel, via interface: RequestInterface) -> any Visitor { self }
         func enterInPlaintext() {}
         func logOut() {}
         func noteDiscardedInput() {}

@@ -50,13 +50,13 @@ import Testing
         (node.hasMajority, node.isHolding) = (false, true)
         connection.send(command)
         var reply = ""
-        for attempt in 0...KeyOperation.conditionalAttempts {
+        for attempt in 0...AtomicOrPlain.conditionalAttempts {
             connection.release()
             node.put("a", "\(attempt)")
             reply = connection.release()
         }
         #expect(!reply.isEmpty && !reply.hasPrefix("-"))
-        let last = ByteBuffer(string: "\(KeyOperation.conditionalAttempts)")
+        let last = ByteBuffer(string: "\(AtomicOrPlain.conditionalAttempts)")
         #expect(node.siblings(of: "a").contains { $0.value == last })
     }
 
@@ -65,16 +65,18 @@ import Testing
         let connection = try TestConnection(to: node)
         node.put("a", "old")
         (node.hasMajority, node.isHolding) = (false, true)
-        connection.send(command)
+        connection.send(command, "INCR z")
         var reply = ""
-        for attempt in 1...KeyOperation.expiryAttempts {
+        for attempt in 1...AtomicOrPlain.expiryAttempts {
             connection.release()
             node.put("a", "\(attempt)")
             try #require(!node.held.isEmpty)
             reply = connection.release()
-            try #require(reply.isEmpty == (attempt < KeyOperation.expiryAttempts))
+            try #require(reply.isEmpty == (attempt < AtomicOrPlain.expiryAttempts))
         }
         #expect(reply.hasPrefix("-TRYAGAIN ") && node.siblings(of: "a").map(\.expiry) == [0])
+        #expect(
+            node.held.isEmpty && reply.contains("|-"), "the client repeats it, so the next write must not overtake it")
     }
 
     @Test func `a command that has written some keys does not invite a retry`() throws {
@@ -99,7 +101,7 @@ import Testing
 
     @Test func `only a failure without effect has a code that clients retry`() throws {
         let connection = try TestConnection(to: node)
-        let codes: [(RequestFailure, String)] = [
+        let codes: [(KeyFailure, String)] = [
             (.busy(retryAfterMilliseconds: 1), "-TRYAGAIN "),
             (.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied), "-CLUSTERDOWN "),
             (.unavailable(required: 2, available: 1, missing: [], outcome: .unknown), "-UNCERTAIN "),

@@ -123,7 +123,7 @@ import Testing
                 Requester(logins.load(ordering: .relaxed) > 0 ? .administrator : .stranger, at: "")
             }
 
-            func receive(_ channel: any Channel, via interface: ClientInterface) -> any Visitor { self }
+            func receive(_ channel: any Channel, via interface: RequestInterface) -> any Visitor { self }
             func enterInPlaintext() {}
             func logIn(token: ByteBuffer?, name: ByteBuffer?) { logins.add(1, ordering: .relaxed) }
             func logOut() {}

@@ -12,16 +12,16 @@ import Tracing
 
 /// A node that keeps objects in a dictionary, and can hold requests back.
 // Unchecked, because a test uses its node on one thread.
-final class FakeNode: NodeService, QueryService, PollService, @unchecked Sendable {
+final class FakeNode: NodeService, KeyService, QueryService, PollService, @unchecked Sendable {
     let valueByteLimit = 1 << 20
     var objects: [ByteBuffer: Object] = [:]
-    var failures: [ByteBuffer: RequestFailure] = [:]
+    var failures: [ByteBuffer: KeyFailure] = [:]
     var wall: UInt64 = 1_763_800_000_000
     /// Whether atomic operations can run.
     var hasMajority = true
     /// Whether requests wait for ``release(at:)``.
     var isHolding = false
-    private(set) var held: [(request: Request, completion: @Sendable (Response) -> Void)] = []
+    private(set) var held: [(request: KeyRequest, completion: @Sendable (KeyResponse) -> Void)] = []
     /// The response to each listing, or `nil` to list the ``objects``.
     var listResponse: ListResponse?
     /// The number of objects after which a page ends.
@@ -38,7 +38,7 @@ final class FakeNode: NodeService, QueryService, PollService, @unchecked Sendabl
     private(set) var published: [String] = []
     /// Whether the completions of messages wait in ``heldMessages``.
     var isHoldingMessages = false
-    private(set) var heldMessages: [@Sendable (Result<Int, RequestFailure>) -> Void] = []
+    private(set) var heldMessages: [@Sendable (Result<Int, KeyFailure>) -> Void] = []
     /// What a poll gets besides the answer of this node.
     var otherAnswers = PollResult()
     private var respondents: [Respondent] = []
@@ -49,7 +49,8 @@ final class FakeNode: NodeService, QueryService, PollService, @unchecked Sendabl
 
     var heldKeys: [String] { held.map { String(buffer: $0.request.key) } }
 
-    func serve(_ request: Request, via _: ClientInterface, completion: @escaping @Sendable (Response) -> Void) {
+    func perform(_ request: KeyRequest, via _: RequestInterface, completion: @escaping @Sendable (KeyResponse) -> Void)
+    {
         contexts.append(ServiceContext.current)
         if isHolding { held.append((request, completion)) } else { completion(answer(request)) }
     }
@@ -69,12 +70,13 @@ final class FakeNode: NodeService, QueryService, PollService, @unchecked Sendabl
         objects[ByteBuffer(string: key)]?.liveSiblings(at: wall) ?? []
     }
 
-    private func answer(_ request: Request) -> Response {
+    private func answer(_ request: KeyRequest) -> KeyResponse {
         if let failure = failures[request.key] { return .failed(failure) }
-        guard case .put(let put) = request else { return read(request.key) }
+        if case .get = request { return read(request.key) }
         writes += 1
         let timestamp = HybridTimestamp(milliseconds: wall, counter: writes)
-        if let operation = put.atomic { return apply(operation, to: put.key, at: timestamp) }
+        if case .atomic(let command) = request { return apply(command.operation, to: command.key, at: timestamp) }
+        guard case .put(let put) = request else { return .absent }
         var object = objects[put.key] ?? Object()
         guard put.precondition.holds(for: object, at: wall) else { return .failed(.preconditionFailed) }
         let dot = object.write(
@@ -83,13 +85,13 @@ final class FakeNode: NodeService, QueryService, PollService, @unchecked Sendabl
         return .written(dot: dot, object: nil)
     }
 
-    private func read(_ key: ByteBuffer) -> Response {
+    private func read(_ key: ByteBuffer) -> KeyResponse {
         objects[key].map { .found($0) } ?? .absent
     }
 
-    private func apply(_ operation: AtomicOperation, to key: ByteBuffer, at timestamp: HybridTimestamp) -> Response {
+    private func apply(_ operation: AtomicOperation, to key: ByteBuffer, at timestamp: HybridTimestamp) -> KeyResponse {
         let givesWay = operation.givesWay == .withoutVote || operation.givesWay == .withoutMajority && !hasMajority
-        if givesWay, !keysWithVotes.contains(key) { return read(key) }
+        if givesWay, !keysWithVotes.contains(key) { return .fellBack(objects[key] ?? Object()) }
         guard hasMajority else {
             return .failed(.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied))
         }
@@ -143,7 +145,7 @@ final class FakeNode: NodeService, QueryService, PollService, @unchecked Sendabl
         receivers.append(receiver)
     }
 
-    func publish(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, RequestFailure>) -> Void) {
+    func publish(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, KeyFailure>) -> Void) {
         published.append(String(buffer: message.payload))
         guard !isHoldingMessages else { return heldMessages.append(completion) }
         completion(.success(deliver(message.payload, to: String(buffer: message.channel))))

@@ -47,7 +47,9 @@ import Testing
         let shard = cluster.nodes[0].server.shards[0]
         try await shard.stop().get()
         let response = await withCheckedContinuation { done in
-            shard.eventLoop.execute { shard.serve(Self.get("key"), via: .embedded) { done.resume(returning: $0) } }
+            shard.eventLoop.execute {
+                shard.serve(KeyRequest(Self.get("key")), via: .embedded) { done.resume(returning: $0) }
+            }
         }
         #expect(response == .failed(.unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)))
         await cluster.stop()

@@ -21,7 +21,7 @@ extension RPCClientConnection {
         let frame = try await call(.keys, payload: payload, timeout: .seconds(60))
         payload = frame.payload
         return try frame.flags.contains(.failure)
-            ? .failed(RequestFailure(decoding: &payload)) : QueryAnswer(decoding: &payload)
+            ? .failed(KeyFailure(decoding: &payload)) : QueryAnswer(decoding: &payload)
     }
 
     /// Returns a request that waits for the next change of any key.
@@ -46,9 +46,9 @@ extension NodeServer {
     }
 
     /// Publishes messages of a size in one turn of the event loop, so that no member can answer in between.
-    fileprivate func publish(_ count: Int, ofSize size: Int) async -> [Result<Int, RequestFailure>] {
+    fileprivate func publish(_ count: Int, ofSize size: Int) async -> [Result<Int, KeyFailure>] {
         let message = ChannelMessage(channel: ByteBuffer(string: "c"), payload: ByteBuffer(repeating: 1, count: size))
-        let (results, report) = AsyncStream.makeStream(of: Result<Int, RequestFailure>.self)
+        let (results, report) = AsyncStream.makeStream(of: Result<Int, KeyFailure>.self)
         server.control.eventLoop.execute { [gate] in
             for _ in 0..<count {
                 try? gate.publish(message, in: RequestContext(via: .redis)) { report.yield($0) }

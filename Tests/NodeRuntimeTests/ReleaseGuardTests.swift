@@ -4,6 +4,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import NodeCore
+import NodeGate
 import RPC
 import Ring
 import StateMachines
@@ -25,9 +26,14 @@ struct ReleaseGuardTests {
             return ring.members.count == 2 && ring.partitions.allSatisfy { ring.replicas(of: $0).count == 1 }
         }
         while !cluster.nodes.allSatisfy(isSettled) { try await Task.sleep(for: .milliseconds(50)) }
-        let increment = PutRequest(key: ByteBuffer(string: "counter"), atomic: AtomicOperation(.increment(1)))
+        let increment = AtomicCommand(AtomicOperation(.increment(1)), on: ByteBuffer(string: "counter"))
         while true {
-            if case .written = await cluster.nodes[0].serve(.put(increment)) { return }
+            let response: KeyResponse = await withCheckedContinuation { done in
+                cluster.nodes[0].gate.serve(.atomic(increment), in: RequestContext(via: .embedded)) {
+                    done.resume(returning: $0)
+                }
+            }
+            if response.dot != nil { return }
             try await Task.sleep(for: .milliseconds(50))
         }
     }

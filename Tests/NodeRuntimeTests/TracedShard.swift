@@ -69,37 +69,37 @@ struct TracedShard {
     }
 
     /// Passes a client's request to the shard.
-    mutating func serve(_ request: Request, isTraced: Bool = true) {
+    mutating func serve(_ request: KeyRequest, isTraced: Bool = true) {
         var carrier = TraceCarrier()
         carrier[InMemoryTracer.traceIDKey] = "trace"
         carrier[InMemoryTracer.spanIDKey] = "client"
-        let event = ShardEvent.request(request, from: .connection(1, requestID: 1))
+        let event = RequestEvent.request(request, from: .connection(1, requestID: 1))
         tracing.begin(event, with: isTraced ? carrier : nil)
         receive(event)
     }
 
     /// Answers the last request to a node.
-    mutating func answer(_ response: ReplicaResponse, from node: String) throws {
+    mutating func answer(_ response: PeerResponse, from node: String) throws {
         receive(.replicaResponse(try #require(sent.last { $0.node == node }).call, response))
     }
 
-    mutating func receive(_ event: ShardEvent) {
-        var effects = Effects<ShardEffect>()
+    mutating func receive(_ event: RequestEvent) {
+        var effects = Effects<RequestEffect>()
         tracing.note(event)
-        machine.receive(event, at: now, into: &effects)
+        machine.handle(event, at: now, into: &effects)
         carryOut(effects.takeAll())
     }
 
     mutating func wait(_ duration: Duration) {
         // The tracing reads the real clock, so the shard's must not be behind it.
         now = max(now, Clock.now()).advanced(by: duration)
-        var effects = Effects<ShardEffect>()
-        machine.expire(at: now, into: &effects)
+        var effects = Effects<RequestEffect>()
+        machine.handleAlarms(at: now, into: &effects)
         carryOut(effects.takeAll())
         tracing.sweep(at: now, of: machine)
     }
 
-    private mutating func carryOut(_ effects: [ShardEffect]) {
+    private mutating func carryOut(_ effects: [RequestEffect]) {
         let machine = machine
         for effect in effects {
             tracing.note(effect, of: machine)

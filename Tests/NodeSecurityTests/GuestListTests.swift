@@ -22,7 +22,7 @@ import Testing
         logins.update(to: AccessLedger(plaintext: .forbidden, tokens: [token]), at: 0)
     }
 
-    private func connect(_ transport: Guest.Transport, via interface: ClientInterface = .redis) throws -> Guest {
+    private func connect(_ transport: Guest.Transport, via interface: RequestInterface = .redis) throws -> Guest {
         let channel = EmbeddedChannel(loop: loop)
         try channel.connect(to: SocketAddress(ipAddress: "10.0.0.1", port: 1)).wait()
         let watch = GuestWatch(guests.add(channel, via: interface))
@@ -31,7 +31,7 @@ import Testing
         return watch.guest
     }
 
-    private func loggedIn(via interface: ClientInterface = .redis) throws -> Guest {
+    private func loggedIn(via interface: RequestInterface = .redis) throws -> Guest {
         let guest = try connect(.encrypted(nil), via: interface)
         try guest.logIn(token: ByteBuffer(string: "1"), name: nil)
         return guest
@@ -81,7 +81,7 @@ import Testing
 
     @Test(arguments: [true, false])
     func `a revocation and an expiry end the connections at every port`(isRevoked: Bool) throws {
-        let all = try [ClientInterface.rpc, .http, .redis].map(loggedIn)
+        let all = try [RequestInterface.rpc, .http, .redis].map(loggedIn)
         #expect(open(all) == [true, true, true])
         logins.update(
             to: isRevoked ? AccessLedger(plaintext: .forbidden, revoked: [token.id]) : nil, at: isRevoked ? 0 : 1000)

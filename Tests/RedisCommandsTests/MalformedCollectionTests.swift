@@ -16,8 +16,8 @@ import Testing
         let (key, bytes, type) = (
             ByteBuffer(string: "k"), ByteBuffer(string: json), kind.contentType + "; charset=utf-8"
         )
-        let plain = PutRequest(key: key, content: .value(bytes, contentType: type))
-        let atomic = PutRequest(key: key, atomic: AtomicOperation(.set(bytes, contentType: type, nil)))
+        let plain = KeyRequest.put(PutRequest(key: key, content: .value(bytes, contentType: type)))
+        let atomic = KeyRequest.atomic(AtomicCommand(AtomicOperation(.set(bytes, contentType: type, nil)), on: key))
         #expect([plain, atomic].map { $0.flawOfCollection != nil } == [isMalformed, isMalformed])
     }
 }

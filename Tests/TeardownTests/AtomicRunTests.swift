@@ -25,27 +25,28 @@ import Testing
             (objects, epoch) = ([:], epoch + 1)
         }
 
-        func serve(_ request: Request, at time: Int64) -> Response {
+        func serve(_ request: KeyRequest, at time: Int64) -> Response {
             var operation = AtomicOperation(.none)
             if case .put(let put) = request {
-                operation = put.atomic ?? AtomicOperation(.set(ByteBuffer(), contentType: "", .at(milliseconds: 1)))
-                if put.atomic == nil, case .value(let bytes, _) = put.content {
+                operation = AtomicOperation(.set(ByteBuffer(), contentType: "", .at(milliseconds: 1)))
+                if case .value(let bytes, _) = put.content {
                     operation = AtomicOperation(.set(bytes, contentType: "", .never))
                 }
             }
+            if case .atomic(let command) = request { operation = command.operation }
             var evaluation = Evaluation(
                 of: objects[request.key] ?? Object(), as: ActorID(node: NodeID(high: 1, low: epoch), epoch: 1),
                 timestamp: .zero, wall: UInt64(time / 1_000_000), limits: SiblingLimits())
             let response = evaluation.apply(operation)
             objects[request.key] = evaluation.object
-            return response
+            return Response(response)
         }
     }
 
     /// Returns a run whose faults last from second 1 to second 16. With an odd seed, nodes never trust their disks.
     private static func run(
         seed: UInt64 = 2, _ events: Events = [],
-        serve: @escaping (Node, Request, Int64) -> Response = { $0.serve($1, at: $2) }
+        serve: @escaping (Node, KeyRequest, Int64) -> Response = { $0.serve($1, at: $2) }
     ) -> ModelRun {
         var options = RunOptions(seed: seed)
         (options.seconds, options.isAtomic) = (15, true)

@@ -13,7 +13,7 @@ private final class PlainStore: ClusterUnderTest {
     enum Event {
         case timer(WorkloadTimer)
         case response(Response, operation: Int)
-        case arrival(Request, operation: Int)
+        case arrival(KeyRequest, operation: Int)
     }
 
     private(set) var now: Int64 = 0
@@ -34,7 +34,7 @@ private final class PlainStore: ClusterUnderTest {
         events.append((now + nanoseconds, .timer(timer)))
     }
 
-    func submit(_ request: Request, operation: Int, to node: Int) {
+    func submit(_ request: KeyRequest, operation: Int, to node: Int) {
         let delay = generator.chance(1, in: 50) ? 4_000_000_000 : generator.logUniform(100_000...100_000_000)
         events.append((now + delay, .arrival(request, operation: operation)))
     }
@@ -54,8 +54,10 @@ private final class PlainStore: ClusterUnderTest {
         return nil
     }
 
-    private func respond(to request: Request) -> Response {
+    private func respond(to request: KeyRequest) -> Response {
         switch request {
+        case .atomic:
+            return .failed(.invalid("not a plain request"))
         case .get(let get):
             let known = values[get.key]?.last { $0.time <= now - lag || lag == 0 }
             return known.map { .found(PlainRegister.object(showing: $0.value, at: get.key)) } ?? .absent

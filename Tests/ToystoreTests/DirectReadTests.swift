@@ -34,7 +34,7 @@ struct DirectReadTests {
         try await withNodes(2) { nodes in
             try await nodes[0].put("hello", for: "greeting")
             for node in nodes {
-                let get = Request.get(GetRequest(key: ByteBuffer(string: "greeting")))
+                let get = KeyRequest.get(GetRequest(key: ByteBuffer(string: "greeting")))
                 let admitted = try node.server.gate.admit(get, in: RequestContext(via: .embedded))
                 #expect(node.server.readDirectly(admitted) == nil)
             }

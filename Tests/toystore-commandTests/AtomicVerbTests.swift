@@ -59,8 +59,9 @@ import WireFormat
             ]
             for (words, amount) in calls {
                 _ = await toystoreProgram(["increment", "--node", node.address] + words)
-                guard case .put(let put)? = node.requests.last else { continue }
-                #expect(put.atomic?.change == .increment(amount), "\(words)")
+                let operation: AtomicOperation? =
+                    if case .atomic(let sent)? = node.requests.last { sent.operation } else { nil }
+                #expect(operation?.change == .increment(amount), "\(words)")
             }
             #expect(node.requests.count == calls.count)
         }

@@ -23,7 +23,7 @@ final class StoringNode: Sendable {
     typealias BackupAnswer = @Sendable ([BackupRequest.Operation]) -> BackupResponse
 
     private let objects = Mutex<[ByteBuffer: Object]>([:])
-    private let asked = Mutex<[Request]>([])
+    private let asked = Mutex<[KeyRequest]>([])
     private let refusal = Mutex<RequestFailure?>(nil)
     private let listing = Mutex<(count: Int, keys: @Sendable (Int) -> [String])>((0, { _ in [] }))
     private let faults = Mutex<(count: Int, byNumber: [Int: Fault])>((0, [:]))
@@ -67,7 +67,7 @@ final class StoringNode: Sendable {
 
     var address: String { listener.withLock { $0?.endpoint.description ?? "" } }
     var endpoints: [Endpoint] { listener.withLock { $0.map { [$0.endpoint] } ?? [] } }
-    var requests: [Request] { asked.withLock { $0 } }
+    var requests: [KeyRequest] { asked.withLock { $0 } }
 
     /// Makes every further request fail.
     func refuse(with failure: RequestFailure) {
@@ -145,20 +145,20 @@ final class StoringNode: Sendable {
             arguments, input: input, terminal: terminal, answers: answers, environment: ["TOYSTORE_NODE": address])
     }
 
-    private func serve(_ request: Request) -> Response {
+    private func serve(_ request: KeyRequest) -> Response {
         asked.withLock { $0.append(request) }
         if let failure = refusal.withLock({ $0 }) { return .failed(failure) }
         switch request {
         case .get(let get):
             return objects.withLock { $0[get.key].map { .found($0) } ?? .absent }
-        case .put(let put):
+        case .put, .atomic:
             let fault = faults.withLock { faults in
                 faults.count += 1
                 return faults.byNumber[faults.count]
             }
             if let fault, !fault.isApplied { return .failed(fault.failure) }
-            // Atomic operations give way to plain writes.
-            guard put.atomic == nil else { return .absent }
+            // Atomic operations fall back to plain writes.
+            guard case .put(let put) = request else { return .absent }
             guard objects.withLock({ put.precondition.holds(for: $0[put.key] ?? Object(), at: 0) }) else {
                 return .failed(.preconditionFailed)
             }
@@ -182,7 +182,7 @@ final class StoringNode: Sendable {
         func connection(_ connection: RPCConnection, received frame: Frame) {
             var payload = frame.payload
             var answer = ByteBuffer()
-            if frame.kind == .request, let request = try? Request(decoding: &payload) {
+            if frame.kind == .request, let request = try? KeyRequest(decoding: &payload) {
                 node.serve(request).encode(into: &answer, isExtended: true)
             } else if frame.kind == .backup, let request = try? BackupRequest(decoding: &payload) {
                 node.serve(request).encode(into: &answer)

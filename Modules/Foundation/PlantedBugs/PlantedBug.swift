@@ -297,6 +297,8 @@
     case promiseUsesRoomForDeletes
     /// The same at a replica, which takes each promise for a key with a value for that of a delete.
     case replicaGuessesIntent
+    /// A change of the expiry that has fallen back to a plain write repeats the old value over a later write.
+    case expiryUndoesLaterWrite
 
     // MARK: Security
 

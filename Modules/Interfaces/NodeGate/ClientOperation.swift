@@ -118,17 +118,18 @@ package struct ClientOperation: Hashable, Sendable {
     }
 
     /// Describes a request for one key.
-    package init(_ request: Request) {
-        switch AnsweredRequest.Operation(request) {
+    package init(_ request: KeyRequest) {
+        switch AnsweredRequest.Operation(of: request) {
         case .get: kind = .get
         case .put: kind = .put
         case .delete: kind = .delete
         }
         keys = .key(request.key)
-        if case .put(let put) = request {
-            alsoReads = put.atomic != nil || put.precondition != .none || put.returnsObject
-        } else {
-            alsoReads = false
-        }
+        alsoReads =
+            switch request {
+            case .get: false
+            case .put(let put): put.precondition != .none || put.returnsObject
+            case .atomic: true
+            }
     }
 }

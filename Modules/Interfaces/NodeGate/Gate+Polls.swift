@@ -7,9 +7,9 @@ import StateMachines
 package struct PollResult: Sendable {
     package var answers: [NodeID: RedisAnswer]
     /// Why answers are missing, if any are.
-    package var failure: RequestFailure?
+    package var failure: KeyFailure?
 
-    package init(answers: [NodeID: RedisAnswer] = [:], failure: RequestFailure? = nil) {
+    package init(answers: [NodeID: RedisAnswer] = [:], failure: KeyFailure? = nil) {
         (self.answers, self.failure) = (answers, failure)
     }
 }

@@ -6,7 +6,7 @@ import NodeCore
 /// The operations of a node that `NodeService` cannot have, because other programs implement that.
 package protocol QueryService: Sendable {
     /// Serves the gets of a query. It calls its completion once, on any thread.
-    typealias Reader = @Sendable (GetRequest, _ completion: @escaping @Sendable (Response) -> Void) -> Void
+    typealias Reader = @Sendable (GetRequest, _ completion: @escaping @Sendable (KeyResponse) -> Void) -> Void
     /// Passes a message to this node's subscribers, and returns their number. It must return at once.
     typealias Receiver = @Sendable (ChannelMessage) -> Int
 
@@ -16,7 +16,7 @@ package protocol QueryService: Sendable {
     ) -> OpenQuery
 
     /// Passes a message to the receivers of all members, and tells the number of subscribers that have got it.
-    func publish(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, RequestFailure>) -> Void)
+    func publish(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, KeyFailure>) -> Void)
 
     func addReceiver(_ receiver: @escaping Receiver)
 }
@@ -64,7 +64,7 @@ extension Gate {
     /// Admits and publishes a message. Unless it throws, it calls `completion` once, on any thread.
     package func publish(
         _ message: ChannelMessage, in context: RequestContext,
-        completion: @escaping @Sendable (Result<Int, RequestFailure>) -> Void
+        completion: @escaping @Sendable (Result<Int, KeyFailure>) -> Void
     ) throws(GateRefusal) {
         try admit(ClientOperation(.publish, of: .key(message.channel)), in: context)
         try queries.publish(message, completion: completion)

@@ -15,9 +15,10 @@ package final class Gate: Sendable {
     /// it must return at once.
     package typealias Policy = @Sendable (ClientOperation, RequestContext) -> GateRefusal?
     /// Returns why the value of a write must not be stored, or `nil` if it may. It is called like a ``Policy``.
-    package typealias ValueCheck = @Sendable (PutRequest) -> String?
+    package typealias ValueCheck = @Sendable (KeyRequest) -> String?
 
     let node: any NodeService
+    private let keys: any KeyService
     /// Returns the node's terms. It is `nil` for a service of another program, which cannot run atomic operations.
     package let writeTerms: (@Sendable () -> WriteTerms)?
     /// What the interfaces give their new connections to; `nil` if the node has no secret.
@@ -39,6 +40,7 @@ package final class Gate: Sendable {
         self.traffic = traffic
         ownLine = traffic.map { WaitingLine(into: $0, on: nil) }
         self.node = node
+        keys = (writeTerms == nil ? nil : node as? any KeyService) ?? ForeignKeyService(service: node)
         self.writeTerms = writeTerms
         self.policy = policy
         self.reception = reception
@@ -71,40 +73,26 @@ package final class Gate: Sendable {
     }
 
     /// Admits a request for one key.
-    package func admit(_ request: Request, in context: RequestContext) throws(GateRefusal) -> AdmittedRequest {
+    package func admit(_ request: KeyRequest, in context: RequestContext) throws(GateRefusal) -> AdmittedRequest {
         try check(request, in: context)
-        return AdmittedRequest(
-            request: isOwnNode ? request : try understandable(request), context: context, gate: self)
+        return AdmittedRequest(request: request, context: context, gate: self)
     }
 
     /// Admits a request for one key that the caller then passes to the node itself.
-    package func check(_ request: Request, in context: RequestContext) throws(GateRefusal) {
+    package func check(_ request: KeyRequest, in context: RequestContext) throws(GateRefusal) {
         try admit(ClientOperation(request), in: context)
         // Clients of the Redis port cannot choose a media type.
-        guard context.interface != .redis, case .put(let put) = request, let flaw = valueCheck?(put) else { return }
+        guard context.interface != .redis, let flaw = valueCheck?(request) else { return }
         throw .unsupported(flaw)
-    }
-
-    /// Whether a Toystore node is behind the gate, rather than a service of another program.
-    private var isOwnNode: Bool { writeTerms != nil }
-
-    /// Returns a request that the service of another program understands. An atomic operation gives way to a
-    /// read if it may, as it does beside members of an earlier release.
-    private func understandable(_ request: Request) throws(GateRefusal) -> Request {
-        guard case .put(let put) = request, let operation = put.atomic else { return request }
-        guard operation.givesWay != .never else {
-            throw .unsupported("the service behind this port has no atomic operations")
-        }
-        return .get(GetRequest(key: put.key))
     }
 
     /// Admits and serves a request for one key. The response to one that is refused is the ``GateRefusal/failure``.
     package func serve(
-        _ request: Request, in context: RequestContext, completion: @escaping @Sendable (Response) -> Void
+        _ request: KeyRequest, in context: RequestContext, completion: @escaping @Sendable (KeyResponse) -> Void
     ) {
         do {
             try check(request, in: context)
-            enqueue(isOwnNode ? request : try understandable(request), in: context, completion: completion)
+            enqueue(request, in: context, completion: completion)
         } catch {
             completion(.failed(error.failure))
         }
@@ -112,11 +100,11 @@ package final class Gate: Sendable {
 
     /// Passes an admitted request to the node: at once if that has room, and otherwise after a wait in its line.
     fileprivate func enqueue(
-        _ request: Request, in context: RequestContext, completion: @escaping @Sendable (Response) -> Void
+        _ request: KeyRequest, in context: RequestContext, completion: @escaping @Sendable (KeyResponse) -> Void
     ) {
-        let interface: ClientInterface = context.interface
+        let interface: RequestInterface = context.interface
         guard let line = context.line ?? ownLine else {
-            return node.serve(request, via: interface, completion: completion)
+            return keys.perform(request, via: interface, completion: completion)
         }
         let passage: WaitingLine.Passage<WaitingLine.Pass>? = line.enter(request, in: context) {
             resumption(via: interface, completion: completion)
@@ -126,8 +114,8 @@ package final class Gate: Sendable {
 
     /// Returns what begins a request after its wait, in the caller's trace. Only a request that has to wait needs this.
     private func resumption(
-        via interface: ClientInterface, completion: @escaping @Sendable (Response) -> Void
-    ) -> @Sendable (WaitingLine.Passage<WaitingLine.Pass>, Request) -> Void {
+        via interface: RequestInterface, completion: @escaping @Sendable (KeyResponse) -> Void
+    ) -> @Sendable (WaitingLine.Passage<WaitingLine.Pass>, KeyRequest) -> Void {
         { [trace = ServiceContext.current] passage, request in
             ServiceContext.$current.withValue(trace) {
                 self.passToNode(request, via: interface, by: passage, completion: completion)
@@ -136,14 +124,14 @@ package final class Gate: Sendable {
     }
 
     private func passToNode(
-        _ request: Request, via interface: ClientInterface, by passage: WaitingLine.Passage<WaitingLine.Pass>,
-        completion: @escaping @Sendable (Response) -> Void
+        _ request: KeyRequest, via interface: RequestInterface, by passage: WaitingLine.Passage<WaitingLine.Pass>,
+        completion: @escaping @Sendable (KeyResponse) -> Void
     ) {
         switch passage {
         case .refused(let failure):
             completion(.failed(failure))
         case .open(let pass):
-            node.serve(request, via: interface) { response in
+            keys.perform(request, via: interface) { response in
                 pass.finish(with: response)
                 completion(response)
             }
@@ -174,12 +162,12 @@ package final class Gate: Sendable {
 /// A request for one key that has passed the gate, which alone can create one.
 package struct AdmittedRequest: Sendable {
     /// The request.
-    package let request: Request
+    package let request: KeyRequest
     fileprivate let context: RequestContext
     fileprivate let gate: Gate
 
     /// Passes the request to the node when it has room. Calls `completion` once, on any thread.
-    package func serve(completion: @escaping @Sendable (Response) -> Void) {
+    package func serve(completion: @escaping @Sendable (KeyResponse) -> Void) {
         gate.enqueue(request, in: context, completion: completion)
     }
 }

@@ -10,7 +10,7 @@ package enum GateRefusal: Error, Hashable, Sendable {
     case unsupported(String)
 
     /// The refusal for an interface that has no form of its own for it. Clients of all releases can decode it.
-    package var failure: RequestFailure {
+    package var failure: KeyFailure {
         switch self {
         case .stopping: .unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)
         case .denied(let reason): .denied(reason)

@@ -17,7 +17,9 @@ package final class GatedService: NodeService {
     package func serve(
         _ request: Request, via interface: ClientInterface, completion: @escaping @Sendable (Response) -> Void
     ) {
-        gate.serve(request, in: RequestContext(via: interface), completion: completion)
+        gate.serve(KeyRequest(request), in: RequestContext(via: RequestInterface(interface))) {
+            completion(Response($0))
+        }
     }
 
     package func list(_ request: ListRequest, completion: @escaping @Sendable (ListResponse) -> Void) {
@@ -47,7 +49,7 @@ package final class GatedService: NodeService {
         do {
             try gate.perform(call, in: RequestContext(via: .embedded), completion: completion)
         } catch {
-            completion(refused(error.failure))
+            completion(refused(RequestFailure(error.failure)))
         }
     }
 

@@ -19,11 +19,11 @@ package struct RequestContext: Sendable {
     /// The caller at a port, if the node has a secret.
     package let caller: Requester?
     /// How the request has reached the node.
-    package let interface: ClientInterface
+    package let interface: RequestInterface
     /// The way of its connection into the node; `nil` if the request has no connection.
     package let line: WaitingLine?
 
-    package init(via interface: ClientInterface, by caller: Requester? = nil, in line: WaitingLine? = nil) {
+    package init(via interface: RequestInterface, by caller: Requester? = nil, in line: WaitingLine? = nil) {
         self.line = line
         self.caller = caller
         self.interface = interface

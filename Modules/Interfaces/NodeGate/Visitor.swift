@@ -5,7 +5,7 @@ import NodeCore
 package protocol Reception: Sendable {
     /// Adds its handlers to a new channel, before those of the protocol. These see the channel become active once it is
     /// known whether it has TLS.
-    func receive(_ channel: any Channel, via interface: ClientInterface) throws -> any Visitor
+    func receive(_ channel: any Channel, via interface: RequestInterface) throws -> any Visitor
 }
 
 /// The other end of one connection. An interface tells it about logins, and takes its caller to the ``Gate``.

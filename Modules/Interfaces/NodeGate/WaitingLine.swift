@@ -11,7 +11,7 @@ package final class WaitingLine: Sendable {
     /// What becomes of a request, or of a body that is not read yet.
     package enum Passage<Permit: Sendable>: Sendable {
         case open(Permit)
-        case refused(RequestFailure)
+        case refused(KeyFailure)
     }
 
     /// A request that is in service. It has to ``finish(with:)`` once.
@@ -19,19 +19,15 @@ package final class WaitingLine: Sendable {
         fileprivate let ticket: Ticket
         fileprivate let traffic: Traffic
 
-        package func finish(with response: Response) {
-            var byteCount: Int = 0
-            if case .found(let object) = response {
-                for sibling in object.siblings { byteCount += sibling.content.byteCount }
-            }
-            traffic.leave(ticket, valueBytes: byteCount)
+        package func finish(with response: KeyResponse) {
+            traffic.leave(ticket, valueBytes: response.readByteCount)
         }
     }
 
     /// The size from which a connection asks before it reads the bytes of a write.
     package static let largeBodyBytes: Int = Demand.largeBodyBytes
     private static let timeoutLimit: Int64 = RequestOptions.timeoutLimit.nanoseconds
-    private static let refusal: RequestFailure = .busy(retryAfterMilliseconds: AdmissionQueue.retryAfterMilliseconds)
+    private static let refusal: KeyFailure = .busy(retryAfterMilliseconds: AdmissionQueue.retryAfterMilliseconds)
 
     let id: SlotID
     /// Where it is told about what has waited; `nil` for any thread.
@@ -59,9 +55,9 @@ package final class WaitingLine: Sendable {
     /// Returns whether a request may begin, or `nil` if it has to wait. Then `later` is created, and gets the answer
     /// with the request, whose timeout is shorter by the time that it has waited.
     package func enter(
-        _ request: Request, in context: RequestContext, later: () -> @Sendable (Passage<Pass>, Request) -> Void
+        _ request: KeyRequest, in context: RequestContext, later: () -> @Sendable (Passage<Pass>, KeyRequest) -> Void
     ) -> Passage<Pass>? {
-        let timeout: Int64 = timeout(asked: request.options.timeout)
+        let timeout: Int64 = timeout(asked: request.timeout)
         // A request has at least half of its time in service. Otherwise it would often end with an unknown outcome.
         let demand = Demand(
             request.isRead ? .read : .write, byteCount: request.byteCount, principal: context.party,
@@ -69,7 +65,7 @@ package final class WaitingLine: Sendable {
         let decision: AdmissionQueue.Decision = traffic.enter(demand, in: self) {
             { [self, later = later()] effect, waited in
                 guard case .begin(let ticket) = effect else {
-                    return later(refuse(.init(request), in: context, after: waited), request)
+                    return later(refuse(.init(of: request), in: context, after: waited), request)
                 }
                 later(.open(Pass(ticket: ticket, traffic: traffic)), request.with(timeout: timeout - waited))
             }
@@ -77,7 +73,7 @@ package final class WaitingLine: Sendable {
         return switch decision {
         case .begin(let ticket): .open(Pass(ticket: ticket, traffic: traffic))
         case .wait: nil
-        case .refuse: refuse(.init(request), in: context)
+        case .refuse: refuse(.init(of: request), in: context)
         }
     }
 
@@ -111,7 +107,7 @@ package final class WaitingLine: Sendable {
         guard !traffic.isClosed else { return .refused(GateRefusal.stopping.failure) }
         traffic.observer(
             AnsweredRequest(
-                operation: operation, interface: context.interface, outcome: .busy, nanoseconds: waited, shard: 0))
+                operation: operation, via: context.interface, outcome: .busy, nanoseconds: waited, shard: 0))
         return .refused(Self.refusal)
     }
 }
@@ -124,27 +120,21 @@ extension RequestContext {
     }
 }
 
-extension Request {
+extension KeyRequest {
     fileprivate var isRead: Bool { if case .get = self { true } else { false } }
 
     fileprivate var byteCount: Int {
-        guard case .put(let put) = self else { return 0 }
-        let operand: Int =
-            switch put.atomic?.change {
-            case .set(let bytes, _, _), .append(let bytes), .program(let bytes): bytes.readableBytes
-            default: 0
-            }
-        return put.key.readableBytes + put.content.byteCount + operand
-    }
-
-    fileprivate func with(timeout: Int64) -> Request {
         switch self {
-        case .get(var get):
-            get.options.timeout = timeout
-            return .get(get)
-        case .put(var put):
-            put.options.timeout = timeout
-            return .put(put)
+        case .get:
+            0
+        case .put(let put):
+            put.key.readableBytes + put.content.byteCount
+        case .atomic(let command):
+            switch command.operation.change {
+            case .set(let bytes, _, _), .append(let bytes), .program(let bytes):
+                command.key.readableBytes + bytes.readableBytes
+            default: command.key.readableBytes
+            }
         }
     }
 }

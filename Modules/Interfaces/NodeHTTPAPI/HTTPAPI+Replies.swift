@@ -17,13 +17,13 @@ extension HTTPAPI {
     }
 
     /// Returns the response to a read, given its ``timeBeforeStrictRead(_:)``.
-    func reply(to key: ByteBuffer, _ response: Response, at time: UInt64?, as presentation: Presentation) -> Reply {
+    func reply(to key: ByteBuffer, _ response: KeyResponse, at time: UInt64?, as presentation: Presentation) -> Reply {
         switch response {
         case .found(let object):
             let reply = Reply(object, key: key, at: time ?? configuration.wallClock(), as: presentation)
             // A read can be retried. A write has happened, and is reported even if there is no room.
             return reply.body.readableBytes > 0 && !answers.haveRoom ? Reply(noRoom) : reply
-        case .absent, .written:
+        case .absent, .written, .returned, .fellBack:
             return .noValue
         case .failed(let failure):
             return Reply(Problem(failure, isWrite: false))

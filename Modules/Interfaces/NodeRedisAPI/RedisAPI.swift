@@ -119,7 +119,7 @@ public final class RedisAPI: Sendable {
                 Task { completion(.success(listing.select(from: page))) }
             }
         } catch {
-            completion(.failure(error.failure))
+            completion(.failure(RequestFailure(error.failure)))
         }
     }
 }

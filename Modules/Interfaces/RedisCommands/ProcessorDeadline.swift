@@ -17,7 +17,7 @@ package struct ProcessorDeadline {
     var hasPassed: Bool { Self.now > nanoseconds }
 
     /// Returns the failure of a script or a transaction that has reached the deadline.
-    package func failure(of subject: String) -> RequestFailure {
+    package func failure(of subject: String) -> KeyFailure {
         .invalid(
             "the \(subject) needs more than \(Int(limit / .milliseconds(1))) ms of processor time, and had no effect: "
                 + "do less in one \(subject), or raise --script-time-limit")

@@ -36,7 +36,7 @@ package struct Program: Equatable, Sendable {
     }
 
     /// Runs a script, and returns its reply. Throws if its program must have no effect.
-    package typealias ScriptRunner = (Script, inout Context) throws(RequestFailure) -> Reply
+    package typealias ScriptRunner = (Script, inout Context) throws(KeyFailure) -> Reply
 
     /// The default of `--script-time-limit`. It is well below that of `--timeout`, so that a client gets the error.
     package static let standardTimeLimit: Duration = .seconds(2)
@@ -59,7 +59,7 @@ package struct Program: Equatable, Sendable {
     /// Throws if the program exceeds a limit, or has a command of a later release. The state is then as it was.
     package func run(
         on state: inout ProgramState, within timeLimit: Duration = standardTimeLimit, scripts: ScriptRunner
-    ) throws(RequestFailure) -> [Reply] {
+    ) throws(KeyFailure) -> [Reply] {
         var replies: [Reply] = []
         try run(on: &state, within: timeLimit, scripts: scripts) { replies.append($0) }
         return replies
@@ -70,7 +70,7 @@ package struct Program: Equatable, Sendable {
     /// Each reply is packed at once. As a slice of a value that the next step changes, it would keep a copy of that.
     package func output(
         on state: inout ProgramState, within timeLimit: Duration, scripts: ScriptRunner
-    ) throws(RequestFailure) -> ByteBuffer {
+    ) throws(KeyFailure) -> ByteBuffer {
         var output = Reply.packedArray(count: replyCount)
         try run(on: &state, within: timeLimit, scripts: scripts) { $0.pack(into: &output) }
         return output
@@ -78,7 +78,7 @@ package struct Program: Equatable, Sendable {
 
     private func run(
         on state: inout ProgramState, within timeLimit: Duration, scripts: ScriptRunner, emit: (Reply) -> Void
-    ) throws(RequestFailure) {
+    ) throws(KeyFailure) {
         // One command ends by itself, so it does without the system call for the processor time.
         if steps.count == 1, channels == nil, case .command(let arguments) = steps[0] {
             return emit(try Self.command(for: arguments).run(arguments, on: &state))
@@ -88,7 +88,7 @@ package struct Program: Equatable, Sendable {
             outbox: Outbox(for: channels, payloadLimit: state.valueByteLimit))
         // Tiny elements take more memory than packed bytes. One reply has no more of them than a value.
         var (size, held): (Int, Int) = (0, 0)
-        func add(_ reply: Reply) throws(RequestFailure) {
+        func add(_ reply: Reply) throws(KeyFailure) {
             size += reply.packedByteLimit
             guard max(size, held) <= Reply.byteLimit else { throw Self.repliesTooLarge }
             held += reply.heldByteCount
@@ -106,7 +106,7 @@ package struct Program: Equatable, Sendable {
         context.value.close(into: &state)
     }
 
-    private static func command(for arguments: [ByteBuffer]) throws(RequestFailure) -> ValueCommand {
+    private static func command(for arguments: [ByteBuffer]) throws(KeyFailure) -> ValueCommand {
         let name = arguments.first?.keyword ?? ""
         guard let command = ValueCommand.named(name) else {
             throw .invalid("the node that coordinates this key does not have the command '\(name)': upgrade it")
@@ -114,7 +114,7 @@ package struct Program: Equatable, Sendable {
         return command
     }
 
-    private static let repliesTooLarge = RequestFailure.invalid(
+    private static let repliesTooLarge = KeyFailure.invalid(
         "the replies would have more than \(Reply.byteLimit) bytes, so the transaction or script had no effect")
 }
 

@@ -76,7 +76,7 @@ package final class ValueCommand: Sendable {
             guard isWrite || reply.packedByteLimit <= Reply.byteLimit else { throw CommandError.replyTooLarge }
             return reply
         } catch {
-            if case RequestFailure.invalid(let reason) = error { return .error("ERR \(reason)") }
+            if case KeyFailure.invalid(let reason) = error { return .error("ERR \(reason)") }
             return .error((error as? CommandError)?.text ?? "ERR \(error)")
         }
     }

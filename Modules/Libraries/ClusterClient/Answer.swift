@@ -7,8 +7,8 @@ import WireFormat
 struct Answer: Sendable {
     let node: Endpoint
     let payload: ByteBuffer
-    /// The decoded payload, if the question was a ``Request``.
-    private(set) var response: Response?
+    /// The decoded payload, if the question was a ``KeyRequest``.
+    private(set) var response: KeyResponse?
     /// The decoded payload, if the question was a `KeyQuery`.
     private(set) var queried: QueryAnswer?
 
@@ -26,11 +26,11 @@ struct Answer: Sendable {
         }
         if kind == .keys {
             queried = try decode(QueryAnswer.init(decoding:))
-            if case .failed(let failure) = queried { throw .failed(failure) }
+            if case .failed(let failure) = queried { throw .failed(RequestFailure(failure)) }
         }
         guard kind == .request else { return }
-        response = try decode(Response.init(decoding:))
-        if case .failed(let failure) = response { throw .failed(failure) }
+        response = try decode(KeyResponse.init(decoding:))
+        if case .failed(let failure) = response { throw .failed(RequestFailure(failure)) }
     }
 
     /// The decoded response to a ``ListRequest``.

@@ -82,8 +82,11 @@ public struct WriteResult: Sendable, Equatable {
 
     /// Creates the result of a write that was given this dot.
     package init(_ dot: Dot, of request: PutRequest) {
+        self.init(dot, of: request.key, seeing: request.seeing)
+    }
+
+    package init(_ dot: Dot, of key: ByteBuffer, seeing: WriteContext) {
         self.dot = dot
-        context = ContextToken(
-            ContextAbridgement.messages.context(following: dot, seeing: request.seeing), key: request.key)
+        context = ContextToken(ContextAbridgement.messages.context(following: dot, seeing: seeing), key: key)
     }
 }

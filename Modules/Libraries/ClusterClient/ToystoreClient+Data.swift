@@ -12,7 +12,7 @@ extension ToystoreClient: KeyValueStore {
         switch answer.response {
         case .found(let object): return ReadResult(object, key: request.key, wall: 0)
         case .absent: return ReadResult(Object(), key: request.key, wall: 0)
-        case .written, .failed, nil: throw answer.malformed(.invalid("answer to a read"))
+        case .written, .returned, .fellBack, .failed, nil: throw answer.malformed(.invalid("answer to a read"))
         }
     }
 
@@ -35,36 +35,41 @@ extension ToystoreClient: KeyValueStore {
     /// Performs an atomic operation. It is sent again only if it was certainly not applied.
     public func perform(_ request: AtomicRequest) async throws(AtomicFailure) -> AtomicResult {
         do throws(ClientFailure) {
-            guard let result = try await perform(request, givesWay: .never) else { throw Self.earlierRelease }
+            let command: AtomicCommand = try request.command()
+            let answer: Answer = try await send(command, isDelete: request.change == .delete)
+            guard let result = AtomicResult(answer.response?.answering(command.operation), to: command) else {
+                throw answer.malformed(.invalid("answer to an atomic operation"))
+            }
             return result
         } catch {
             throw AtomicFailure(error)
         }
     }
 
-    /// Performs an atomic operation. Returns `nil` if it has given way to plain writes, without any effect.
-    package func perform(
-        _ request: AtomicRequest, givesWay: AtomicOperation.GivingWay
-    ) async throws(ClientFailure) -> AtomicResult? {
-        let write = try request.write(givesWay: givesWay)
+    /// Performs an atomic operation that may fall back, and returns a response that has a dot, or `fellBack`.
+    package func perform(_ command: AtomicCommand, isDelete: Bool) async throws(ClientFailure) -> KeyResponse {
         let answer: Answer
         do {
-            answer = try await send(
-                .put(write), as: request.change == .delete ? .delete : .put, repetition: .never,
-                by: deadline(after: request.timeout))
+            answer = try await send(command, isDelete: isDelete)
         } catch {
-            guard error == Self.rejectionByEarlierRelease else { throw error }
-            guard givesWay != .never else { throw Self.earlierRelease }
-            return nil
+            guard error == Self.earlierRelease, command.operation.givesWay != .never else { throw error }
+            return .fellBack(Object())
         }
-        switch answer.response {
-        case .found where givesWay != .never, .absent where givesWay != .never:
-            return nil
-        case let response:
-            guard let result = AtomicResult(response, to: write) else {
-                throw answer.malformed(.invalid("answer to an atomic operation"))
-            }
-            return result
+        let response: KeyResponse? = answer.response?.answering(command.operation)
+        if case .fellBack(let object) = response { return .fellBack(object) }
+        guard let response, response.dot != nil else {
+            throw answer.malformed(.invalid("answer to an atomic operation"))
+        }
+        return response
+    }
+
+    private func send(_ command: AtomicCommand, isDelete: Bool) async throws(ClientFailure) -> Answer {
+        do {
+            return try await send(
+                .atomic(command), as: isDelete ? .delete : .put, repetition: .never,
+                by: deadline(after: command.timeout.map(Duration.nanoseconds)))
+        } catch {
+            throw error == Self.rejectionByEarlierRelease ? Self.earlierRelease : error
         }
     }
 
@@ -72,7 +77,8 @@ extension ToystoreClient: KeyValueStore {
     private static let rejectionByEarlierRelease = ClientFailure.failed(
         .invalid("a message of kind \(FrameKind.request.rawValue) was rejected: put is invalid"))
     private static let earlierRelease = ClientFailure.failed(
-        .invalid("atomic operations: the node runs an earlier release that lacks them; upgrade all members"))
+        RequestFailure(
+            .unsupported(.atomicOperations, "the node runs an earlier release that lacks them; upgrade all members")))
 
     /// Gets a page of keys. If the connection is lost, the request is sent again, to another node if necessary.
     public func perform(_ request: ListRequest) async throws(ClientFailure) -> KeyPage {
@@ -102,7 +108,7 @@ extension ToystoreClient: KeyValueStore {
     }
 
     private func send(
-        _ request: Request, as operation: ClientMetrics.Operation, repetition: Repetition, by deadline: Instant
+        _ request: KeyRequest, as operation: ClientMetrics.Operation, repetition: Repetition, by deadline: Instant
     ) async throws(ClientFailure) -> Answer {
         let start = Instant.now
         var isSuccess = false
@@ -112,22 +118,9 @@ extension ToystoreClient: KeyValueStore {
                 Question(
                     kind: .request, target: .replicas(of: request.key), repetition: repetition, deadline: deadline,
                     trace: trace
-                ) { left, payload in request.withTimeout(left).encode(into: &payload) })
+                ) { left, payload in request.with(timeout: left.nanoseconds).encode(into: &payload) })
         }
         isSuccess = true
         return answer
-    }
-}
-
-extension Request {
-    fileprivate func withTimeout(_ timeout: Duration) -> Request {
-        switch self {
-        case .get(var request):
-            request.options.timeout = timeout.nanoseconds
-            return .get(request)
-        case .put(var request):
-            request.options.timeout = timeout.nanoseconds
-            return .put(request)
-        }
     }
 }

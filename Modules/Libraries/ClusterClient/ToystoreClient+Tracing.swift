@@ -9,10 +9,10 @@ extension ToystoreClient {
     ///
     /// - Parameter send: Sends the request with this trace context.
     func traced(
-        _ request: @autoclosure () -> Request, _ send: (TraceCarrier?) async throws(ClientFailure) -> Answer
+        _ request: @autoclosure () -> KeyRequest, _ send: (TraceCarrier?) async throws(ClientFailure) -> Answer
     ) async throws(ClientFailure) -> Answer {
         guard let context = ServiceContext.current else { return try await send(nil) }
-        let name = RequestSpan.name(of: request())
+        let name = RequestSpan.name(ofKeyRequest: request())
         guard let span = RequestSpan(name, kind: .client, in: context, of: InstrumentationSystem.tracer) else {
             return try await send(nil)
         }
@@ -20,7 +20,7 @@ extension ToystoreClient {
         do throws(ClientFailure) {
             let answer = try await send(span.carrier)
             span.describe(server: answer.node)
-            span.end(answer.response.map { SpanOutcome($0) } ?? .error("malformed"))
+            span.end(answer.response.map { SpanOutcome(Response($0)) } ?? .error("malformed"))
             return answer
         } catch {
             span.end(error.spanOutcome)

@@ -19,8 +19,8 @@ extension ToystoreNode {
         switch try await response(to: admitted) {
         case .found(let object): return ReadResult(object, key: request.key, wall: wall)
         case .absent: return ReadResult(Object(), key: request.key, wall: 0)
-        case .failed(let failure): throw .failed(failure)
-        case .written: throw .invalid("unexpected response to a read")
+        case .failed(let failure): throw .failed(RequestFailure(failure))
+        case .written, .returned, .fellBack: throw .invalid("unexpected response to a read")
         }
     }
 
@@ -30,18 +30,19 @@ extension ToystoreNode {
         try request.check()
         switch try await response(to: admit(.put(request))) {
         case .written(let dot, _): return WriteResult(dot, of: request)
-        case .failed(let failure): throw .failed(failure)
-        case .found, .absent: throw .failed(.storage("unexpected response to a write", outcome: .unknown))
+        case .failed(let failure): throw .failed(RequestFailure(failure))
+        case .found, .absent, .returned, .fellBack:
+            throw .failed(.storage("unexpected response to a write", outcome: .unknown))
         }
     }
 
     /// Performs an atomic operation, whichever nodes have the key. It is tried once.
     public func perform(_ request: AtomicRequest) async throws(AtomicFailure) -> AtomicResult {
         do throws(ClientFailure) {
-            let write = try request.write()
-            let response = try await response(to: admit(.put(write)))
-            if case .failed(let failure) = response { throw .failed(failure) }
-            guard let result = AtomicResult(response, to: write) else {
+            let command: AtomicCommand = try request.command()
+            let response = try await response(to: admit(.atomic(command)))
+            if case .failed(let failure) = response { throw .failed(RequestFailure(failure)) }
+            guard let result = AtomicResult(response, to: command) else {
                 throw .failed(.storage("unexpected response to an atomic operation", outcome: .unknown))
             }
             return result
@@ -56,7 +57,7 @@ extension ToystoreNode {
         return try await answer(to: .list(request)).mapError(ClientFailure.failed).get()
     }
 
-    private func admit(_ request: Request) throws(ClientFailure) -> AdmittedRequest {
+    private func admit(_ request: KeyRequest) throws(ClientFailure) -> AdmittedRequest {
         do {
             return try server.gate.admit(request, in: RequestContext(via: .embedded))
         } catch {
@@ -64,7 +65,7 @@ extension ToystoreNode {
         }
     }
 
-    private func response(to admitted: AdmittedRequest) async throws(ClientFailure) -> Response {
+    private func response(to admitted: AdmittedRequest) async throws(ClientFailure) -> KeyResponse {
         try await ask { answer in admitted.serve(completion: answer) }
     }
 }

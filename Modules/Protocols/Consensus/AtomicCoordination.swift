@@ -30,7 +30,7 @@ package struct AtomicCoordination: Sendable {
         case retry(atOnce: Bool)
         /// The vote is chosen, and the first operations have these responses; `nil` if one was too late, and has not
         /// run. Further operations have not run either.
-        case chosen([Response?], Decision)
+        case chosen([KeyResponse?], Decision)
         /// The outcome of those operations that ``mayHaveApplied(_:)`` names is unknown.
         case giveUp
     }
@@ -72,7 +72,7 @@ package struct AtomicCoordination: Sendable {
     package func mayHaveApplied(_ index: Int) -> Bool {
         if case .proposing = phase { return true }
         return attempts.contains { attempt in
-            if index < attempt.responses.count, case .written = attempt.responses[index] { true } else { false }
+            index < attempt.responses.count && attempt.responses[index]?.dot != nil
         }
     }
 

@@ -25,7 +25,7 @@ package struct BatchRun: Sendable {
     /// What a run has made of a batch.
     package struct Result: Sendable {
         /// The responses to the first operations; `nil` for those that were too late. The others have not run.
-        package let responses: [Response?]
+        package let responses: [KeyResponse?]
         /// The last instant at which all operations that have run may take effect.
         package let latest: Instant
         /// The time that the run has taken, in nanoseconds.
@@ -58,11 +58,11 @@ package struct BatchRun: Sendable {
     let floor: HybridTimestamp
     let entries: [Proposal.Entry]
     /// The failure of operations that would make the value larger, if the disk has no room for them.
-    let refusalOfGrowth: RequestFailure?
+    let refusalOfGrowth: KeyFailure?
 
     package init(
         _ entries: [Proposal.Entry], on basis: Basis, floor: HybridTimestamp = .zero,
-        refusalOfGrowth: RequestFailure? = nil
+        refusalOfGrowth: KeyFailure? = nil
     ) {
         self.entries = entries
         self.basis = basis
@@ -76,7 +76,7 @@ package struct BatchRun: Sendable {
             of: basis.copy, as: basis.actor, timestamp: timestamp(at: time.wall), wall: time.wall,
             agreement: time.agreement, limits: basis.limits, refusalOfGrowth: refusalOfGrowth, interpreter: interpreter)
         let began: Instant = clock()
-        var (responses, latest, now): ([Response?], Instant, Instant) = ([], .distantFuture, began)
+        var (responses, latest, now): ([KeyResponse?], Instant, Instant) = ([], .distantFuture, began)
         for entry in entries {
             guard began.nanoseconds(to: now) < Self.timeLimit, evaluation.outputByteCount < Self.outputByteLimit else {
                 break

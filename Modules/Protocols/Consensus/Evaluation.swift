@@ -18,13 +18,13 @@ struct Evaluation {
     private let wall: UInt64
     private let agreement: CommonTime.Agreement
     private let limits: SiblingLimits
-    private let refusalOfGrowth: RequestFailure?
+    private let refusalOfGrowth: KeyFailure?
     private let interpreter: ProgramInterpreter?
 
     /// Begins with a copy, at a time in milliseconds since 1970. All writes get `timestamp`.
     init(
         of copy: Object, as actor: ActorID, timestamp: HybridTimestamp, wall: UInt64,
-        agreement: CommonTime.Agreement = .vouched, limits: SiblingLimits, refusalOfGrowth: RequestFailure? = nil,
+        agreement: CommonTime.Agreement = .vouched, limits: SiblingLimits, refusalOfGrowth: KeyFailure? = nil,
         interpreter: ProgramInterpreter? = nil
     ) {
         object = copy.visible
@@ -53,11 +53,11 @@ struct Evaluation {
     }
 
     /// Applies an operation, and returns its response.
-    mutating func apply(_ operation: AtomicOperation) -> Response {
+    mutating func apply(_ operation: AtomicOperation) -> KeyResponse {
         guard canJudgeExpiry(readerTime: operation.readerTime) else { return .failed(Self.clocksAreUnread) }
         if !PlantedBug.expiryIsNotVoted.isPlanted { buryExpiredValues(readerTime: operation.readerTime) }
         let values = operation.siblings == .all ? object.liveSiblings(at: wall) : lastValue
-        do throws(RequestFailure) {
+        do throws(KeyFailure) {
             if operation.needsOneValue, values.count > 1 { throw Self.hasSiblings }
             let old = values.first
             if operation.readsBytes, old?.isStructured == true { throw .valueIsStructured }
@@ -66,44 +66,43 @@ struct Evaluation {
             if isMet, operation.change == .none { return object.isEmpty ? .absent : .found(object.ended(at: wall)) }
             guard isMet, let result = try result(of: operation.change, on: old) else {
                 guard operation.returned == .oldValue else { throw .preconditionFailed }
-                return old.map { .found(returning($0.content, of: $0.dot)) } ?? .absent
+                return old?.value.map { .returned($0.bytes, contentType: $0.contentType, dot: nil) } ?? .absent
             }
             try check(result.content, expiry: result.expiry, replacing: old)
             let dot = write(result.content, expiry: result.expiry)
-            let returned =
+            let returned: KeyResponse? =
                 switch operation.returned {
-                case .result: result.number.map { returning(Self.decimal($0), of: dot) }
-                case .oldValue: old.map { returning($0.content, of: $0.dot) }
-                case .object: object as Object?
+                case .result: result.number.map { .returned(ByteBuffer(string: $0), dot: dot) }
+                case .oldValue: old?.value.map { .returned($0.bytes, contentType: $0.contentType, dot: dot) }
+                case .object: .written(dot: dot, object: object)
                 }
-            return .written(dot: dot, object: returned)
+            return returned ?? .written(dot: dot, object: nil)
         } catch {
             return .failed(error)
         }
     }
 
-    private mutating func run(_ program: ByteBuffer, on old: Sibling?) throws(RequestFailure) -> Response {
+    private mutating func run(_ program: ByteBuffer, on old: Sibling?) throws(KeyFailure) -> KeyResponse {
         guard let interpreter else { throw .invalid("the node that coordinates this key runs no programs") }
         let value = old?.value.map {
             ProgramState.Value($0.bytes, contentType: $0.contentType, expiry: old?.expiry ?? 0)
         }
         var state = ProgramState(value, wall: wall, valueByteLimit: limits.valueBytes)
-        let output = Sibling.Content.value(try interpreter(program, &state), contentType: "")
-        outputByteCount += output.byteCount
+        let output: ByteBuffer = try interpreter(program, &state)
+        outputByteCount += output.readableBytes
         guard state.isWritten, state.value != nil || !object.isDeleted(at: wall) else {
-            return .found(returning(output, of: Dot(actor: actor, counter: 1)))
+            return .returned(output, dot: nil)
         }
         let content = state.value.map { Sibling.Content.value($0.bytes, contentType: $0.contentType) } ?? .tombstone
         try check(content, expiry: state.value?.expiry ?? 0, replacing: old)
-        let dot = write(content, expiry: state.value?.expiry ?? 0)
-        return .written(dot: dot, object: returning(output, of: dot))
+        return .returned(output, dot: write(content, expiry: state.value?.expiry ?? 0))
     }
 
-    private static let hasSiblings = RequestFailure.invalid(
+    private static let hasSiblings = KeyFailure.invalid(
         "the key has concurrent values: read them, and write one with the context of the read")
 
     /// A node reads the others' clocks within moments of reaching them.
-    private static let clocksAreUnread: RequestFailure = .busy(retryAfterMilliseconds: 100)
+    private static let clocksAreUnread: KeyFailure = .busy(retryAfterMilliseconds: 100)
 
     private var lastValue: [Sibling] { object.latest(at: wall).map { [$0] } ?? [] }
 
@@ -121,7 +120,7 @@ struct Evaluation {
     /// Returns what a change writes, with the number that it returns, or `nil` if the key stays as it is.
     private func result(
         of change: AtomicOperation.Change, on old: Sibling?
-    ) throws(RequestFailure) -> (content: Sibling.Content, expiry: UInt64, number: String?)? {
+    ) throws(KeyFailure) -> (content: Sibling.Content, expiry: UInt64, number: String?)? {
         let (contentType, expiry) = (old?.value?.contentType ?? "", old?.expiry ?? 0)
         switch change {
         case .none, .program:
@@ -145,7 +144,7 @@ struct Evaluation {
     }
 
     /// Throws unless a value may be written.
-    private func check(_ content: Sibling.Content, expiry: UInt64, replacing old: Sibling?) throws(RequestFailure) {
+    private func check(_ content: Sibling.Content, expiry: UInt64, replacing old: Sibling?) throws(KeyFailure) {
         if expiry != 0, expiry != old?.expiry {
             switch agreement {
             case .vouched: break
@@ -168,11 +167,6 @@ struct Evaluation {
         let isOver = expiry != 0 && expiry <= wall
         return object.write(
             isOver ? .tombstone : content, expiry: expiry, timestamp: timestamp, seeing: .everythingHere, as: actor)
-    }
-
-    /// The value has no expiry, so that no later clock takes it away from the client.
-    private func returning(_ content: Sibling.Content, of dot: Dot) -> Object {
-        Object(Sibling(dot: dot, timestamp: timestamp, content: content))
     }
 
     private static func decimal(_ number: String, contentType: String = "") -> Sibling.Content {
@@ -202,7 +196,7 @@ extension AtomicOperation {
 
 extension Sibling {
     fileprivate var isStructured: Bool {
-        value?.contentType.utf8.starts(with: ProgramState.Value.structuredTypePrefix.utf8) == true
+        value.map { ProgramState.Value.isStructured($0.contentType) } ?? false
     }
 
     fileprivate var value: (bytes: ByteBuffer, contentType: String)? {

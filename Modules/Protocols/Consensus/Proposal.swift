@@ -9,7 +9,7 @@ package struct Proposal: Sendable {
     /// The batch of a proposal.
     package enum Work: Sendable {
         /// Operations that the store runs.
-        case entries([Entry], refusalOfGrowth: RequestFailure? = nil)
+        case entries([Entry], refusalOfGrowth: KeyFailure? = nil)
         /// What another thread has made of them.
         case result(BatchRun.Result)
     }
@@ -113,7 +113,7 @@ package struct Proposal: Sendable {
 /// What a proposer remembers of a vote that it has cast.
 package struct Attempt: Sendable {
     /// The responses to the first operations if the vote is chosen; `nil` for those that were too late.
-    let responses: [Response?]
+    let responses: [KeyResponse?]
     /// The last write of the batch, if it has written.
     let dot: Dot?
     /// The writes that the batch has seen or made.

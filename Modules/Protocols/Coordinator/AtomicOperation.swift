@@ -5,13 +5,15 @@ import StateMachines
 ///
 /// | response | means |
 /// |---|---|
-/// | `written` | It has written. The object has what it returns (``Returned``), if anything. |
+/// | `returned` | It has run, and has something to return (``Returned``). It has written if there is a dot. |
+/// | `written` | It has written, and returns nothing or the object. |
 /// | `preconditionFailed` | It has written nothing, and was not asked for the old value. |
-/// | `found`, `absent` | It has written nothing. The object has the old value, or is the key's for a read. |
-/// | `found`, `absent`, if it may give way | The same, or it has not run, and the object is the key's. |
+/// | `found` | It is a read, and this is the key. |
+/// | `absent` | It has written nothing, and the key has no value. |
+/// | `fellBack` | It has not run (``GivingWay``). |
 /// | another failure | It was not applied, or its outcome is unknown. |
 ///
-/// It is a class so that it takes one word in the writes that are not atomic.
+/// It is a class so that it takes one word in a request.
 package final class AtomicOperation: Equatable, Sendable {
     /// What the key must be like for the change to be made.
     package enum Condition: Equatable, Sendable {
@@ -43,7 +45,7 @@ package final class AtomicOperation: Equatable, Sendable {
         /// The value with these bytes at its end. The result is the new length.
         case append(ByteBuffer)
         /// What the proposer's ``ProgramInterpreter`` makes of the value. The result is the program's output, which
-        /// the response has even if nothing is written: it is `found` then.
+        /// the response has even if nothing is written.
         case program(ByteBuffer)
     }
 
@@ -55,9 +57,9 @@ package final class AtomicOperation: Equatable, Sendable {
         case all
     }
 
-    /// What the object of the response has.
+    /// What the response has.
     package enum Returned: UInt8, Sendable {
-        /// The result of the change in decimal, as a value that never expires. Some changes have none.
+        /// The result of the change in decimal. Some changes have none.
         case result
         /// The value that the operation has found, without its expiry.
         case oldValue
@@ -70,7 +72,7 @@ package final class AtomicOperation: Equatable, Sendable {
     package enum GivingWay: UInt8, Sendable {
         case never
         /// If a member lacks the capability, or if no majority answers within half of the timeout. With a condition,
-        /// the response can be `absent` only because too few holders have answered. At a node whose W is above a
+        /// it does so even if too few holders have answered the read. At a node whose W is above a
         /// majority, this is ``withoutVote``.
         case withoutMajority
         /// Whenever the read finds no vote.
@@ -104,8 +106,12 @@ package final class AtomicOperation: Equatable, Sendable {
     }
 
     /// The same operation, which never gives way.
-    package var insisting: AtomicOperation {
-        AtomicOperation(change, if: condition, siblings: siblings, returning: returned, readerTime: readerTime)
+    package var insisting: AtomicOperation { givingWay(.never) }
+
+    func givingWay(_ rule: GivingWay) -> AtomicOperation {
+        guard rule != givesWay else { return self }
+        return AtomicOperation(
+            change, if: condition, siblings: siblings, returning: returned, givesWay: rule, readerTime: readerTime)
     }
 
     package static func == (left: AtomicOperation, right: AtomicOperation) -> Bool {

@@ -7,6 +7,10 @@ package struct ProgramState: Sendable {
         /// The beginning of the media types of values that only programs may read or change as bytes.
         package static let structuredTypePrefix = "application/vnd.toystore."
 
+        package static func isStructured(_ contentType: String) -> Bool {
+            contentType.utf8.starts(with: structuredTypePrefix.utf8)
+        }
+
         package var bytes: ByteBuffer
         package var contentType: String
         /// When it expires, in milliseconds since 1970; 0 for never.
@@ -40,9 +44,4 @@ package struct ProgramState: Sendable {
 ///
 /// Any thread may call it, perhaps several times for one operation. So it has no effect but on the state.
 package typealias ProgramInterpreter =
-    @Sendable (_ program: ByteBuffer, _ state: inout ProgramState) throws(RequestFailure) -> ByteBuffer
-
-extension RequestFailure {
-    /// The failure of an operation that would take a structured value for bytes.
-    package static let valueIsStructured = RequestFailure.invalid("the value is a collection of the Redis port")
-}
+    @Sendable (_ program: ByteBuffer, _ state: inout ProgramState) throws(KeyFailure) -> ByteBuffer

@@ -29,24 +29,7 @@ public enum Request: Equatable, Sendable {
     ///
     /// - Parameter wall: The time when the node received the request, in milliseconds since 1970.
     public func withFixedExpiry(receivedAt wall: @autoclosure () -> UInt64) -> Request {
-        withFixedExpiry(at: CommonTime(wall()))
-    }
-
-    /// Does the same with a time that may be wrong. A value lives at least as long as it should. A node that has
-    /// read only its own clock leaves the time to live to the coordinator, and gives a strict read no time.
-    package func withFixedExpiry(at time: @autoclosure () -> CommonTime) -> Request {
-        if case .get(var get) = self, get.followsRegisters {
-            let time: CommonTime = time()
-            get.arrival = time.agreement == .unchecked ? nil : time.wall
-            return .get(get)
-        }
-        guard hasTimeToLive, case .put(var put) = self, let latest = time().latest else { return self }
-        put.expiry = .at(milliseconds: put.expiry.time(from: latest))
-        return .put(put)
-    }
-
-    private var hasTimeToLive: Bool {
-        if case .put(let put) = self, case .after = put.expiry { true } else { false }
+        Request(KeyRequest(self).withFixedExpiry(at: CommonTime(wall()))) ?? self
     }
 }
 
@@ -88,21 +71,6 @@ public struct PutRequest: Equatable, Sendable {
     public var returnsObject: Bool
     /// W, PW, DW, sloppy or strict, and the timeout.
     public var options: RequestOptions
-
-    /// The operation, if the write is an atomic one. Then only the key and the timeout count beside it.
-    package private(set) var atomic: AtomicOperation?
-
-    /// A condition that no copy meets, so that code which overlooks ``atomic`` writes nothing.
-    private static let never = Precondition.unchanged(
-        since: CausalContext([Dot(actor: ActorID(node: .zero, epoch: 1), counter: Dot.counterLimit)]))
-
-    /// Creates an atomic operation. It takes the way of a write to its coordinator, so that one node orders both kinds.
-    package init(key: ByteBuffer, atomic operation: AtomicOperation, timeout: Int64? = nil) {
-        self.init(
-            key: key, content: operation.change == .delete ? .tombstone : .value(ByteBuffer(), contentType: ""),
-            precondition: Self.never, options: RequestOptions(sloppy: false, timeout: timeout))
-        atomic = operation
-    }
 
     /// Creates a write of `content` at `key`.
     public init(

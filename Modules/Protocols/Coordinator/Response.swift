@@ -52,27 +52,6 @@ public enum RequestFailure: Error, Hashable, Sendable {
     }
 }
 
-extension RequestFailure {
-    private static let denialPrefix: String = "denied: "
-
-    /// The failure of an atomic operation that would set an expiry while the time is disputed.
-    package static let timeIsDisputed: RequestFailure = .invalid(
-        "no expiry can be set, because the members' clocks disagree and too few can be compared: correct the wrong "
-            + "clock, or start the members that are down (toystore status names them)")
-
-    /// Returns the failure of a request that its caller may not make.
-    package static func denied(_ reason: String) -> RequestFailure { .invalid(denialPrefix + reason) }
-
-    /// Why the caller may not make the request, if that is the failure.
-    package var denial: String? {
-        guard case .invalid(let text) = self, text.hasPrefix(Self.denialPrefix) else { return nil }
-        return String(text.dropFirst(Self.denialPrefix.count))
-    }
-
-    /// Whether the caller's token does not allow the request, or is not valid any more. The case is then `invalid`.
-    public var isDenied: Bool { denial != nil }
-}
-
 extension RequestFailure: CustomStringConvertible {
     /// What happened, why, and what to do, in one or two sentences.
     public var description: String {

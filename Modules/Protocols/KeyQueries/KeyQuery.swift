@@ -18,7 +18,7 @@ package enum KeyQuery: Equatable, Sendable {
     }
 
     /// The reason why no node accepts the query, or `nil` if it is valid.
-    package var flaw: RequestFailure? {
+    package var flaw: KeyFailure? {
         switch self {
         case .range(let request): request.flaw
         case .changes(let request): request.flaw
@@ -33,8 +33,8 @@ package enum QueryAnswer: Equatable, Sendable {
     case changes(ListedChanges)
     /// The read that has met the condition of a ``KeyWait``, or `nil` if the time is over. Values count as expired by
     /// `time`, in milliseconds since 1970.
-    case key(Response?, time: UInt64)
+    case key(KeyResponse?, time: UInt64)
     /// The feed cannot be complete from this cursor on, for this reason.
     case resync(String)
-    case failed(RequestFailure)
+    case failed(KeyFailure)
 }

@@ -26,7 +26,7 @@ final class AuditLog: Sendable {
     }
 
     /// Notes a connection or a login that is refused, or a connection that is ended.
-    func refused(_ what: String, from address: String, via interface: ClientInterface, because reason: String) {
+    func refused(_ what: String, from address: String, via interface: RequestInterface, because reason: String) {
         refusedLogins.add(1, ordering: .relaxed)
         guard hasRoom else { return }
         logger.notice(

@@ -34,13 +34,13 @@ final class Guest: Visitor {
     }
 
     let channel: any Channel
-    let interface: ClientInterface
+    let interface: RequestInterface
     let host: String
     let address: String
     private let guests: GuestList
     private let state: Mutex<State>
 
-    init(of channel: any Channel, via interface: ClientInterface, in guests: GuestList) {
+    init(of channel: any Channel, via interface: RequestInterface, in guests: GuestList) {
         self.channel = channel
         self.interface = interface
         self.guests = guests

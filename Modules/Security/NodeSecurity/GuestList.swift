@@ -11,7 +11,7 @@ import Synchronization
 final class GuestList: Sendable {
     private struct Origin: Hashable {
         let host: String
-        let interface: ClientInterface
+        let interface: RequestInterface
     }
 
     private struct State {
@@ -40,7 +40,7 @@ final class GuestList: Sendable {
     }
 
     /// Adds a channel until it closes, as a stranger.
-    func add(_ channel: any Channel, via interface: ClientInterface) -> Guest {
+    func add(_ channel: any Channel, via interface: RequestInterface) -> Guest {
         let guest = Guest(of: channel, via: interface, in: self)
         state.withLock { $0.guests[ObjectIdentifier(guest)] = guest }
         note(guest, isStranger: true)

@@ -81,7 +81,7 @@ package final class NodeGuard: Reception {
 
     // MARK: - Connections
 
-    package func receive(_ channel: any Channel, via interface: ClientInterface) throws -> any Visitor {
+    package func receive(_ channel: any Channel, via interface: RequestInterface) throws -> any Visitor {
         let watch = GuestWatch(guests.add(channel, via: interface))
         try channel.pipeline.syncOperations.addHandlers(TLSDetector(before: watch, files: files, audit: audit), watch)
         return watch.guest

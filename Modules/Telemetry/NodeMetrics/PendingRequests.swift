@@ -5,13 +5,11 @@ import StateMachines
 /// The clients' requests that a shard has not answered yet, with what their metrics need.
 ///
 /// A shard answers each request by its deadline, so its tables limit the size of this one.
-@usableFromInline
 package struct PendingRequests {
     private struct Entry {
         let operation: AnsweredRequest.Operation
-        let interface: ClientInterface
-        /// That of an atomic operation; `nil` for other requests.
-        var givesWay: AtomicOperation.GivingWay?
+        let interface: RequestInterface
+        let isAtomic: Bool
         let began: Instant
     }
 
@@ -49,47 +47,24 @@ package struct PendingRequests {
         self.shard = shard
     }
 
-    /// Remembers an event if it is a client's request.
-    @inlinable @inline(__always)
-    package mutating func note(_ event: ShardEvent, via interface: ClientInterface, at now: Instant) {
-        guard let (operation, caller, isConditional) = event.clientOperation else { return }
-        note(operation, of: caller, via: interface, at: now)
-        if isConditional { markIfAtomic(event) }
-    }
-
-    /// Marks the entry of an atomic operation. Each has a precondition, so other requests rarely pay for this.
-    @usableFromInline
-    mutating func markIfAtomic(_ event: ShardEvent) {
-        guard case .request(.put(let put), let caller) = event else { return }
-        entries[Key(caller: caller)]?.givesWay = put.atomic?.givesWay
-    }
-
-    @usableFromInline
-    mutating func note(
-        _ operation: AnsweredRequest.Operation, of caller: Caller, via interface: ClientInterface, at now: Instant
+    /// Remembers a client's request.
+    package mutating func note(
+        _ request: KeyRequest, from caller: Caller, via interface: RequestInterface, at now: Instant
     ) {
-        entries[Key(caller: caller)] = Entry(operation: operation, interface: interface, began: now)
+        let isAtomic: Bool = if case .atomic = request { true } else { false }
+        entries[Key(caller: caller)] = Entry(
+            operation: .init(of: request), interface: interface, isAtomic: isAtomic, began: now)
     }
 
     /// Forgets a request that is answered now, and returns its observation. If a client uses an ID for several requests
     /// at once, this returns `nil` for all but the first response.
-    package mutating func finish(_ caller: Caller, with response: Response, at now: Instant) -> AnsweredRequest? {
+    package mutating func finish(_ caller: Caller, with response: KeyResponse, at now: Instant) -> AnsweredRequest? {
         entries.removeValue(forKey: Key(caller: caller)).map { entry in
             var request = AnsweredRequest(
-                operation: entry.operation, interface: entry.interface, outcome: .init(response),
+                operation: entry.operation, via: entry.interface, outcome: .init(of: response),
                 nanoseconds: entry.began.nanoseconds(to: now), shard: shard)
-            request.atomicOutcome = entry.givesWay.map { AtomicOutcome(response, mayGiveWay: $0 != .never) }
+            request.atomicOutcome = entry.isAtomic ? AtomicOutcome(response) : nil
             return request
         }
-    }
-}
-
-extension ShardEvent {
-    /// The operation and the caller, if this is a client's request. They hold no references, so the compiler does not
-    /// copy the event to keep them alive. That copy would take longer than all other work for a request's metrics.
-    @inlinable @inline(__always)
-    var clientOperation: (AnsweredRequest.Operation, Caller, isConditional: Bool)? {
-        guard case .request(let request, let caller) = self else { return nil }
-        return (.init(request), caller, request.isConditional)
     }
 }

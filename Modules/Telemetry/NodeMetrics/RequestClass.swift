@@ -3,12 +3,12 @@ import NodeCore
 /// A combination of the labels of a request. Each has a histogram.
 struct RequestClass: Sendable {
     let operation: AnsweredRequest.Operation
-    let interface: ClientInterface
+    let interface: RequestInterface
     let outcome: AnsweredRequest.Outcome
 
     /// All combinations, in the order of their indices.
     static let all = AnsweredRequest.Operation.allCases.flatMap { operation in
-        ClientInterface.allCases.flatMap { interface in
+        RequestInterface.allCases.flatMap { interface in
             AnsweredRequest.Outcome.allCases.map {
                 RequestClass(operation: operation, interface: interface, outcome: $0)
             }
@@ -16,7 +16,7 @@ struct RequestClass: Sendable {
     }
 
     static let labelNames = ["operation", "interface", "outcome"]
-    private static let interfaceCount = ClientInterface.allCases.count
+    private static let interfaceCount = RequestInterface.allCases.count
     private static let outcomeCount = AnsweredRequest.Outcome.allCases.count
 
     /// The position in ``all``.

@@ -103,7 +103,10 @@ public struct RequestSpan: Sendable {
 
     /// Returns the name of a request's span and of its operation: `get`, `put` or `delete`.
     public static func name(of request: Request) -> String {
-        guard case .put(let put) = request else { return "get" }
-        return put.content == .tombstone ? "delete" : "put"
+        name(ofKeyRequest: KeyRequest(request))
+    }
+
+    package static func name(ofKeyRequest request: KeyRequest) -> String {
+        if case .get = request { "get" } else { request.isDelete ? "delete" : "put" }
     }
 }

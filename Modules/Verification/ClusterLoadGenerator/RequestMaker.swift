@@ -20,6 +20,8 @@ package struct RequestMaker {
     private var nextOfEach: Int
     private var get: GetRequest
     private var put: PutRequest
+    /// What is done to the key of ``put`` in its place, if the writes are atomic.
+    private let operation: AtomicOperation?
 
     /// Whether the current request is a put.
     package private(set) var isPut = false
@@ -42,12 +44,12 @@ package struct RequestMaker {
         valueByteCount = plan.valueByteCount
         let value = Self.value(ofByteCount: valueByteCount, using: &self.generator)
         get = GetRequest(key: Self.key(0), options: plan.options)
-        put =
+        put = PutRequest(key: Self.key(0), content: .value(value, contentType: ""), options: plan.options)
+        operation =
             switch plan.write {
-            case .put: PutRequest(key: Self.key(0), content: .value(value, contentType: ""), options: plan.options)
-            case .increment: PutRequest(key: Self.key(0), atomic: AtomicOperation(.increment(1)))
-            case .setIfAbsent:
-                PutRequest(key: Self.key(0), atomic: AtomicOperation(.set(value, contentType: "", .never), if: .absent))
+            case .put: nil
+            case .increment: AtomicOperation(.increment(1))
+            case .setIfAbsent: AtomicOperation(.set(value, contentType: "", .never), if: .absent)
             }
     }
 
@@ -79,7 +81,8 @@ package struct RequestMaker {
 
     /// Writes the current request.
     package func encode(into buffer: inout ByteBuffer) {
-        (isPut ? Request.put(put) : Request.get(get)).encode(into: &buffer)
+        guard isPut else { return KeyRequest.get(get).encode(into: &buffer) }
+        (operation.map { KeyRequest.atomic(AtomicCommand($0, on: put.key)) } ?? .put(put)).encode(into: &buffer)
     }
 
     /// Marks the current request as sent.

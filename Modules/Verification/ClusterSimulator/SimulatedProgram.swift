@@ -13,8 +13,9 @@ enum SimulatedProgram {
     }
 
     /// Returns a request for a program with the same effect, if there is one.
-    static func request(like request: Request) -> Request? {
-        guard case .put(let put) = request, let operation = put.atomic, operation.givesWay == .never else { return nil }
+    static func request(like request: KeyRequest) -> KeyRequest? {
+        guard case .atomic(let command) = request, command.operation.givesWay == .never else { return nil }
+        let operation: AtomicOperation = command.operation
         let (kind, argument): (Kind, ByteBuffer)
         switch (operation.change, operation.condition, operation.returned) {
         case (.increment(1, .never), .always, .result): (kind, argument) = (.increment, ByteBuffer())
@@ -25,7 +26,7 @@ enum SimulatedProgram {
         }
         var program = ByteBuffer(integer: kind.rawValue)
         program.writeImmutableBuffer(argument)
-        return .put(PutRequest(key: put.key, atomic: AtomicOperation(.program(program)), timeout: put.options.timeout))
+        return .atomic(AtomicCommand(AtomicOperation(.program(program)), on: command.key, timeout: command.timeout))
     }
 
     /// Returns the response that the built-in operation would have had.
@@ -40,7 +41,7 @@ enum SimulatedProgram {
         }
     }
 
-    static let interpreter: ProgramInterpreter = { (program, state) throws(RequestFailure) in
+    static let interpreter: ProgramInterpreter = { (program, state) throws(KeyFailure) in
         var (argument, value) = (program, state.value ?? ProgramState.Value(ByteBuffer()))
         switch argument.readInteger().flatMap(Kind.init) {
         case .increment:

@@ -46,7 +46,7 @@ final class AtomicClients: ClusterUnderTest {
     var running: [Int] { world.running }
     func life(of node: Int) -> UInt32 { world.life(of: node) }
 
-    func submit(_ request: Request, operation: Int, to node: Int) {
+    func submit(_ request: KeyRequest, operation: Int, to node: Int) {
         var request = request
         if operation.isMultiple(of: 3), let program = SimulatedProgram.request(like: request) {
             request = program

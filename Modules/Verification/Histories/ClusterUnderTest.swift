@@ -22,7 +22,7 @@ package protocol ClusterUnderTest: AnyObject {
     /// Sends a request to a node. Pass the response to ``Workload/handle(_:to:in:)``.
     ///
     /// Send it at most once: a write that is repeated may be done twice, under two dots.
-    func submit(_ request: Request, operation: Int, to node: Int)
+    func submit(_ request: KeyRequest, operation: Int, to node: Int)
 
     /// Calls ``Workload/handle(_:in:)`` after that many nanoseconds.
     func setTimer(_ timer: WorkloadTimer, after nanoseconds: Int64)

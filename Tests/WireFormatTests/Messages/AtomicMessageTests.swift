@@ -34,7 +34,7 @@ import WireFormat
             (AtomicOperation(.append(Self.value), if: .unchanged(since: CausalContext())), "00 04 00 05 0176"),
         ]
         for (operation, golden) in operations {
-            try expect(Request.put(PutRequest(key: Self.key, atomic: operation)), "02 00 016b 80", golden)
+            try expect(KeyRequest.atomic(AtomicCommand(operation, on: Self.key)), "02 00 016b 80", golden)
         }
     }
 

@@ -56,6 +56,7 @@ extension HandoffResponse: Message {
 }
 
 extension Request: Message {}
+extension KeyRequest: Message {}
 extension Exchange: Message {
     func encodePlain(into buffer: inout ByteBuffer) {
         var plain = self

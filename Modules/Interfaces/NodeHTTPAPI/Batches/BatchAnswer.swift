@@ -29,10 +29,10 @@ struct BatchAnswer {
     private static let noValue = BatchAnswer(Problem.noValue)
 
     /// Creates the result of a read. Expiry is judged at `time`, or else `now`.
-    init(_ response: Response, key: ByteBuffer, as resolution: Resolution, at time: UInt64?, now: UInt64) {
+    init(_ response: KeyResponse, key: ByteBuffer, as resolution: Resolution, at time: UInt64?, now: UInt64) {
         switch response {
         case .found(let object): self.init(object, key: key, as: resolution, at: time ?? now, now: now)
-        case .absent, .written: self = .noValue
+        case .absent, .written, .returned, .fellBack: self = .noValue
         case .failed(let failure): self.init(Problem(failure, isWrite: false))
         }
     }

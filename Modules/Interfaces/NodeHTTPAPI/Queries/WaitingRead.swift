@@ -32,7 +32,7 @@ struct WaitingRead {
     }
 
     /// Returns the response, given the read that has met the condition, or `nil` if the time is over.
-    func reply(to response: Response?, at time: UInt64, from api: HTTPAPI) -> Reply {
+    func reply(to response: KeyResponse?, at time: UInt64, from api: HTTPAPI) -> Reply {
         var reply: Reply
         if let response {
             reply = api.reply(to: wait.get.key, response, at: time, as: presentation)

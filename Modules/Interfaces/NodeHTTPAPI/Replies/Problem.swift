@@ -20,7 +20,7 @@ struct Problem: Error, Equatable {
     /// The limit that was exceeded, in its own unit.
     var limit: Int?
     /// Whether a write may have taken effect; `nil` for a read.
-    var outcome: RequestFailure.Outcome?
+    var outcome: KeyFailure.Outcome?
     /// The query parameter, header or JSON key that is wrong, or whose condition does not hold.
     var parameter: String?
     /// When to retry, in milliseconds.
@@ -120,7 +120,7 @@ extension Problem {
 
 extension Problem {
     /// Creates the problem for a failed write. If its condition does not hold, it says which.
-    init(_ failure: RequestFailure, of put: PutRequest) {
+    init(_ failure: KeyFailure, of put: PutRequest) {
         self.init(failure, isWrite: true)
         guard failure == .preconditionFailed else { return }
         switch put.precondition {
@@ -146,7 +146,7 @@ extension Problem {
     }
 
     /// Creates the problem for a failure of the store. Only writes have an outcome.
-    init(_ failure: RequestFailure, isWrite: Bool) {
+    init(_ failure: KeyFailure, isWrite: Bool) {
         let detail = failure.description
         switch failure {
         case .unavailable(let required, let available, let missing, _):
@@ -162,6 +162,8 @@ extension Problem {
             quorum = (required, replicas)
             limit = replicas
             self.parameter = "\(parameter)"
+        case .contended:
+            self.init(.serviceUnavailable, "busy", detail)
         case .busy(let milliseconds):
             self.init(.serviceUnavailable, "busy", detail)
             retryAfterMilliseconds = milliseconds
@@ -173,10 +175,12 @@ extension Problem {
             self.limit = limit
         case .preconditionFailed:
             self.init(.preconditionFailed, "precondition-failed", detail)
-        case .invalid where failure == .timeIsDisputed:
+        case .timeIsDisputed:
             self.init(.serviceUnavailable, "unavailable", detail)
-        case .invalid:
-            self = failure.denial.map { Problem(.forbidden, "denied", $0) } ?? Problem(.badRequest, "invalid", detail)
+        case .denied(let reason):
+            self.init(.forbidden, "denied", reason)
+        case .invalid, .unsupported, .valueIsStructured:
+            self.init(.badRequest, "invalid", detail)
         case .storage:
             self.init(.serviceUnavailable, "storage", detail)
         }

@@ -24,12 +24,12 @@ struct WriteAnswer {
 
 extension WriteAnswer.Content {
     /// Translates the response to a plain write.
-    init(_ response: Response, to put: PutRequest) {
+    init(_ response: KeyResponse, to put: PutRequest) {
         switch response {
         case .written(_, let object?) where put.returnsObject: self = .object(object)
         case .written(let dot, _): self = .written(context: ContextToken(following: dot, of: put).text)
         case .found(let object): self = .object(object)
-        case .absent: self = .object(Object())
+        case .absent, .returned, .fellBack: self = .object(Object())
         case .failed(let failure): self = .problem(Problem(failure, of: put))
         }
     }

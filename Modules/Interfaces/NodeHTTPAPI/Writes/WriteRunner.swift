@@ -5,7 +5,6 @@ import Tracing
 
 /// Sends the requests of ``WriteSteps`` through the gate, one after the other.
 struct WriteRunner {
-    private let steps: WriteSteps
     private let gate: Gate
     private let client: RequestContext
     private let completion: @Sendable (WriteAnswer) -> Void
@@ -17,19 +16,21 @@ struct WriteRunner {
         _ write: KeyWrite, at gate: Gate, in client: RequestContext,
         completion: @escaping @Sendable (WriteAnswer) -> Void
     ) {
-        let steps = WriteSteps(write: write, terms: gate.writeTerms?())
-        WriteRunner(steps: steps, gate: gate, client: client, completion: completion).perform(steps.first)
+        var steps: WriteSteps = WriteSteps(write: write, terms: gate.writeTerms?())
+        let first: WriteSteps.Step = steps.begin()
+        WriteRunner(gate: gate, client: client, completion: completion).perform(first, of: steps)
     }
 
-    private func perform(_ step: WriteSteps.Step) {
+    private func perform(_ step: WriteSteps.Step, of steps: WriteSteps) {
         switch step {
         case .answer(let answer):
             completion(answer)
         case .send(let request):
             do {
                 try gate.admit(request, in: client).serve { response in
-                    let next = steps.step(after: request, response, elapsed: (NIODeadline.now() - began).nanoseconds)
-                    ServiceContext.$current.withValue(trace) { perform(next) }
+                    var steps: WriteSteps = steps
+                    let next = steps.step(after: response, elapsed: (NIODeadline.now() - began).nanoseconds)
+                    ServiceContext.$current.withValue(trace) { perform(next, of: steps) }
                 }
             } catch {
                 completion(WriteAnswer(content: .problem(Problem(error, isWrite: true))))

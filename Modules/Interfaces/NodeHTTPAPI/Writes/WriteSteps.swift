@@ -5,95 +5,69 @@ import NodeCore
 import NodeGate
 import StateMachines
 
-/// Decides which requests a write sends to the node, if it has a condition, names `atomic` or is an increment.
+/// The requests of a write that has a condition, names `atomic` or is an increment, and the answer to it.
 ///
-/// | after | and | comes |
-/// |---|---|---|
-/// | the beginning | options that an atomic operation meets | the atomic operation |
-/// | | other options | the plain write, or a 400 if the client insists |
-/// | the atomic operation | it has given way | the plain write |
-/// | | a delete that has written nothing | a strict read, to tell a missing value from a failed condition |
-/// | any request | anything else | the answer |
+/// ``AtomicOrPlain`` decides on the write. If an atomic delete has written nothing, a strict read follows, to tell a
+/// missing value from a failed condition.
 struct WriteSteps {
     enum Step {
-        case send(Request)
+        case send(KeyRequest)
         case answer(WriteAnswer)
     }
 
-    let write: KeyWrite
+    private let write: KeyWrite
     /// `nil` if the service has no atomic operations.
-    let terms: WriteTerms?
+    private let terms: WriteTerms?
+    /// `nil` before the first step, and during the read.
+    private var policy: AtomicOrPlain?
+
+    init(write: KeyWrite, terms: WriteTerms?) {
+        (self.write, self.terms) = (write, terms)
+    }
 
     private var put: PutRequest { write.put }
-    private var insists: Bool { write.atomic == true || write.increment != nil }
 
-    /// The first step.
-    var first: Step {
-        if let problem = flawOfIncrement ?? (insists ? obstacle : nil) {
-            return .answer(WriteAnswer(content: .problem(problem.notApplied())))
+    /// Returns the first step.
+    mutating func begin() -> Step {
+        if let problem = flawOfIncrement { return .answer(WriteAnswer(content: .problem(problem.notApplied()))) }
+        do {
+            let policy: AtomicOrPlain = try AtomicOrPlain(
+                put, as: operation, isAtomic: write.increment == nil ? write.atomic : true, under: terms)
+            self.policy = policy
+            return .send(policy.first)
+        } catch {
+            return .answer(WriteAnswer(content: .problem(Problem(error).notApplied())))
         }
-        guard insists || write.atomic == nil && obstacle == nil && wantsMajority else { return .send(.put(put)) }
-        return .send(.put(PutRequest(key: put.key, atomic: operation, timeout: put.options.timeout)))
     }
 
     /// Returns the step that follows a response, `elapsed` nanoseconds after the first one.
-    func step(after request: Request, _ response: Response, elapsed: Int64) -> Step {
-        guard case .put(let sent) = request else { return afterRead(response) }
-        guard sent.atomic != nil else {
+    mutating func step(after response: KeyResponse, elapsed: Int64) -> Step {
+        let timeout: Int64? = (put.options.timeout ?? terms?.timeout).map { max($0 - elapsed, 1_000_000) }
+        switch policy?.receive(response, timeout: timeout, now: { 0 }) {
+        case nil:
+            return afterRead(response)
+        case .send(let request):
+            return .send(request)
+        case .done(let response) where policy?.isAtomic == false:
             return .answer(WriteAnswer(content: .init(response, to: put), isAtomic: false))
-        }
-        let timeout = (put.options.timeout ?? terms?.timeout).map { max($0 - elapsed, 1_000_000) }
-        switch response {
-        case .written(_, let object):
+        case .done(.written(_, let object)):
             return answer(success(leaving: object ?? Object()))
-        case .found, .absent:
-            var plain = put
-            plain.options.timeout = timeout
-            return .send(.put(plain))
-        case .failed(.preconditionFailed) where put.content == .tombstone && put.precondition != .present:
+        case .done(.failed(.preconditionFailed)) where put.content == .tombstone && put.precondition != .present:
             guard put.precondition != .none else { return answer(.written(context: nil)) }
+            policy = nil
             let options = RequestOptions(read: .quorum, sloppy: false, timeout: timeout)
             return .send(.get(GetRequest(key: put.key, options: options)))
-        case .failed(let failure):
+        case .done(.failed(let failure)):
             return answer(failure)
+        case .done:
+            return answer(.storage("unexpected response to an atomic operation", outcome: .unknown))
         }
     }
-
-    // MARK: - The choice
 
     private var flawOfIncrement: Problem? {
         guard write.increment != nil else { return nil }
         if write.atomic == false { return .invalid("atomic", "an increment is always atomic") }
         return put.content.byteCount == 0 ? nil : .invalid("body", "must be empty: give the amount after ?increment=")
-    }
-
-    /// The quorums of a write that the request names.
-    private var quorums: [(name: String, size: QuorumSize)] {
-        [("w", put.options.write), ("pw", put.options.primaryWrite), ("dw", put.options.durableWrite)]
-            .compactMap { name, size in size.map { (name, $0) } }
-    }
-
-    /// Why an atomic operation would give the client less than it asks for, if it would.
-    private var obstacle: Problem? {
-        guard let terms else { return .invalid("atomic", "the service behind this port has no atomic operations") }
-        if let quorum = quorums.first(where: { $0.size.resolved(owners: terms.owners) > terms.majority }) {
-            return .invalid(
-                quorum.name,
-                "an atomic write is acknowledged by a majority, here \(terms.majority) of \(terms.owners) owners: "
-                    + "leave out this parameter")
-        }
-        // An atomic write replaces every value. These conditions hold only if there is none beyond the context.
-        guard case .seen(let seen) = put.seeing, put.precondition != .absent,
-            put.precondition != .unchanged(since: seen)
-        else { return nil }
-        return .invalid("context", "an atomic write replaces all values: leave out the context, or send it in If-Match")
-    }
-
-    /// Whether neither the request asks for less than a majority, nor the node's default for more.
-    private var wantsMajority: Bool {
-        guard let terms else { return false }
-        return quorums.allSatisfy { $0.size.resolved(owners: terms.owners) == terms.majority }
-            && (put.options.write ?? terms.write).resolved(owners: terms.owners) <= terms.majority
     }
 
     private var operation: AtomicOperation {
@@ -110,8 +84,7 @@ struct WriteSteps {
             case .present: .present
             case .unchanged(let context): .unchanged(since: context)
             }
-        return AtomicOperation(
-            change, if: condition, siblings: .all, returning: .object, givesWay: insists ? .never : .withoutMajority)
+        return AtomicOperation(change, if: condition, siblings: .all, returning: .object)
     }
 
     // MARK: - The answer to an atomic operation
@@ -127,11 +100,11 @@ struct WriteSteps {
     }
 
     /// A delete succeeds at the time of the read if its condition holds then, and there is nothing to delete.
-    private func afterRead(_ response: Response) -> Step {
+    private func afterRead(_ response: KeyResponse) -> Step {
         var object = Object()
         switch response {
         case .found(let found): object = found
-        case .absent, .written: break
+        case .absent, .written, .returned, .fellBack: break
         case .failed(let failure): return answer(failure)
         }
         // The delete has replaced expired values by a tombstone, so the time does not matter.
@@ -141,13 +114,11 @@ struct WriteSteps {
         return answer(.written(context: object.isEmpty ? nil : ContextToken(reading: object, key: put.key).text))
     }
 
-    private func answer(_ failure: RequestFailure) -> Step {
+    private func answer(_ failure: KeyFailure) -> Step {
         var problem = Problem(failure, of: put)
         switch failure {
-        case .timeIsDisputed:
-            break
-        case .invalid(let reason) where write.increment != nil && !failure.refusesAtomicOperations:
-            problem = Problem(.conflict, "cannot-increment", "the key cannot be incremented: \(reason)").notApplied()
+        case .invalid where write.increment != nil, .valueIsStructured where write.increment != nil:
+            problem = Problem(.conflict, "cannot-increment", "the key cannot be incremented: \(failure)").notApplied()
         case .unavailable, .timeout, .storage:
             // Some clients repeat every request that gets a 503, even a POST.
             problem.status = failure.outcome == .unknown ? .gatewayTimeout : .serviceUnavailable
@@ -162,6 +133,19 @@ struct WriteSteps {
     }
 }
 
-extension WriteTerms {
-    fileprivate var majority: Int { QuorumSize.quorum.resolved(owners: owners) }
+extension Problem {
+    fileprivate init(_ obstacle: AtomicOrPlain.Obstacle) {
+        self =
+            switch obstacle {
+            case .noAtomicOperations: .invalid("atomic", "the service behind this port has no atomic operations")
+            case .quorum(let parameter, let majority, let owners):
+                .invalid(
+                    "\(parameter)",
+                    "an atomic write is acknowledged by a majority, here \(majority) of \(owners) owners: "
+                        + "leave out this parameter")
+            case .context:
+                .invalid(
+                    "context", "an atomic write replaces all values: leave out the context, or send it in If-Match")
+            }
+    }
 }

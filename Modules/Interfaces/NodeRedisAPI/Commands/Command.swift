@@ -36,7 +36,7 @@ enum Command {
         /// Gets the status of the cluster: from all members, or as this node knows it.
         case status(asksMembers: Bool, then: (ClusterStatus) -> Command)
         /// Serves a request whose response matters to the connection's transaction.
-        case serve(Request, then: (Response, inout Transaction) -> Command)
+        case serve(KeyRequest, then: (KeyResponse, inout Transaction) -> Command)
         /// Runs a program without a key, which needs no other node. It yields an array of replies, or an error.
         case evaluate(Program, then: (Reply) -> Command)
         /// Goes on with the connection's session, which no later command has changed yet.

@@ -17,11 +17,11 @@ enum ErrorCode: String {
     /// The command has had no effect, because too few replicas have answered. Clients repeat it.
     case clusterDown = "CLUSTERDOWN"
 
-    init(_ failure: RequestFailure) {
+    init(_ failure: KeyFailure) {
         self =
             switch failure {
             case _ where failure.outcome == .unknown: .uncertain
-            case .busy: .tryAgain
+            case .busy, .contended: .tryAgain
             case .unavailable, .timeout, .timeIsDisputed: .clusterDown
             default: .refused
             }

@@ -12,19 +12,23 @@ extension Reply {
     }
 
     /// Creates the error for a failed request.
-    init(_ failure: RequestFailure) {
-        self = failure.denial.map { .error("NOPERM \($0)") } ?? Reply(ErrorCode(failure), "\(failure)")
+    init(_ failure: KeyFailure) {
+        if case .denied(let reason) = failure {
+            self = .error("NOPERM \(reason)")
+        } else {
+            self = Reply(ErrorCode(failure), "\(failure)")
+        }
     }
 
     /// Creates the error for a failed atomic operation, which begins with its outcome unless Redis has a text for it.
-    init(ofAtomicOperation failure: RequestFailure) {
+    init(ofAtomicOperation failure: KeyFailure) {
         self =
             switch failure {
             case _ where failure.outcome == .unknown: Reply(.uncertain, "outcome unknown: \(failure)")
             case .valueIsStructured: .wrongType
             case .tooLarge(let limit):
                 Reply(.refused, "string exceeds maximum allowed size (\(limit) bytes, --max-value-size)")
-            case .invalid: Reply(failure)
+            case .invalid, .denied, .unsupported, .timeIsDisputed: Reply(failure)
             default: Reply(ErrorCode(failure), "not applied: \(failure)")
             }
     }

@@ -21,7 +21,7 @@ struct Pipeline {
         fileprivate let index: Int
 
         /// The request that the node has to serve for the operation.
-        var request: Request { command.operations[index].request }
+        var request: KeyRequest { command.operations[index].request }
         var key: ByteBuffer { request.key }
         var caller: Requester? { command.caller }
         /// Whether the step is a write that can return a value. The size of that has to be checked beforehand.
@@ -170,11 +170,10 @@ struct Pipeline {
     /// Handles the response to a step's request, which was sent at a time in milliseconds since 1970. Returns the step
     /// that has the next request for the same key.
     mutating func receive(
-        _ response: Response, for step: Step, sentAt sent: UInt64, now: () -> UInt64, unsentBytes: Int
+        _ response: KeyResponse, for step: Step, sentAt sent: UInt64, now: () -> UInt64, unsentBytes: Int
     ) -> Step? {
         let (command, index) = (step.command, step.index)
-        var valueBytes = 0
-        if case .found(let object) = response { valueBytes = object.valueByteCount }
+        let valueBytes: Int = response.readByteCount
         // The values are in memory even if the reply does not have them.
         expectedValueBytes = max(expectedValueBytes, valueBytes)
         guard let whole = command.operations[index].receive(response, sentAt: sent, now: now) else { return step }

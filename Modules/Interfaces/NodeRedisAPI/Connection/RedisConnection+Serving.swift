@@ -25,8 +25,8 @@ extension RedisConnection {
         case .serve(let step):
             // Once an operation has written, its reply cannot be rejected. So a read shows first whether that fits.
             var isProbe = false
-            if !api.connections.unreadAnswers.haveRoom, case .put(let put) = step.request {
-                isProbe = put.atomic?.returned == .oldValue || put.atomic?.isProgram == true
+            if !api.connections.unreadAnswers.haveRoom, case .atomic(let command) = step.request {
+                isProbe = command.operation.returned == .oldValue || command.operation.isProgram
             }
             passToGate(step, isProbe: isProbe, on: eventLoop)
         case .ask(let query):
@@ -51,7 +51,7 @@ extension RedisConnection {
                 pipeline.finishQuery(with: .reply(Reply(error.failure)))
             }
         case .serve(let request, let next):
-            let resume = resumption(on: eventLoop) { (response: Response) in
+            let resume = resumption(on: eventLoop) { (response: KeyResponse) in
                 self.noteRefusal(in: response)
                 return next(response, &self.session.transaction)
             }
@@ -106,7 +106,7 @@ extension RedisConnection {
         }
     }
 
-    private func receive(_ response: Response, to call: Call) {
+    private func receive(_ response: KeyResponse, to call: Call) {
         guard let context else { return }
         noteRefusal(in: response)
         let fits = hasRoom(for: response) || !call.step.mayReturnOldValue
@@ -117,7 +117,7 @@ extension RedisConnection {
         finish(call, with: fits ? response : Self.noRoom)
     }
 
-    private static let noRoom: Response = .failed(.busy(retryAfterMilliseconds: 1000))
+    private static let noRoom: KeyResponse = .failed(.busy(retryAfterMilliseconds: 1000))
 
     /// Runs the commands here if they are quick, and otherwise on another thread. The value counts as unread meanwhile.
     private func run(_ transaction: ReadOnlyTransaction, on object: Object, for call: Call, from loop: any EventLoop) {
@@ -141,7 +141,7 @@ extension RedisConnection {
         }
     }
 
-    private func finish(_ call: Call, with response: Response) {
+    private func finish(_ call: Call, with response: KeyResponse) {
         guard let context else { return }
         let next = pipeline.receive(
             response, for: call.step, sentAt: call.sent, now: api.wallClock, unsentBytes: unsentBytes)
@@ -150,13 +150,18 @@ extension RedisConnection {
         advanceSoon()
     }
 
-    private func noteRefusal(in response: Response) {
-        guard case .failed(let failure) = response, failure.refusesAtomicOperations else { return }
+    private func noteRefusal(in response: KeyResponse) {
+        guard case .failed(let failure) = response, case .unsupported(.atomicOperations, _) = failure else { return }
         api.refusals.note(Refusal("an atomic command", because: "\(failure)"), of: session.client)
     }
 
-    private func hasRoom(for response: Response) -> Bool {
-        guard !api.connections.unreadAnswers.haveRoom, case .found(let object) = response else { return true }
-        return object.siblings.allSatisfy { ($0.value?.readableBytes ?? 0) <= ReplyBudget.smallValueBytes }
+    private func hasRoom(for response: KeyResponse) -> Bool {
+        guard !api.connections.unreadAnswers.haveRoom else { return true }
+        return switch response {
+        case .found(let object), .fellBack(let object):
+            object.siblings.allSatisfy { ($0.value?.readableBytes ?? 0) <= ReplyBudget.smallValueBytes }
+        default:
+            response.readByteCount <= ReplyBudget.smallValueBytes
+        }
     }
 }

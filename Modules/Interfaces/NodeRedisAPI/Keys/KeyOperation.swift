@@ -4,19 +4,7 @@ import NIOCore
 import RedisCommands
 
 /// What a command does with one key, as a state machine: a read, a plain write, an update, or a program.
-///
-/// An update may give way to a read. A plain write then takes its place, which has the read's
-/// context, so it never replaces a value that the read has not seen. That alone would still hide such a value from
-/// Redis clients, which get the last write. So the write also requires that the key is unchanged, and the operation
-/// begins again if it is not.
 struct KeyOperation {
-    /// The number of plain writes that require an unchanged key. The next one does not, because the condition also
-    /// fails at a coordinator that has missed a write, and a busy key should not starve an operation.
-    static let conditionalAttempts = 4
-    /// The number of plain writes after which a change of the expiry fails. All of them require an unchanged key,
-    /// because they repeat the old value, which would undo a later write or delete.
-    static let expiryAttempts = 16
-
     /// What a program is made from.
     enum Origin {
         /// The result is the command's reply.
@@ -33,18 +21,16 @@ struct KeyOperation {
     private enum Stage {
         case read(Reading)
         case write
-        case atomic(Update)
-        /// The plain write in place of an update, and the result if it succeeds.
-        case gaveWay(Update, Reply)
+        indirect case update(Update, AtomicOrPlain)
         case program(Origin)
     }
 
     /// The request that the node has to serve next.
-    private(set) var request: Request
+    private(set) var request: KeyRequest
     /// What decides whether the operation overlaps with others.
     var kind: OperationOrder.Kind
     /// The outcome of a write that has failed and may still take effect, by itself or because clients repeat it.
-    private(set) var unsettledOutcome: RequestFailure.Outcome?
+    private(set) var unsettledOutcome: KeyFailure.Outcome?
     /// Whether a request has had an effect, or may have.
     private(set) var mayHaveWritten = false
     /// Whether a read has found a value; `nil` for other operations.
@@ -54,7 +40,6 @@ struct KeyOperation {
     /// The result of the ``transaction`` for the next response, if that is known already.
     var knownResult: Reply?
     private var stage: Stage
-    private var attempts = 0
 
     init(reading: Reading, of key: ByteBuffer, options: RequestOptions) {
         var get = GetRequest(key: key, options: options)
@@ -70,15 +55,15 @@ struct KeyOperation {
     }
 
     init(applying update: Update, to key: ByteBuffer) {
-        (request, stage) = (.put(PutRequest(key: key, atomic: update.operation)), .atomic(update))
-        kind = update.kind
+        let write: AtomicOrPlain = AtomicOrPlain(AtomicCommand(update.operation, on: key))
+        (request, stage, kind) = (write.first, .update(update, write), update.kind)
     }
 
     init(
         running program: ByteBuffer, on key: ByteBuffer, if condition: AtomicOperation.Condition = .always,
         as origin: Origin, kind: OperationOrder.Kind
     ) {
-        request = .put(PutRequest(key: key, atomic: AtomicOperation(.program(program), if: condition)))
+        request = .atomic(AtomicCommand(AtomicOperation(.program(program), if: condition), on: key))
         (stage, self.kind) = (.program(origin), kind)
     }
 
@@ -94,12 +79,12 @@ struct KeyOperation {
 
     /// Whether this is a write whose result can contain the value. That of `DEL` does not.
     var mayReturnOldValue: Bool {
-        if case .atomic(let update) = stage { update.operation.returned == .oldValue } else { !isRead }
+        if case .update(let update, _) = stage { update.operation.returned == .oldValue } else { !isRead }
     }
 
     /// The memory that the operation takes besides the arguments of its command, in bytes.
     var byteCount: Int {
-        guard case .program = stage, case .put(let put) = request, case .program(let bytes) = put.atomic?.change else {
+        guard case .atomic(let command) = request, case .program(let bytes) = command.operation.change else {
             return MemoryLayout<Self>.stride
         }
         return MemoryLayout<Self>.stride + bytes.capacity
@@ -111,57 +96,43 @@ struct KeyOperation {
     ///   - response: The node's response.
     ///   - sent: A time before the node got the request, in milliseconds since 1970.
     ///   - now: Returns the current time.
-    mutating func receive(_ response: Response, sentAt sent: UInt64, now: () -> UInt64) -> Reply? {
-        switch response {
-        case .found(let object):
-            return proceed(from: object, sentAt: sent, now: now)
-        case .absent:
-            return proceed(from: Object(), sentAt: sent, now: now)
-        case .written(_, let returned):
-            mayHaveWritten = true
-            return switch stage {
-            case .read, .write: .ok
-            case .atomic(let update): update.reply(isWritten: true, with: returned?.latest(at: sent)?.value)
-            case .gaveWay(_, let result): result
-            case .program(let origin): Self.result(in: returned, for: origin)
+    mutating func receive(_ response: KeyResponse, sentAt sent: UInt64, now: () -> UInt64) -> Reply? {
+        var response: KeyResponse = response
+        if case .update(let update, var write) = stage {
+            let step: AtomicOrPlain.Step = write.receive(response, now: now)
+            stage = .update(update, write)
+            switch step {
+            case .send(let next):
+                request = next
+                return nil
+            case .done(let outcome):
+                response = outcome
             }
-        case .failed(let failure):
-            if failure.outcome == .unknown { mayHaveWritten = true }
-            if kind != .read, [.uncertain, .tryAgain, .clusterDown].contains(ErrorCode(failure)) {
-                unsettledOutcome = failure.outcome
-            }
-            return proceed(after: failure)
         }
-    }
-
-    private mutating func proceed(from object: Object, sentAt sent: UInt64, now: () -> UInt64) -> Reply? {
+        if case .failed(let failure) = response { return result(after: failure) }
+        if response.dot != nil { mayHaveWritten = true }
         switch stage {
         case .read(let reading):
+            let object: Object = if case .found(let object) = response { object } else { Object() }
             isHit = object.latest(at: sent) != nil
             return knownResult.take() ?? reading.reply(for: object, at: sent, now: now)
+        case .write:
+            return mayHaveWritten ? .ok : Reply(.uncertain, "the node has answered a write like a read")
+        case .update(let update, _):
+            return update.reply(isWritten: response.dot != nil, with: response.returnedBytes)
         case .program(let origin):
-            return Self.result(in: object, for: origin)
-        case .write, .gaveWay:
-            return Reply(.uncertain, "the node has answered a write like a read")
-        case .atomic(let update) where update.operation.givesWay == .never:
-            return update.reply(isWritten: false, with: object.latest(at: sent)?.value)
-        case .atomic(let update):
-            let (write, result) = update.plainWrite(over: object, at: now())
-            guard let write else { return result }
-            attempts += 1
-            let isConditional = update.isOfExpiry || attempts <= Self.conditionalAttempts
-            request = .put(
-                PutRequest(
-                    key: request.key, content: write.content, seeing: .seen(object.context),
-                    precondition: isConditional ? .unchanged(since: object.context) : .none, expiry: write.expiry))
-            stage = .gaveWay(update, result)
-            return nil
+            let replies: Reply = Reply(output: response.returnedBytes)
+            return origin == .command || origin == .script ? replies.onlyElement : replies
         }
     }
 
-    private mutating func proceed(after failure: RequestFailure) -> Reply? {
+    private mutating func result(after failure: KeyFailure) -> Reply {
+        if failure.outcome == .unknown { mayHaveWritten = true }
+        if kind != .read, [.uncertain, .tryAgain, .clusterDown].contains(ErrorCode(failure)) {
+            unsettledOutcome = failure.outcome
+        }
         switch (stage, failure) {
-        case (.atomic(let update), .preconditionFailed):
+        case (.update(let update, _), .preconditionFailed):
             return update.reply(isWritten: false, with: nil)
         case (.program(.transaction), .preconditionFailed):
             return .nullArray
@@ -171,22 +142,12 @@ struct KeyOperation {
             endsConnection = failure.outcome == .unknown
             let error = Reply(ofAtomicOperation: failure)
             return error.invitesRetry ? .error("LOADING not applied: \(failure)") : error
-        case (.atomic, _), (.program, _):
+        case (.update(_, let write), _) where write.isAtomic:
             return Reply(ofAtomicOperation: failure)
-        case (.gaveWay, .preconditionFailed) where attempts == Self.expiryAttempts:
-            unsettledOutcome = .notApplied
-            return Reply(.tryAgain, "the key changes too often to set its expiry")
-        case (.gaveWay(let update, _), .preconditionFailed):
-            // The write that came between may have been an atomic one.
-            (request, stage) = (.put(PutRequest(key: request.key, atomic: update.operation)), .atomic(update))
-            return nil
-        default:
+        case (.program, _):
+            return Reply(ofAtomicOperation: failure)
+        case (.read, _), (.write, _), (.update, _):
             return Reply(failure)
         }
-    }
-
-    private static func result(in object: Object?, for origin: Origin) -> Reply {
-        let replies = Reply(output: object?.siblings.first?.value)
-        return origin == .command || origin == .script ? replies.onlyElement : replies
     }
 }

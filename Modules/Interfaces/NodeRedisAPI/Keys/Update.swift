@@ -1,4 +1,3 @@
-import Causality
 import Coordinator
 import NIOCore
 import RedisCommands
@@ -23,13 +22,12 @@ struct Update {
         self.output = output
     }
 
-    /// Whether only the expiry changes.
-    var isOfExpiry: Bool {
-        if case .expire = operation.change { true } else { false }
-    }
-
     var kind: OperationOrder.Kind {
-        if case .delete = operation.change { .atomic("del") } else { isOfExpiry ? .expiry : .atomic("set") }
+        switch operation.change {
+        case .delete: .atomic("del")
+        case .expire: .expiry
+        default: .atomic("set")
+        }
     }
 
     /// Returns the reply, given the value in the node's response.
@@ -40,28 +38,5 @@ struct Update {
         case .oldValue: .optional(value)
         case .integer: .integer(value?.decimal ?? 0)
         }
-    }
-
-    /// Returns the plain write that makes the change to what a read has found, or `nil` if the key stays as it is, and
-    /// the reply.
-    func plainWrite(over object: Object, at now: UInt64) -> ((content: Sibling.Content, expiry: Expiry)?, Reply) {
-        let latest = object.latest(at: now)
-        if output == .oldValue, latest?.isCollection == true { return (nil, .wrongType) }
-        var write: (content: Sibling.Content, expiry: Expiry)?
-        switch operation.change {
-        case .set(let value, let contentType, let expiry):
-            let old = latest?.expiry ?? 0
-            write = (.value(value, contentType: contentType), expiry ?? (old == 0 ? .never : .at(milliseconds: old)))
-        case .delete:
-            // This includes values that a later write hides from Redis clients, but not from others.
-            if !object.isDeleted(at: now) { write = (.tombstone, .never) }
-            if output == .integer { return (write, .integer(latest == nil ? 0 : 1)) }
-        case .expire(let expiry):
-            guard let latest, expiry != .never || latest.expiry != 0 else { break }
-            write = expiry != .never && expiry.time(from: now) <= now ? (.tombstone, .never) : (latest.content, expiry)
-        case .none, .increment, .append, .program:
-            preconditionFailure("\(operation.change) gives way, but has no plain write")
-        }
-        return (write, reply(isWritten: write != nil, with: latest?.value))
     }
 }

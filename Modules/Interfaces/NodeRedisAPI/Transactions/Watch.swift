@@ -44,7 +44,7 @@ enum Watching {
         _ operation: AtomicOperation, toFirstOf keys: ArraySlice<ByteBuffer>, mayMark: Bool
     ) -> Command {
         guard let key = keys.first else { return .reply(.ok) }
-        let query = Command.Query.serve(.put(PutRequest(key: key, atomic: operation))) { response, transaction in
+        let query = Command.Query.serve(.atomic(AtomicCommand(operation, on: key))) { response, transaction in
             switch response {
             case .found(let object) where !object.siblings.isEmpty, .written(_, let object?):
                 transaction.note(
@@ -53,7 +53,7 @@ enum Watching {
                 return apply(read, toFirstOf: keys, mayMark: false)
             case .failed(let failure):
                 return .reply(Reply(ofAtomicOperation: failure))
-            case .found, .absent, .written:
+            case .found, .absent, .written, .returned, .fellBack:
                 if mayMark { return apply(mark, toFirstOf: keys, mayMark: false) }
             }
             return apply(read, toFirstOf: keys.dropFirst(), mayMark: true)

@@ -5,11 +5,21 @@ import StateMachines
 extension PutRequest {
     /// Why commands could not read the value, if it has the media type of a collection; otherwise `nil`.
     package var flawOfCollection: String? {
-        switch (atomic?.change, content) {
-        case (.set(let bytes, let type, _)?, _), (nil, .value(let bytes, let type)):
-            ValueKind(contentType: type).flaw(of: bytes)
-        default:
-            nil
+        if case .value(let bytes, let type) = content { ValueKind(contentType: type).flaw(of: bytes) } else { nil }
+    }
+}
+
+extension KeyRequest {
+    /// The same for the value that it writes.
+    package var flawOfCollection: String? {
+        switch self {
+        case .get:
+            return nil
+        case .put(let put):
+            return put.flawOfCollection
+        case .atomic(let command):
+            guard case .set(let bytes, let type, _) = command.operation.change else { return nil }
+            return ValueKind(contentType: type).flaw(of: bytes)
         }
     }
 }

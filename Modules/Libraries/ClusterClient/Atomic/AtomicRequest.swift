@@ -25,14 +25,14 @@ public struct AtomicRequest: Sendable {
         self.condition = condition
     }
 
-    /// Returns the write that carries the operation to a node. Throws `invalid` if no node would accept it.
-    package func write(givesWay: AtomicOperation.GivingWay = .never) throws(ClientFailure) -> PutRequest {
+    /// Returns what a node gets. Throws `invalid` if no node would accept it.
+    package func command() throws(ClientFailure) -> AtomicCommand {
         try key.checkAsKey()
         if let token = condition.token, token != ContextToken(token.context, key: key) {
             throw .invalid("the context belongs to another key: read this key, and use its context")
         }
-        let operation = AtomicOperation(try checkedChange(), if: condition.test, siblings: .all, givesWay: givesWay)
-        return PutRequest(key: key, atomic: operation, timeout: timeout?.nanoseconds)
+        let operation = AtomicOperation(try checkedChange(), if: condition.test, siblings: .all)
+        return AtomicCommand(operation, on: key, timeout: timeout?.nanoseconds)
     }
 
     private func checkedChange() throws(ClientFailure) -> AtomicOperation.Change {
@@ -58,16 +58,15 @@ public struct AtomicResult: Sendable {
     /// The sum of an increment, and 0 for other operations.
     package let sum: Int64
 
-    /// Creates the result of a request's write, or returns `nil` if the response is not one of success.
-    package init?(_ response: Response?, to write: PutRequest) {
-        guard case .written(let dot, let object) = response else { return nil }
-        written = WriteResult(dot, of: write)
-        guard case .increment = write.atomic?.change else {
+    /// Creates the result of a command, or returns `nil` if the response is not one of success.
+    package init?(_ response: KeyResponse?, to command: AtomicCommand) {
+        guard let dot = response?.dot else { return nil }
+        written = WriteResult(dot, of: command.key, seeing: .everythingHere)
+        guard case .increment = command.operation.change else {
             sum = 0
             return
         }
-        guard case .value(let text, _) = object?.siblings.first?.content, let number = Int64(String(buffer: text))
-        else { return nil }
+        guard let text = response?.returnedBytes, let number = Int64(String(buffer: text)) else { return nil }
         sum = number
     }
 }

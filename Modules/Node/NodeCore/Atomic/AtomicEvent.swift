@@ -29,7 +29,7 @@ package enum AtomicEvent: Sendable {
     /// A shard of this node has an ``AtomicEffect/submit(_:)`` for this one.
     case submitted(Submission)
     /// A shard of this node has an ``AtomicEffect/respond(_:to:)`` for this one.
-    case responded(Response?, to: Submission.Origin)
+    case responded(KeyResponse?, to: Submission.Origin)
     /// A proposer has sent an exchange.
     case asked(Exchange, by: Caller)
     /// A replica has answered an ``AtomicEffect/send(_:to:call:)``. One that could not be asked abstains.
@@ -52,7 +52,7 @@ package enum AtomicEvent: Sendable {
         var (payload, answer) = (frame.payload, ExchangeAnswer.abstains)
         do throws(DecodingFailure) {
             if frame.flags.contains(.failure) {
-                flaw = "\(try RequestFailure(decoding: &payload))"
+                flaw = "\(try KeyFailure(decoding: &payload))"
             } else {
                 answer = try ExchangeAnswer(decoding: &payload)
             }
@@ -68,7 +68,7 @@ package enum AtomicEffect: Sendable {
     /// Pass an operation to the shard that proposes for its key, which may be this one.
     case submit(Submission)
     /// Pass a response to the shard that has submitted the operation; `nil` if it was too late, and has not run.
-    case respond(Response?, to: Submission.Origin)
+    case respond(KeyResponse?, to: Submission.Origin)
     case send(Exchange, to: NodeID, call: CallID)
     case answer(ExchangeAnswer, to: Caller)
     /// Pass a task to the store, after the operations of earlier effects.

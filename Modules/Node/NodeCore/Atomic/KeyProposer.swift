@@ -67,7 +67,7 @@ final class KeyProposer {
     }
 
     /// Gives each operation of the batch the response at its index. Those beyond the responses begin the next batch.
-    func respond(with responses: [Response?], into effects: inout [AtomicEffect]) {
+    func respond(with responses: [KeyResponse?], into effects: inout [AtomicEffect]) {
         for (submission, response) in zip(batch, responses) {
             if let submission { effects.append(.respond(response, to: submission.origin)) }
         }
@@ -86,7 +86,7 @@ final class KeyProposer {
     }
 
     /// Ends the batch. An operation that cannot have been applied runs with the next one if `failure` returns `nil`.
-    func fail(into effects: inout [AtomicEffect], _ failure: (RequestFailure.Outcome) -> RequestFailure?) {
+    func fail(into effects: inout [AtomicEffect], _ failure: (KeyFailure.Outcome) -> KeyFailure?) {
         var again: [Submission] = []
         for case (let index, let submission?) in batch.enumerated() {
             if let failure = failure(outcome(of: submission, at: index)) {
@@ -104,8 +104,8 @@ final class KeyProposer {
         let missing = coordination.round.flatMap { round?.plan.members(at: $0.missing) } ?? []
         let required = coordination.round?.requiredCount ?? 1
         let available = coordination.round.map { $0.map.replicas.count - $0.missing.count } ?? 0
-        func timeOut(_ submission: Submission, _ outcome: RequestFailure.Outcome) {
-            let failure = RequestFailure.timeout(
+        func timeOut(_ submission: Submission, _ outcome: KeyFailure.Outcome) {
+            let failure = KeyFailure.timeout(
                 required: required, available: available, missing: missing, outcome: outcome)
             effects.append(.respond(.failed(failure), to: submission.origin))
         }
@@ -118,7 +118,7 @@ final class KeyProposer {
         deadline = (batch.compactMap { $0 } + waiting).lazy.map(\.deadline).min() ?? .distantFuture
     }
 
-    private func outcome(of submission: Submission, at index: Int) -> RequestFailure.Outcome {
+    private func outcome(of submission: Submission, at index: Int) -> KeyFailure.Outcome {
         submission.operation.change != .none && coordination.mayHaveApplied(index) ? .unknown : .notApplied
     }
 }

@@ -142,7 +142,7 @@ struct Proposers {
 
     // MARK: - Steps
 
-    private var busy: RequestFailure { .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds) }
+    private var busy: KeyFailure { .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds) }
 
     /// A process that was paused reads its answers before its timers run, and no round may outlast its deadlines.
     private mutating func receive(

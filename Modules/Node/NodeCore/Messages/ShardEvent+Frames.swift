@@ -3,7 +3,6 @@ import Coordinator
 public import StateMachines
 public import WireFormat
 
-/// Every message about one key enters its shard here.
 extension ShardEvent {
     /// Decodes a request about one key. Its caller consists of the connection and the ID that the sender gave the
     /// request. `time` is the cluster's common time in milliseconds since 1970.
@@ -18,19 +17,11 @@ extension ShardEvent {
     public init(
         question frame: Frame, over connection: UInt32, time: @autoclosure () -> UInt64, trace: inout TraceCarrier?
     ) throws(DecodingFailure) {
-        try self.init(question: frame, over: connection, at: CommonTime(time()), trace: &trace)
-    }
-
-    /// Decodes a request at a time that may be wrong.
-    package init(
-        question frame: Frame, over connection: UInt32, at time: @autoclosure () -> CommonTime,
-        trace: inout TraceCarrier?
-    ) throws(DecodingFailure) {
         var payload = frame.payload
         let caller = Caller.connection(connection, requestID: frame.requestID)
         if frame.kind == .request {
             let request = try Request(decoding: &payload, trace: &trace)
-            self = .request(request.withFixedExpiry(at: time()), from: caller)
+            self = .request(request.withFixedExpiry(receivedAt: time()), from: caller)
         } else {
             self = .replicaRequest(try ReplicaRequest(decoding: &payload, trace: &trace), from: caller)
         }
@@ -39,18 +30,7 @@ extension ShardEvent {
     /// Decodes the response to a request of this shard. A response that is malformed or reports a failure counts as a
     /// failure of the replica, and `flaw` gets the reason.
     public init(answer frame: Frame, flaw: inout String?) {
-        var payload = frame.payload
-        let call = CallID(rawValue: frame.requestID)
-        do throws(DecodingFailure) {
-            if frame.flags.contains(.failure) {
-                flaw = "\(try RequestFailure(decoding: &payload))"
-            } else {
-                self = .replicaResponse(call, try ReplicaResponse(decoding: &payload))
-                return
-            }
-        } catch {
-            flaw = "the response is malformed: \(error)"
-        }
-        self = .replicaResponse(call, .failed)
+        let response: PeerResponse = PeerResponse(in: frame, flaw: &flaw)
+        self = .replicaResponse(CallID(rawValue: frame.requestID), ReplicaResponse(response))
     }
 }

@@ -111,7 +111,7 @@ final class ConsumerDesk {
         tails.finish(serial, at: position, now: now)
     }
 
-    func receive(_ response: Response, toGet number: UInt64) {
+    func receive(_ response: KeyResponse, toGet number: UInt64) {
         guard let (slot, index) = gets.removeValue(forKey: number), let consumer = consumers[slot] else { return }
         switch (consumer.phase, consumer.interest) {
         case (.checking(let check?), _):
@@ -211,8 +211,9 @@ final class ConsumerDesk {
         }
     }
 
-    private func judge(_ response: Response, to wait: KeyWait, valueCount: Int?, of slot: SlotID, _ consumer: Consumer)
-    {
+    private func judge(
+        _ response: KeyResponse, to wait: KeyWait, valueCount: Int?, of slot: SlotID, _ consumer: Consumer
+    ) {
         let isOfAllOwners: Bool = exchange(&consumer.asksAllOwners, with: false)
         if case .failed(let failure) = response {
             guard isOfAllOwners else { return reply(.failed(failure), to: slot) }

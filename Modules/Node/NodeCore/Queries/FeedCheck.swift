@@ -17,7 +17,7 @@ final class FeedCheck {
     let times: (patience: Instant, limit: Instant)
     /// The keys to read, once the members have answered.
     private var keys: [ByteBuffer]?
-    private var responses: [Int: Response] = [:]
+    private var responses: [Int: KeyResponse] = [:]
     private var begunCount: Int = 0
     private var byteCount: Int = 0
     private var hasFailed: Bool = false
@@ -65,7 +65,7 @@ final class FeedCheck {
         return indices.map { ($0, GetRequest(key: keys[$0], options: options)) }
     }
 
-    func receive(_ response: Response, toRead index: Int) {
+    func receive(_ response: KeyResponse, toRead index: Int) {
         responses[index] = response
         if case .found(let object) = response { byteCount += object.encodedByteLimit }
         if case .failed = response { hasFailed = true }
@@ -74,14 +74,14 @@ final class FeedCheck {
     var hasOpenReads: Bool { responses.count < begunCount }
 
     /// The states of the first keys, as far as they were read and fit into a page. Fails if not even one was read.
-    var states: Result<[KeyState], RequestFailure> {
+    var states: Result<[KeyState], KeyFailure> {
         var (states, size): ([KeyState], Int) = ([], 0)
         for (index, key) in (keys ?? []).prefix(begunCount).enumerated() {
             var state: KeyState = KeyState(key: key, object: Object())
             switch responses[index] {
             case .found(let object): state.object = object.visible
             case .failed(let failure): return states.isEmpty ? .failure(failure) : .success(states)
-            case .absent, .written, nil: break
+            case .absent, .written, .returned, .fellBack, nil: break
             }
             size += state.byteCount
             guard states.isEmpty || size <= FeedRound.byteLimit else { break }

@@ -24,7 +24,7 @@ package enum QueryEvent: Sendable {
     /// The store has made a commit that was asked about (`ObjectStore.onAwaitedChange`).
     case logGrew
     /// A ``QueryEffect/get(_:client:number:)`` has its response.
-    case got(Response, number: UInt64)
+    case got(KeyResponse, number: UInt64)
 }
 
 /// An effect of a ``QueryPlane``.

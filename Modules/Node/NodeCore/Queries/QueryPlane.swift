@@ -100,12 +100,12 @@ package final class QueryPlane {
     private var now: Instant { consumers.clock.now }
 
     /// Why this node serves no query now, or `nil` if it does.
-    private var refusal: RequestFailure? {
+    private var refusal: KeyFailure? {
         guard view.ownIndex != nil else {
             return .unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)
         }
         return Capabilities.keyQueries.refusal(by: view.ring.members).map {
-            .invalid("ordered listings and feeds: \($0)")
+            .unsupported(.keyQueries, $0)
         }
     }
 
@@ -172,7 +172,8 @@ package final class QueryPlane {
                     ask(.scan(scan, epoch: epoch), of: node, for: .range(ticket), &effects)
                 case .exchangeNeeded(let node): effects.emit(.exchangeNeeded(with: node))
                 case .reply(.success(let page), let client): effects.emit(.reply(.range(page), client: client))
-                case .reply(.failure(let failure), let client): effects.emit(.reply(.failed(failure), client: client))
+                case .reply(.failure(let failure), let client):
+                    effects.emit(.reply(.failed(KeyFailure(failure, code: .invalid)), client: client))
                 }
             }
             for effect in consumers.effects.takeAll() {

@@ -35,6 +35,13 @@ public struct AnsweredRequest: Hashable, Sendable {
             }
             self = if case .tombstone = put.content { .delete } else { .put }
         }
+
+        package init(of request: KeyRequest) {
+            switch request {
+            case .get: self = .get
+            case .put, .atomic: self = request.isDelete ? .delete : .put
+            }
+        }
     }
 
     /// How a request has ended. The name of a case is its label in metrics.
@@ -68,6 +75,10 @@ public struct AnsweredRequest: Hashable, Sendable {
                 }
         }
 
+        package init(of response: KeyResponse) {
+            if case .failed = response { self.init(Response(response)) } else { self = .ok }
+        }
+
         /// Whether the cluster has failed to serve the request, through no fault of the client.
         public var isFailure: Bool {
             switch self {
@@ -80,7 +91,9 @@ public struct AnsweredRequest: Hashable, Sendable {
     /// What the client has asked for.
     public let operation: Operation
     /// How the request has reached the node.
-    public let interface: ClientInterface
+    public var interface: ClientInterface { ClientInterface(origin) }
+    /// The same, including interfaces that ``ClientInterface`` lacks.
+    package let origin: RequestInterface
     /// How the request has ended.
     public let outcome: Outcome
     /// The time from when the shard got the request until it had the response.
@@ -92,19 +105,16 @@ public struct AnsweredRequest: Hashable, Sendable {
 
     /// Creates the report from its parts.
     public init(operation: Operation, interface: ClientInterface, outcome: Outcome, nanoseconds: Int64, shard: Int) {
+        self.init(
+            operation: operation, via: RequestInterface(interface), outcome: outcome, nanoseconds: nanoseconds,
+            shard: shard)
+    }
+
+    package init(operation: Operation, via origin: RequestInterface, outcome: Outcome, nanoseconds: Int64, shard: Int) {
         self.operation = operation
-        self.interface = interface
+        self.origin = origin
         self.outcome = outcome
         self.nanoseconds = nanoseconds
         self.shard = shard
-    }
-}
-
-extension Request {
-    /// Whether it is a write with a precondition.
-    @inlinable
-    package var isConditional: Bool {
-        guard case .put(let put) = self else { return false }
-        return if case .none = put.precondition { false } else { true }
     }
 }

@@ -12,12 +12,12 @@ package enum AtomicOutcome: Hashable, Sendable {
     case fallback
 
     /// Creates the outcome of the response to an operation.
-    package init(_ response: Response, mayGiveWay: Bool) {
+    package init(_ response: KeyResponse) {
         self =
             switch response {
-            case .written: .done
-            case .found, .absent: mayGiveWay ? .fallback : .conditionFailed
-            case .failed(.preconditionFailed): .conditionFailed
+            case .written, .returned(_, _, .some): .done
+            case .found, .absent, .returned, .failed(.preconditionFailed): .conditionFailed
+            case .fellBack: .fallback
             case .failed(let failure): failure.outcome == .unknown ? .unknown : .notApplied
             }
     }

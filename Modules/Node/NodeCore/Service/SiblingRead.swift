@@ -12,7 +12,12 @@ public enum SiblingRead: Hashable, Sendable {
     /// Classifies a response, or returns `nil` unless it has several values at `time`, in milliseconds since 1970.
     /// O(1) for a single sibling, and otherwise O(bytes).
     public init?(_ response: Response, at time: @autoclosure () -> UInt64) {
-        guard case .found(let object) = response, object.siblings.count > 1 else { return nil }
+        guard case .found(let object) = response else { return nil }
+        self.init(of: object, at: time())
+    }
+
+    package init?(of object: Object, at time: @autoclosure () -> UInt64) {
+        guard object.siblings.count > 1 else { return nil }
         let values = object.liveSiblings(at: time()).compactMap { sibling -> ByteBuffer? in
             if case .value(let bytes, _) = sibling.content { bytes } else { nil }
         }

@@ -12,7 +12,7 @@ struct BusyReporter {
     private var windowEndsAt = Instant.zero
 
     /// Counts a request that was answered now.
-    mutating func countRequest(at now: Instant, into effects: inout Effects<ShardEffect>) {
+    mutating func countRequest(at now: Instant, into effects: inout Effects<RequestEffect>) {
         if windowEndsAt <= now { (count, windowEndsAt) = (0, now.advanced(by: Self.window)) }
         count += 1
         if count == Self.minimumCount { effects.emit(.paceTransfers(RequestLatencies())) }

@@ -1,3 +1,4 @@
+import Coordinator
 import StateMachines
 import WireFormat
 
@@ -45,6 +46,16 @@ public struct CallID: Hashable, Sendable {
 
     /// Whether a client waits for this very node's answer. Of the replicas of a write, any may answer first.
     package var holdsUpClient: Bool { table == .gets || table == .forwards }
+    /// What the call has asked of another node.
+    var question: PeerResponse.Question {
+        switch table {
+        case .gets: .read
+        case .puts: .write
+        case .forwards: .forward
+        case .served, nil: .none
+        }
+    }
+
     var table: Table? { Table(rawValue: (rawValue >> 30) & 3) }
     var position: Int { Int((rawValue >> 24) & 63) }
 

@@ -69,10 +69,10 @@ public final class ClusterView: Sendable {
     }
 
     /// Returns why an atomic operation cannot begin, or `nil` if it can.
-    func refusal(of operation: AtomicOperation) -> RequestFailure? {
+    func refusal(of operation: AtomicOperation) -> KeyFailure? {
         guard !hasAtomicOperations || operation.isProgram && !hasPrograms else { return nil }
         let needed: Capabilities = operation.isProgram ? [.atomicOperations, .programs] : .atomicOperations
-        return needed.refusal(by: ring.members).map { .invalid(atomicRefusal + $0) }
+        return needed.refusal(by: ring.members).map { .unsupported(.atomicOperations, $0) }
     }
 
     /// Returns whether this node's copies of a partition may lack votes that it has cast.
@@ -127,14 +127,5 @@ extension ClusterView {
             holders += replicas.holds(at: position) ? 1 : 0
         }
         return 2 * owners > replicas.ownerCount && 2 * holders > replicas.holderCount
-    }
-}
-
-private let atomicRefusal = "atomic operations: "
-
-extension RequestFailure {
-    /// Whether this is a ``ClusterView/refusal(of:)``, perhaps of a coordinator with another view.
-    package var refusesAtomicOperations: Bool {
-        if case .invalid(let reason) = self { reason.utf8.starts(with: atomicRefusal.utf8) } else { false }
     }
 }

@@ -50,7 +50,7 @@ struct ForwardWork {
     var rounds = 0
     /// The reason for the last rejection: the node was overloaded, could not assign dots yet, or could not write to its
     /// disk.
-    var refusal: RequestFailure?
+    var refusal: KeyFailure?
 
     /// What the coordinator has received.
     enum State {

@@ -73,13 +73,13 @@ struct GetWork {
     var isRejected = false
 
     /// Asks replicas for their copies, of which one may be the local store.
-    func ask(_ positions: PositionSet, as slot: SlotID, into effects: inout Effects<ShardEffect>) {
+    func ask(_ positions: PositionSet, as slot: SlotID, into effects: inout Effects<RequestEffect>) {
         for position in positions {
             let (call, node) = (CallID(.gets, slot, position: position), plan.node(at: position))
             if node == plan.view.own {
                 effects.emit(.load(call, token: token.value, key: request.key))
             } else {
-                let read: ReplicaRequest = .read(key: request.key, view: plan.placement, generation: generation)
+                let read: PeerRequest = .read(key: request.key, view: plan.placement, generation: generation)
                 effects.emit(.send(read, to: node, call: call))
             }
         }

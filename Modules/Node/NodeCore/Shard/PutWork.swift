@@ -8,7 +8,9 @@ import Storage
 /// A write as this node has received it, from a client or from another node. It stays the same when the write is tried
 /// again, with another coordinator or under another view. It is a class, because each step passes it on.
 final class ReceivedPut: Sendable {
-    let request: PutRequest
+    let request: WriteRequest
+    let key: ByteBuffer
+    let options: RequestOptions
     let caller: Caller
     let token: Token
     let began: Instant
@@ -22,10 +24,10 @@ final class ReceivedPut: Sendable {
     let firstTimestamp: HybridTimestamp?
 
     init(
-        request: PutRequest, caller: Caller, token: Token, began: Instant, deadline: Instant, latest: Instant,
+        request: WriteRequest, caller: Caller, token: Token, began: Instant, deadline: Instant, latest: Instant,
         isFromPeer: Bool, firstTimestamp: HybridTimestamp? = nil
     ) {
-        self.request = request
+        (self.request, key, options) = (request, request.key, request.options)
         self.caller = caller
         self.token = token
         self.began = began
@@ -39,10 +41,20 @@ final class ReceivedPut: Sendable {
     var isSecond: Bool { firstTimestamp != nil }
 
     /// Whether this is a read that has become an atomic operation, and so can be repeated.
-    var isRead: Bool { request.atomic?.change == AtomicOperation.Change.none }
+    var isRead: Bool { request.operation?.change == AtomicOperation.Change.none }
+
+    /// Whether it is a plain write that replaces what its coordinator has not seen.
+    var replacesUnseen: Bool {
+        if case .plain(let request) = request { request.replacesUnseen } else { false }
+    }
+
+    /// Whether it is a plain write whose response has the object.
+    var returnsObject: Bool {
+        if case .plain(let request) = request { request.returnsObject } else { false }
+    }
 
     /// Returns what the coordinator gives its own store, which answers with the object and its dot.
-    func localWrite(recovered: Object?, under generation: ReapGeneration) -> ClientWrite {
+    func localWrite(_ request: PutRequest, recovered: Object?, under generation: ReapGeneration) -> ClientWrite {
         var write: ClientWrite = ClientWrite(
             token: token.value, key: request.key, content: request.content, seeing: request.seeing,
             precondition: request.precondition, expiry: request.expiry, recovered: recovered, generation: generation,
@@ -54,7 +66,7 @@ final class ReceivedPut: Sendable {
 
 /// What follows when the outcome of a write is known.
 enum PutConclusion {
-    case respond(Response, to: ReceivedPut)
+    case respond(KeyResponse, to: ReceivedPut)
     /// Replicas have reported dots that a second write has to replace (``UnseenReports``).
     case writeAgain(ReceivedPut)
 }
@@ -76,12 +88,12 @@ struct PutWork {
     let rejectedBy: PositionSet
 
     /// Whether replicas have to report what the object lacks (``UnseenReports``).
-    var asksForUnseen: Bool { put.request.replacesUnseen && !PlantedBug.staleCoordinatorIsTrusted.isPlanted }
+    var asksForUnseen: Bool { put.replacesUnseen && !PlantedBug.staleCoordinatorIsTrusted.isPlanted }
 
     /// Sends the object to the replicas and fallbacks of a step, and stores its hints.
-    func emitMessages(_ step: PutStep, as slot: SlotID, isTraced: Bool, into effects: inout Effects<ShardEffect>) {
+    func emitMessages(_ step: PutStep, as slot: SlotID, isTraced: Bool, into effects: inout Effects<RequestEffect>) {
         guard !(step.send | step.sendToFallbacks | step.hint).isEmpty, let (object, dot) = local.made else { return }
-        let (key, asksForUnseen): (ByteBuffer, Bool) = (put.request.key, asksForUnseen)
+        let (key, asksForUnseen): (ByteBuffer, Bool) = (put.key, asksForUnseen)
         for position in step.send {
             var placement: PlacementView = plan.placement
             placement.asksForUnseen = asksForUnseen && plan.canReportUnseen(at: position)
@@ -113,10 +125,10 @@ struct PutWork {
         return .respond(response(for: outcome), to: put)
     }
 
-    private func response(for outcome: PutOutcome) -> Response {
+    private func response(for outcome: PutOutcome) -> KeyResponse {
         switch outcome {
         case .written:
-            local.made.map { .written(dot: $0.dot, object: put.request.returnsObject ? $0.object.visible : nil) }
+            local.made.map { .written(dot: $0.dot, object: put.returnsObject ? $0.object.visible : nil) }
                 ?? .failed(.storage("the write has no dot", outcome: .unknown))
         case .unavailable(let required, let available, let outcome):
             // If one acknowledgement is enough, the cause is this node's disk rather than a missing member.

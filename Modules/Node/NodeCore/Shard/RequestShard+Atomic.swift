@@ -16,9 +16,9 @@ struct SubmittedWork {
 
 /// Where atomic operations leave the way of a write, and where their responses join it again.
 extension RequestShard {
-    /// Handles an event of atomic operations. Its effects are in `effects` and in ``atomicEffects``.
-    package mutating func receive(atomic event: AtomicEvent, at now: Instant, into effects: inout Effects<ShardEffect>)
-    {
+    mutating func handle(atomic event: AtomicEvent, at now: Instant, into effects: inout Effects<RequestEffect>) {
+        var atomicEffects: [AtomicEffect] = []
+        defer { for effect in atomicEffects { effects.emit(.atomic(effect)) } }
         switch event {
         case .responded(let response, let origin):
             if let work = submitted.remove(origin.slot) { finish(work, with: response, at: now, into: &effects) }
@@ -43,36 +43,30 @@ extension RequestShard {
         }
     }
 
-    /// Takes the store's `forgettings`, from after a read and before its ``ShardEvent/loaded(_:_:)``.
-    package mutating func note(forgettings count: UInt64?) {
-        if let count, count != forgettings { atomicEffects.append(.storeHasForgotten(count)) }
+    /// Takes the store's `forgettings`, from after a read and before its ``RequestEvent/loaded(_:_:)``.
+    package mutating func note(forgettings count: UInt64?, into effects: inout Effects<RequestEffect>) {
+        if let count, count != forgettings { effects.emit(.atomic(.storeHasForgotten(count))) }
         forgettings = count ?? .max
     }
 
     /// Passes an event to the proposers.
     mutating func propose(
-        at now: Instant, into effects: inout Effects<ShardEffect>,
+        at now: Instant, into effects: inout Effects<RequestEffect>,
         _ event: (inout Proposers, inout Proposers.Context) -> Void
     ) {
-        var context = Proposers.Context(view: view, down: down, now: now, effects: takeAtomicEffects())
+        var context = Proposers.Context(view: view, down: down, now: now, effects: [])
         event(&proposers, &context)
-        atomicEffects = context.effects
         for node in context.disagreeing {
             effects.emit(.observe(.disagreed))
             effects.emit(.exchangeNeeded(with: node))
         }
         for token in context.stored { reportIfNotOwner(token, into: &effects) }
-    }
-
-    /// Removes and returns the ``atomicEffects``.
-    package mutating func takeAtomicEffects() -> [AtomicEffect] {
-        defer { atomicEffects = [] }
-        return atomicEffects
+        for effect in context.effects { effects.emit(.atomic(effect)) }
     }
 
     /// Passes an operation that this node coordinates to the proposer of its key.
     mutating func submit(
-        _ operation: AtomicOperation, _ work: SubmittedWork, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ operation: AtomicOperation, _ work: SubmittedWork, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         let put = work.put
         if let failure = view.refusal(of: operation) { return fail(failure, put, at: now, into: &effects) }
@@ -81,20 +75,20 @@ extension RequestShard {
                 .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), put, at: now, into: &effects)
         }
         let submission = Submission(
-            key: put.request.key, token: put.token.value, operation: operation, latest: put.latest,
+            key: put.key, token: put.token.value, operation: operation, latest: put.latest,
             deadline: put.deadline, origin: Submission.Origin(shard: configuration.index, slot: slot))
-        atomicEffects.append(.submit(submission))
+        effects.emit(.atomic(.submit(submission)))
     }
 
     private mutating func finish(
-        _ work: SubmittedWork, with response: Response?, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ work: SubmittedWork, with response: KeyResponse?, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         let put = work.put
         switch response {
         case nil where put.isFromPeer:
             effects.emit(.answerPeer(.tooLate(time(at: now)), to: put.caller))
         case nil:
-            let required = requiredCount(of: put.request, work.plan)
+            let required = requiredCount(of: put.options, work.plan)
             fail(.timeout(required: required, available: 0, outcome: .notApplied), put, at: now, into: &effects)
         case .failed(let failure) where failure.isOfCoordinator && !put.isFromPeer:
             let forward = ForwardWork(
@@ -107,7 +101,7 @@ extension RequestShard {
     }
 }
 
-extension RequestFailure {
+extension KeyFailure {
     /// Whether nothing was applied, and another coordinator may succeed.
     fileprivate var isOfCoordinator: Bool {
         switch self {

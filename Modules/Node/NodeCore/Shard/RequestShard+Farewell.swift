@@ -9,16 +9,16 @@ import StateMachines
 /// `GOAWAY` in HTTP/2, and their senders choose another coordinator.
 extension RequestShard {
     /// Returns that last response, whose ID is ``CallID/farewell``, or `nil` if the shard cannot promise that.
-    package func farewell(at now: Instant) -> ReplicaResponse? {
+    package func farewell(at now: Instant) -> PeerResponse? {
         let owesOutcome: Bool =
             puts.ids.contains { puts[$0].map { $0.put.isFromPeer && !$0.coordination.hasReplied } ?? false }
             || submitted.ids.contains { submitted[$0]?.put.isFromPeer ?? false }
         return isStopping && (!owesOutcome || PlantedBug.farewellComesTooEarly.isPlanted)
-            ? .tooLate(time(at: now)) : nil
+            ? .farewell(time(at: now)) : nil
     }
 
     /// Handles the farewell of the node whose clock has this time.
-    mutating func coordinatorStops(_ time: NodeTime, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    mutating func coordinatorStops(_ time: NodeTime, at now: Instant, into effects: inout Effects<RequestEffect>) {
         // Without its clock, a further write asks for its time first, and so is not sent.
         guard let node = clocks.forget(bootID: time.bootID) else { return }
         for slot in forwards.ids {

@@ -10,7 +10,7 @@ extension RequestShard {
     /// Sends a write to another node, which coordinates it.
     mutating func forward(
         _ put: ReceivedPut, _ plan: ReplicaPlan, to chosen: Int, at now: Instant,
-        into effects: inout Effects<ShardEffect>
+        into effects: inout Effects<RequestEffect>
     ) {
         // `contact` sets the alarm.
         guard let slot = forwards.insert(ForwardWork(put: put, plan: plan, current: chosen), alarm: nil) else {
@@ -21,7 +21,8 @@ extension RequestShard {
     }
 
     /// Looks for another coordinator, after the local store has rejected a write without any effect.
-    mutating func coordinateElsewhere(_ work: ForwardWork, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    mutating func coordinateElsewhere(_ work: ForwardWork, at now: Instant, into effects: inout Effects<RequestEffect>)
+    {
         guard let slot = forwards.insert(work, alarm: work.put.deadline) else {
             fail(.busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), work.put, at: now, into: &effects)
             return
@@ -30,21 +31,21 @@ extension RequestShard {
     }
 
     /// Begins a forwarded write again under the current view.
-    mutating func restartForward(_ slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    mutating func restartForward(_ slot: SlotID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         guard let put = forwards.remove(slot)?.put else { return }
         beginPut(put.request, from: put.caller, began: put.began, deadline: put.deadline, at: now, into: &effects)
     }
 
     /// Chooses the next coordinator, which can be this node, or fails the write if none is left.
-    mutating func tryNext(_ slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    mutating func tryNext(_ slot: SlotID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         guard var work = forwards[slot] else { return }
         // A fallback does not have the copies of the owners that rejected the write, so it cannot check a precondition.
         let isSloppy =
-            work.put.request.options.sloppy && (work.refusal == nil || work.put.request.precondition == .none)
+            work.put.options.sloppy && (work.refusal == nil || !work.put.request.dependsOnValue)
         var choice = chooseCoordinator(of: &work.plan, besides: work.tried, isSloppy: isSloppy, at: now)
         // A node without the data can neither check a precondition nor replace earlier values, so the silent nodes are
         // asked again first: once for a sloppy write without a precondition, and until the deadline for any other.
-        let needsNoHolder = isSloppy && work.put.request.precondition == .none && work.rounds > 0
+        let needsNoHolder = isSloppy && !work.put.request.dependsOnValue && work.rounds > 0
         let isAcceptable = choice.map { needsNoHolder || work.plan.map.holders.contains($0) } ?? false
         if !isAcceptable, !work.silent.isEmpty {
             work.tried = work.tried - work.silent
@@ -55,7 +56,7 @@ extension RequestShard {
         }
         guard let next = choice else {
             forwards.remove(slot)
-            fail(work.refusal ?? unavailable(work.put.request, work.plan), work.put, at: now, into: &effects)
+            fail(work.refusal ?? unavailable(work.put.options, work.plan), work.put, at: now, into: &effects)
             return
         }
         guard work.plan.node(at: next) != view.own else {
@@ -74,7 +75,7 @@ extension RequestShard {
     }
 
     /// Sends the write to its current coordinator if that was heard from just now. Otherwise asks for its time first.
-    private mutating func contact(_ slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    private mutating func contact(_ slot: SlotID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         guard
             let (node, understandsLeases) = forwards.change(
                 slot, { ($0.plan.node(at: $0.current), $0.plan.understandsLeases(at: $0.current)) })
@@ -102,12 +103,12 @@ extension RequestShard {
     /// - Parameter lateCount: How often this coordinator has rejected the write because its lease had ended. Each time,
     ///   the lease is four times as long.
     mutating func send(
-        _ slot: SlotID, lateCount: Int = 0, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, lateCount: Int = 0, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         let (clocks, leaseDuration, fallbackDelay) = (clocks, configuration.leaseDuration, configuration.fallbackDelay)
         let defaultWrite: QuorumSize = configuration.write.clamped
         // Changed in place, because copying the entry is expensive.
-        let next = forwards.change(slot) { work -> (message: ShardEffect, alarm: Instant) in
+        let next = forwards.change(slot) { work -> (message: RequestEffect, alarm: Instant) in
             let (node, deadline) = (work.plan.node(at: work.current), work.put.deadline)
             let (lease, end) =
                 work.plan.understandsLeases(at: work.current)
@@ -115,10 +116,9 @@ extension RequestShard {
                 : (nil, nil)
             work.state = .sent(ForwardWork.Delivery(leaseEnd: end, lateCount: lateCount, checked: now))
             work.contacted = now
-            var request = work.put.request
             let left = now.nanoseconds(to: deadline)
-            request.options.timeout = max(left - min(left / 10, 50_000_000), 1_000_000)
-            if request.atomic == nil, request.options.write == nil { request.options.write = defaultWrite }
+            let request: WriteRequest = work.put.request.forwarded(
+                timeout: max(left - min(left / 10, 50_000_000), 1_000_000), defaultWrite: defaultWrite)
             return (
                 .send(
                     .coordinate(request, view: work.plan.placement, lease: lease), to: node,
@@ -129,5 +129,18 @@ extension RequestShard {
         guard let next else { return }
         forwards.setAlarm(next.alarm, of: slot)
         effects.emit(next.message)
+    }
+}
+
+extension WriteRequest {
+    fileprivate func forwarded(timeout: Int64, defaultWrite: QuorumSize) -> WriteRequest {
+        switch self {
+        case .plain(var request):
+            (request.options.timeout, request.options.write) = (timeout, request.options.write ?? defaultWrite)
+            return .plain(request)
+        case .atomic(var command):
+            command.timeout = timeout
+            return .atomic(command)
+        }
     }
 }

@@ -12,7 +12,7 @@ extension RequestShard {
 
     /// Handles an answer of the node that was asked to coordinate a write: its time, or the outcome of the write.
     mutating func forwardAnswered(
-        _ call: CallID, _ response: ReplicaResponse, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ call: CallID, _ response: PeerResponse, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         guard
             let (node, current, contacted) = forwards.change(
@@ -51,13 +51,15 @@ extension RequestShard {
             send(call.slot, lateCount: lateCount + 1, at: now, into: &effects)
         case .busy, .coordinated(.failed(.busy), _):
             // The client is to wait for this node's retry delay rather than the peer's.
-            let refusal = RequestFailure.busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds)
+            let refusal = KeyFailure.busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds)
             coordinatorRejected(call, refusal, at: now, into: &effects)
         case .coordinated(.failed(.storage(let what, outcome: .notApplied)), _):
             coordinatorRejected(call, .storage(what, outcome: .notApplied), at: now, into: &effects)
         case .coordinated(let response, _):
             guard let put = forwards.remove(call.slot)?.put else { return }
             busyReporter.countRequest(at: now, into: &effects)
+            // Only the node of its client lets an operation fall back.
+            let response: KeyResponse = put.request.operation.map { response.answering($0.insisting) } ?? response
             replyToWriter(response, to: put, at: now, into: &effects)
         case .differentView:
             guard let put = forwards[call.slot]?.put else { return }
@@ -65,7 +67,7 @@ extension RequestShard {
             effects.emit(.exchangeNeeded(with: node))
             forwards.change(call.slot) { $0.state = .disagreed }
             forwards.setAlarm(retryTime(of: put.began, before: put.deadline, now: now), of: call.slot)
-        case .failed, .damaged, .copy, .stored:
+        case .failed, .damaged, .copy, .nonVotingCopy, .stored, .storedButUnseen, .farewell:
             forwardFailed(call.slot, call.position, mayBeApplied: true, at: now, into: &effects)
         }
     }
@@ -73,7 +75,7 @@ extension RequestShard {
     /// Sends the write to a node that has reported its time late, unless another node already has the write or this one
     /// has rejected it. Otherwise, a write could wait until its deadline for a node that has stopped, while the others
     /// are only slow.
-    private mutating func takeOver(_ call: CallID, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    private mutating func takeOver(_ call: CallID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         guard let work = forwards[call.slot], case .asking = work.state,
             work.silent.contains(call.position) || !work.tried.contains(call.position)
         else { return }
@@ -87,7 +89,7 @@ extension RequestShard {
 
     /// Handles a message that could not be sent.
     mutating func forwardNotSent(
-        _ slot: SlotID, _ position: Int, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, _ position: Int, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         // If it was only a question for the time, the coordinator may have the write.
         if let work = forwards[slot], work.current == position, work.isStale || work.delivery?.wasChecked ?? false {
@@ -98,7 +100,7 @@ extension RequestShard {
 
     /// Handles a coordinator that has rejected the write without any effect, and looks for another one.
     private mutating func coordinatorRejected(
-        _ call: CallID, _ refusal: RequestFailure, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ call: CallID, _ refusal: KeyFailure, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         forwards.change(call.slot) { $0.refusal = refusal }
         forwardFailed(call.slot, call.position, mayBeApplied: false, at: now, into: &effects)
@@ -109,7 +111,7 @@ extension RequestShard {
     ///
     /// - Parameter mayBeApplied: Whether the coordinator may have applied the write, if it has it.
     mutating func forwardFailed(
-        _ slot: SlotID, _ position: Int, mayBeApplied: Bool, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, _ position: Int, mayBeApplied: Bool, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         guard let work = forwards[slot], work.current == position else { return }
         if mayBeApplied, !work.put.isRead {
@@ -138,24 +140,24 @@ extension RequestShard {
 
     /// Fails a write that its coordinator may have applied.
     private mutating func failAsUnknown(
-        _ slot: SlotID, _ work: ForwardWork, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, _ work: ForwardWork, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         forwards.remove(slot)
         fail(
             .unavailable(
-                required: requiredCount(of: work.put.request, work.plan), available: 0,
+                required: requiredCount(of: work.put.options, work.plan), available: 0,
                 missing: work.plan.members(at: PositionSet(work.current)), outcome: .unknown),
             work.put, at: now, into: &effects)
     }
 
     /// Handles the alarm of a forwarded write: its deadline, or a coordinator that has not replied.
-    mutating func expireForward(_ slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    mutating func expireForward(_ slot: SlotID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         guard let work = forwards[slot] else { return }
         guard now < work.put.deadline else {
             forwards.remove(slot)
             fail(
                 .timeout(
-                    required: requiredCount(of: work.put.request, work.plan), available: 0,
+                    required: requiredCount(of: work.put.options, work.plan), available: 0,
                     missing: work.plan.members(at: PositionSet(work.current)),
                     outcome: work.delivery == nil || work.put.isRead ? .notApplied : .unknown),
                 work.put, at: now, into: &effects)
@@ -182,7 +184,7 @@ extension RequestShard {
     /// Checks whether a coordinator that has the write is still running (``ForwardWork/Delivery``).
     private mutating func check(
         _ delivery: ForwardWork.Delivery, of slot: SlotID, _ work: ForwardWork, at now: Instant,
-        into effects: inout Effects<ShardEffect>
+        into effects: inout Effects<RequestEffect>
     ) {
         guard let leaseEnd = delivery.leaseEnd else {
             forwards.setAlarm(work.put.deadline, of: slot)

@@ -10,12 +10,12 @@ extension RequestShard {
     /// Begins a read: asks the holders of the key, or as many of them as the read needs.
     mutating func beginGet(
         _ request: GetRequest, for recipient: ReadRecipient, began: Instant, deadline: Instant, at now: Instant,
-        into effects: inout Effects<ShardEffect>
+        into effects: inout Effects<RequestEffect>
     ) {
         let token = view.ring.tokenSpace.token(of: request.key)
         let plan = ReplicaPlan(view: view, token: token, down: down)
         if !plan.map.owners.isEmpty, let flaw = request.options.flawOfRead(owners: plan.map.owners.count) {
-            fail(flaw, recipient, at: now, into: &effects)
+            fail(KeyFailure(flaw), recipient, at: now, into: &effects)
             return
         }
         let requirement = QuorumRequirement.read(
@@ -44,11 +44,13 @@ extension RequestShard {
 
     /// Handles another replica's answer: its copy, or the confirmation of a written-back result.
     mutating func replicaAnsweredGet(
-        _ call: CallID, _ response: ReplicaResponse, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ call: CallID, _ response: PeerResponse, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
-        switch AnswerToGet(response) {
-        case .copy(let object, let isVouched):
-            replicaSentCopy(call, object, .replica(isVouched: isVouched), at: now, into: &effects)
+        switch response {
+        case .copy(let object):
+            replicaSentCopy(call, object, .replica(isVouched: true), at: now, into: &effects)
+        case .nonVotingCopy(let object):
+            replicaSentCopy(call, object, .replica(isVouched: false), at: now, into: &effects)
         case .differentView:
             // Such a replica is waited for as long as a slow one.
             if let began = gets[call.slot]?.began, began.nanoseconds(to: now) >= configuration.fallbackDelay {
@@ -60,11 +62,11 @@ extension RequestShard {
             // Enough other replicas may agree with this view.
             let step = gets.change(call.slot) { $0.coordination.hedge() }
             applyGetStep(step, of: call.slot, at: now, into: &effects)
-        case .wroteBack:
+        case .stored:
             writeBackStored(call, at: now, into: &effects)
         case .damaged:
             replicaIsDamaged(call.slot, call.position, at: now, into: &effects)
-        case .failed:
+        case .busy, .failed, .storedButUnseen, .coordinated, .tooLate, .time, .farewell:
             replicaFailedGet(call.slot, call.position, at: now, into: &effects)
         }
     }
@@ -72,7 +74,7 @@ extension RequestShard {
     /// Handles a replica, or this node itself, that has a different view of the partition than the read. The read
     /// restarts with the next view, or at its alarm.
     mutating func disagreed(
-        _ slot: SlotID, _ work: GetWork, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, _ work: GetWork, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         effects.emit(.observe(.disagreed))
         gets.change(slot) { $0.isStale = true }
@@ -82,7 +84,7 @@ extension RequestShard {
     }
 
     /// Handles the local store's rejection of a written-back result.
-    mutating func writeBackRejected(_ call: CallID, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    mutating func writeBackRejected(_ call: CallID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         gets.change(call.slot) { $0.isRejected = true }
         replicaFailedGet(call.slot, call.position, at: now, into: &effects)
     }
@@ -90,7 +92,7 @@ extension RequestShard {
     /// Handles the local store's commit of a written-back result, or its failure. The coordination ignores both if the
     /// store has rejected the result before.
     mutating func writeBackCommitted(
-        _ call: CallID, _ failure: StorageFailure?, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ call: CallID, _ failure: StorageFailure?, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         if failure == nil {
             writeBackStored(call, at: now, into: &effects)
@@ -100,7 +102,7 @@ extension RequestShard {
     }
 
     /// Handles a replica, or the local store, that has stored a written-back result.
-    private mutating func writeBackStored(_ call: CallID, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    private mutating func writeBackStored(_ call: CallID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         let step = gets.change(call.slot) { $0.coordination.writtenBack(call.position) }
         applyGetStep(step, of: call.slot, at: now, into: &effects)
     }
@@ -109,7 +111,7 @@ extension RequestShard {
     /// replicas are stale, and they are repaired.
     mutating func replicaSentCopy(
         _ call: CallID, _ object: Object?, _ origin: CopyOrigin, at now: Instant,
-        into effects: inout Effects<ShardEffect>
+        into effects: inout Effects<RequestEffect>
     ) {
         guard let next = gets.change(call.slot, { $0.receive(object, from: call.position, origin) }) else { return }
         applyGetStep(next.step, of: call.slot, at: now, into: &effects)
@@ -117,7 +119,7 @@ extension RequestShard {
     }
 
     mutating func replicaIsDamaged(
-        _ slot: SlotID, _ position: Int, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, _ position: Int, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         releaseDeferredCopies(of: slot, at: now, into: &effects)
         offerFallbacks(toGet: slot)
@@ -126,7 +128,7 @@ extension RequestShard {
     }
 
     mutating func replicaFailedGet(
-        _ slot: SlotID, _ position: Int, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, _ position: Int, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         releaseDeferredCopies(of: slot, at: now, into: &effects)
         offerFallbacks(toGet: slot)
@@ -135,7 +137,7 @@ extension RequestShard {
     }
 
     /// Handles the alarm of a read.
-    mutating func expireGet(_ slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    mutating func expireGet(_ slot: SlotID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         guard let work = gets[slot] else { return }
         let step: GetStep?
         switch now < work.deadline ? work.alarm : .deadline {
@@ -163,7 +165,7 @@ extension RequestShard {
 
     /// Begins a read again, under the current view. If the client has its reply, the read only waits for the remaining
     /// replicas, to repair them.
-    mutating func restartGet(_ slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    mutating func restartGet(_ slot: SlotID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         guard let work = gets[slot] else { return }
         guard !work.coordination.hasReplied else {
             gets.change(slot) { $0.isStale = false }
@@ -186,7 +188,7 @@ extension RequestShard {
 
     /// Reports the failure of a read that could not begin.
     private mutating func fail(
-        _ failure: RequestFailure, _ recipient: ReadRecipient, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ failure: KeyFailure, _ recipient: ReadRecipient, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         switch recipient {
         case .caller(let caller), .callerUnlessVoted(let caller, _, _):

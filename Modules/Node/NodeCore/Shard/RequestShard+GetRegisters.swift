@@ -9,7 +9,7 @@ import StateMachines
 extension RequestShard {
     /// Ends the deferral of the copies of a read, because another holder fails or is slow, or all have answered.
     mutating func releaseDeferredCopies(
-        of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
+        of slot: SlotID, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         for deferred in gets.change(slot, { $0.releaseDeferredCopies() }) ?? [] {
             let step = gets.change(slot) { $0.receive(deferred: deferred) }
@@ -19,7 +19,8 @@ extension RequestShard {
 
     /// Replaces a read by an atomic operation, if what it has found calls for that. Returns whether it does.
     mutating func handOverToProposer(
-        _ slot: SlotID, _ work: GetWork, before step: GetStep, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, _ work: GetWork, before step: GetStep, at now: Instant,
+        into effects: inout Effects<RequestEffect>
     ) -> Bool {
         if case .caller(let caller) = work.recipient, step.hasResult, work.cannotJudgeExpiry {
             gets.remove(slot)
@@ -30,21 +31,22 @@ extension RequestShard {
         gets.remove(slot)
         // The proposer needs only a quorum, and so may miss a plain write that the read has seen.
         repair(work.coordination.staleReplicas(), after: work, into: &effects)
-        beginPut(put.request, from: put.caller, began: work.began, deadline: put.deadline, at: now, into: &effects)
+        beginPut(
+            .atomic(put.request), from: put.caller, began: work.began, deadline: put.deadline, at: now, into: &effects)
         return true
     }
 
     /// Returns the atomic operation that a read becomes because of what it has found, if any.
     private func atomicOperation(
         inPlaceOf work: GetWork, before step: GetStep, at now: Instant
-    ) -> (request: PutRequest, caller: Caller, deadline: Instant)? {
+    ) -> (request: AtomicCommand, caller: Caller, deadline: Instant)? {
         guard let result = work.coordination.result ?? work.coordination.merged, result.hasAtomicWrite else {
             return nil
         }
         switch work.recipient {
         case .callerUnlessVoted(let caller, let operation, let deadline) where step.reply != nil:
             if PlantedBug.fallbackOverlooksVote.isPlanted { return nil }
-            return (PutRequest(key: work.request.key, atomic: operation.insisting), caller, deadline)
+            return (AtomicCommand(operation.insisting, on: work.request.key), caller, deadline)
         case .caller(let caller) where step.hasResult:
             let wall =
                 work.request.arrival.map { $0 + UInt64(max(work.began.nanoseconds(to: now), 0) / 1_000_000) } ?? 0
@@ -52,7 +54,7 @@ extension RequestShard {
                 registers.needsProposer(for: result, of: work.coordination, work.plan.map, at: wall)
             else { return nil }
             return (
-                PutRequest(key: work.request.key, atomic: AtomicOperation(.none, readerTime: wall)), caller,
+                AtomicCommand(AtomicOperation(.none, readerTime: wall), on: work.request.key), caller,
                 work.deadline
             )
         case .caller, .callerUnlessVoted, .write:

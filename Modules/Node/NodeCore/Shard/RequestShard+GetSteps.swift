@@ -11,7 +11,7 @@ extension RequestShard {
     /// Performs the actions that ``GetCoordination`` has decided on. The usual read has two steps: the first only asks,
     /// and the second replies and finishes.
     mutating func applyGetStep(
-        _ step: GetStep?, of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ step: GetStep?, of slot: SlotID, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         guard let step, !step.isEmpty else { return }
         if handOverIfAtomic(slot, before: step, at: now, into: &effects) { return }
@@ -24,7 +24,7 @@ extension RequestShard {
     }
 
     private mutating func replyAndRepair(
-        _ step: GetStep, _ work: GetWork, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ step: GetStep, _ work: GetWork, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         if let outcome = step.reply {
             measure(work, late: 0)
@@ -35,7 +35,7 @@ extension RequestShard {
 
     /// Performs a step for which the read stays in the table: it writes back, or replies before the last replica has.
     private mutating func applyWhileWaiting(
-        _ step: GetStep, of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ step: GetStep, of slot: SlotID, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         guard let work = gets[slot] else { return }
         if let result = work.coordination.result, !step.writeBack.isEmpty {
@@ -56,7 +56,7 @@ extension RequestShard {
     /// it does.
     @inline(__always)
     private mutating func handOverIfAtomic(
-        _ slot: SlotID, before step: GetStep, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, before step: GetStep, at now: Instant, into effects: inout Effects<RequestEffect>
     ) -> Bool {
         guard gets.read(slot, { $0.coordination.merged?.hasRegister == true }) == true, let work = gets[slot] else {
             return false
@@ -66,7 +66,7 @@ extension RequestShard {
 
     /// Passes the result to the client, or to the write that needed the read.
     private mutating func replyToReader(
-        _ response: Response, to work: GetWork, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ response: KeyResponse, to work: GetWork, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         switch work.recipient {
         case .caller(let caller):
@@ -74,13 +74,13 @@ extension RequestShard {
         case .callerUnlessVoted(let caller, let operation, _):
             replyWithoutVote(of: operation, work, with: response, to: caller, at: now, into: &effects)
         case .write(let slot):
-            let failure: RequestFailure? = if case .failed(let failure) = response { failure } else { nil }
+            let failure: KeyFailure? = if case .failed(let failure) = response { failure } else { nil }
             retryPut(slot, recovered: work.coordination.merged, failure: failure, at: now, into: &effects)
         }
     }
 
     mutating func replyToClient(
-        _ response: Response, _ caller: Caller, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ response: KeyResponse, _ caller: Caller, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         if case .failed(let failure) = response { return failClient(failure, caller, into: &effects) }
         busyReporter.countRequest(at: now, into: &effects)
@@ -97,7 +97,7 @@ extension RequestShard {
     /// counts if the replica agrees about the partition.
     private mutating func writeBack(
         _ result: Object, to positions: PositionSet, of slot: SlotID, _ work: GetWork, at now: Instant,
-        into effects: inout Effects<ShardEffect>
+        into effects: inout Effects<RequestEffect>
     ) {
         measure(work, late: 0)
         if !work.isStale {
@@ -126,7 +126,7 @@ extension RequestShard {
                 )
                 reportIfNotOwner(work.token, into: &effects)
             } else {
-                let store = ReplicaRequest.store(
+                let store = PeerRequest.store(
                     key: key, object: result, purpose: .write(work.plan.placement), generation: work.generation)
                 effects.emit(.send(store, to: node, call: call))
             }
@@ -138,7 +138,7 @@ extension RequestShard {
 
     /// Sends the merged object to the replicas that were stale. Nobody waits for the outcome: if this fails, the next
     /// read that asks the replica repairs it.
-    func repair(_ stale: PositionSet, after work: GetWork, into effects: inout Effects<ShardEffect>) {
+    func repair(_ stale: PositionSet, after work: GetWork, into effects: inout Effects<RequestEffect>) {
         guard let merged = work.coordination.merged, !stale.isEmpty else { return }
         effects.emit(.observe(.repaired(replicas: stale.count)))
         if configuration.isTraced { effects.emit(.followUp(for: caller(of: work.recipient))) }
@@ -146,7 +146,7 @@ extension RequestShard {
     }
 
     private func repair(
-        _ work: GetWork, with object: Object, at node: NodeID, into effects: inout Effects<ShardEffect>
+        _ work: GetWork, with object: Object, at node: NodeID, into effects: inout Effects<RequestEffect>
     ) {
         if PlantedBug.readRepairMendsItsCoordinatorOnly.isPlanted, node != view.own { return }
         let (key, token, generation) = (work.request.key, work.token, work.generation)
@@ -154,12 +154,12 @@ extension RequestShard {
             effects.emit(.store(.ignored, .merge(token: token.value, key: key, object: object, generation: generation)))
             reportIfNotOwner(token, into: &effects)
         } else {
-            let store = ReplicaRequest.store(key: key, object: object, purpose: .repair, generation: generation)
+            let store = PeerRequest.store(key: key, object: object, purpose: .repair, generation: generation)
             effects.emit(.send(store, to: node, call: .ignored))
         }
     }
 
-    private func response(for outcome: GetOutcome, of work: GetWork) -> Response {
+    private func response(for outcome: GetOutcome, of work: GetWork) -> KeyResponse {
         switch outcome {
         case .found(let object) where object.hasRegister:
             // Clients never see a register. A key that has only a promise is absent.

@@ -10,28 +10,28 @@ import Storage
 extension RequestShard {
     /// Begins a write: coordinates it, or forwards it to the coordinator.
     mutating func beginPut(
-        _ request: PutRequest, from caller: Caller, began: Instant, deadline: Instant, at now: Instant,
-        into effects: inout Effects<ShardEffect>
+        _ request: WriteRequest, from caller: Caller, began: Instant, deadline: Instant, at now: Instant,
+        into effects: inout Effects<RequestEffect>
     ) {
         let token = view.ring.tokenSpace.token(of: request.key)
         var plan = ReplicaPlan(view: view, token: token, down: down)
-        let isSloppy = request.options.sloppy
+        let options: RequestOptions = request.options
         if !plan.map.owners.isEmpty,
-            let flaw = request.options.flawOfWrite(
+            let flaw = options.flawOfWrite(
                 owners: plan.map.owners.count, isDurable: configuration.isDurable)
         {
-            failClient(flaw, caller, into: &effects)
+            failClient(KeyFailure(flaw), caller, into: &effects)
             return
         }
         let put = ReceivedPut(
             request: request, caller: caller, token: token, began: began, deadline: deadline, latest: deadline,
             isFromPeer: false)
-        if let operation = request.atomic, let failure = view.refusal(of: operation) {
+        if let operation = request.operation, let failure = view.refusal(of: operation) {
             return fail(failure, put, at: now, into: &effects)
         }
-        guard let chosen = chooseCoordinator(of: &plan, besides: [], isSloppy: isSloppy, at: now) else {
+        guard let chosen = chooseCoordinator(of: &plan, besides: [], isSloppy: options.sloppy, at: now) else {
             if PlantedBug.tooFewNodesAreWaitedFor.isPlanted { return }
-            return fail(unavailable(request, plan), put, at: now, into: &effects)
+            return fail(unavailable(options, plan), put, at: now, into: &effects)
         }
         if plan.node(at: chosen) == view.own {
             coordinate(put, plan, as: chosen, at: now, into: &effects)
@@ -49,17 +49,20 @@ extension RequestShard {
     mutating func coordinate(
         _ put: ReceivedPut, _ plan: ReplicaPlan, as own: Int, rejectedBy: PositionSet = [],
         recovered: (object: Object, generation: ReapGeneration)? = nil,
-        at now: Instant, into effects: inout Effects<ShardEffect>
+        at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
-        let request = put.request
-        if let operation = request.atomic {
+        let request: PutRequest
+        switch put.request {
+        case .plain(let plain):
+            request = plain
+        case .atomic(let command):
             let work = SubmittedWork(put: put, plan: plan, own: own, rejectedBy: rejectedBy)
-            return submit(operation, work, at: now, into: &effects)
+            return submit(command.operation, work, at: now, into: &effects)
         }
         let generation: ReapGeneration = recovered?.generation ?? view.generation
         let work = PutWork(
             put: put, generation: generation, plan: plan, own: own,
-            coordination: coordination(of: request, plan, own: own),
+            coordination: coordination(of: put.options, plan, own: own),
             rejectedBy: rejectedBy)
         let alarm = min(put.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
         guard let slot = puts.insert(consume work, alarm: alarm) else {
@@ -69,16 +72,16 @@ extension RequestShard {
         // The first step does nothing, unless too few replicas can be reached. Then the put fails at once.
         applyPutStep(puts.change(slot) { $0.coordination.begin() }, of: slot, at: now, into: &effects)
         guard puts.contains(slot) else { return }
-        let write: ClientWrite = put.localWrite(recovered: recovered?.object, under: generation)
+        let write: ClientWrite = put.localWrite(request, recovered: recovered?.object, under: generation)
         effects.emit(.store(CallID(.puts, slot, position: own), .write(write)))
         reportIfNotOwner(put.token, into: &effects)
     }
 
     /// Coordinates a second write (``UnseenReports``), under the current view. No other node can take it over.
-    mutating func coordinate(second put: ReceivedPut, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    mutating func coordinate(second put: ReceivedPut, at now: Instant, into effects: inout Effects<RequestEffect>) {
         var plan = ReplicaPlan(view: view, token: put.token, down: down)
         guard let own = plan.addOwnPosition(down: down) else {
-            fail(unavailable(put.request, plan), put, at: now, into: &effects)
+            fail(unavailable(put.options, plan), put, at: now, into: &effects)
             return
         }
         coordinate(put, plan, as: own, at: now, into: &effects)
@@ -87,7 +90,7 @@ extension RequestShard {
     /// Handles the local store's result: the object with the new dot, which is now sent to the other replicas, or the
     /// reason why the store rejected the write.
     mutating func putPrepared(
-        _ call: CallID, _ operation: PreparedOperation, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ call: CallID, _ operation: PreparedOperation, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         guard let (own, hasDot) = puts.read(call.slot, { ($0.own, $0.local.hasDot) }), own == call.position else {
             return
@@ -126,7 +129,7 @@ extension RequestShard {
     /// Handles the local store's rejection of a write.
     private mutating func putRefused(
         _ call: CallID, _ work: PutWork, _ refusal: StoreRefusal, at now: Instant,
-        into effects: inout Effects<ShardEffect>
+        into effects: inout Effects<RequestEffect>
     ) {
         switch refusal {
         case _ where work.put.isSecond:
@@ -138,7 +141,7 @@ extension RequestShard {
             effects.emit(.answerPeer(.tooLate(time(at: now)), to: work.put.caller))
         case .storage(.damaged):
             // The local copy is damaged, so read those of the other replicas first.
-            let read = GetRequest(key: work.put.request.key, options: RequestOptions())
+            let read = GetRequest(key: work.put.key, options: RequestOptions())
             let deadline = min(work.put.deadline, now.advanced(byNanoseconds: 2 * configuration.fallbackDelay))
             beginGet(read, for: .write(call.slot), began: now, deadline: deadline, at: now, into: &effects)
         default:
@@ -159,13 +162,13 @@ extension RequestShard {
     ///
     /// - Parameter failure: Why the read of the other replicas failed, if too few of them have answered.
     mutating func retryPut(
-        _ slot: SlotID, recovered: Object?, failure: RequestFailure?, at now: Instant,
-        into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, recovered: Object?, failure: KeyFailure?, at now: Instant,
+        into effects: inout Effects<RequestEffect>
     ) {
         guard let work = puts[slot], !work.coordination.hasReplied else { return }
         puts.remove(slot)
         let put = work.put
-        if let failure, put.request.precondition != .none {
+        if let failure, put.request.dependsOnValue {
             // Without their copies, this node cannot check the precondition.
             fail(failure, put, at: now, into: &effects)
             return
@@ -188,33 +191,33 @@ extension RequestShard {
     }
 
     /// Returns the state of a write that this node coordinates, before its first step.
-    func coordination(of request: PutRequest, _ plan: ReplicaPlan, own: Int) -> PutCoordination {
-        let requirement = requirement(of: request, plan)
+    func coordination(of options: RequestOptions, _ plan: ReplicaPlan, own: Int) -> PutCoordination {
+        let requirement = requirement(of: options, plan)
         if PlantedBug.strictWriteCountsFallbacks.isPlanted {
             return PutCoordination(map: plan.map, requirement: requirement, isSloppy: true, own: own)
         }
         return PutCoordination(
-            map: plan.map, requirement: requirement, isSloppy: request.options.sloppy, own: own)
+            map: plan.map, requirement: requirement, isSloppy: options.sloppy, own: own)
     }
 
-    private func requirement(of request: PutRequest, _ plan: ReplicaPlan) -> QuorumRequirement {
+    private func requirement(of options: RequestOptions, _ plan: ReplicaPlan) -> QuorumRequirement {
         QuorumRequirement.write(
-            request.options.write ?? configuration.write, primaries: request.options.primaryWrite,
-            durable: request.options.durableWrite, map: plan.map)
+            options.write ?? configuration.write, primaries: options.primaryWrite,
+            durable: options.durableWrite, map: plan.map)
     }
 
-    func unavailable(_ request: PutRequest, _ plan: ReplicaPlan) -> RequestFailure {
+    func unavailable(_ options: RequestOptions, _ plan: ReplicaPlan) -> KeyFailure {
         .unavailable(
-            required: requiredCount(of: request, plan), available: 0, missing: plan.members(at: plan.map.owners),
+            required: requiredCount(of: options, plan), available: 0, missing: plan.members(at: plan.map.owners),
             outcome: .notApplied)
     }
 
     /// Returns the number of acknowledgements that a write needs, for failures.
-    func requiredCount(of request: PutRequest, _ plan: ReplicaPlan) -> Int {
-        max(requirement(of: request, plan).owners, 1)
+    func requiredCount(of options: RequestOptions, _ plan: ReplicaPlan) -> Int {
+        max(requirement(of: options, plan).owners, 1)
     }
 
-    static func failure(for refusal: StoreRefusal, retryAfter: Int) -> RequestFailure {
+    static func failure(for refusal: StoreRefusal, retryAfter: Int) -> KeyFailure {
         switch refusal {
         case .preconditionFailed: .preconditionFailed
         case .overLimit(.tooManySiblings(let limit)): .tooManySiblings(limit: limit)

@@ -8,7 +8,7 @@ import Storage
 extension RequestShard {
     /// Handles the commit of this node's own copy, which counts like the acknowledgement of another replica.
     mutating func putCommitted(
-        _ call: CallID, _ failure: StorageFailure?, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ call: CallID, _ failure: StorageFailure?, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         guard puts.read(call.slot, { $0.own == call.position && $0.local.isInBatch }) == true else { return }
         puts.change(call.slot) { $0.local.commit(failure) }
@@ -23,9 +23,9 @@ extension RequestShard {
 
     /// Handles another replica's answer to the object that it was sent.
     mutating func replicaAnsweredPut(
-        _ call: CallID, _ response: ReplicaResponse, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ call: CallID, _ response: PeerResponse, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
-        switch AnswerToPut(response) {
+        switch response {
         case .stored(let isDurable):
             let step = puts.change(call.slot) { $0.coordination.acknowledge(call.position, isDurable: isDurable) }
             applyPutStep(step, of: call.slot, at: now, into: &effects)
@@ -41,14 +41,14 @@ extension RequestShard {
             effects.emit(.exchangeNeeded(with: work.plan.node(at: call.position)))
             puts.change(call.slot) { $0.isStale = true }
             puts.setAlarm(retryTime(of: work.put.began, before: work.put.deadline, now: now), of: call.slot)
-        case .failed:
+        case .busy, .failed, .damaged, .copy, .nonVotingCopy, .coordinated, .tooLate, .time, .farewell:
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         }
     }
 
     /// Handles a replica that has failed or cannot be reached. A fallback takes its place, unless the write is strict.
     mutating func replicaFailedPut(
-        _ slot: SlotID, _ position: Int, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, _ position: Int, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         offerFallbacks(toPut: slot)
         let step = puts.change(slot) { $0.coordination.fail(position) }
@@ -56,7 +56,7 @@ extension RequestShard {
     }
 
     /// Handles the alarm of a write: its deadline, the time for a restart, or the end of the fallback delay.
-    mutating func expirePut(_ slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    mutating func expirePut(_ slot: SlotID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         guard let work = puts[slot] else { return }
         guard now < work.put.deadline else {
             let step = puts.change(slot) { $0.coordination.expire() }
@@ -75,7 +75,7 @@ extension RequestShard {
 
     /// Sends a write that already has its dot to the replicas of the new view. Replicas that have acknowledged it are
     /// asked again, and reply at once.
-    mutating func restartPut(_ slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    mutating func restartPut(_ slot: SlotID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         guard let work = puts[slot], work.local.made != nil, !work.coordination.hasReplied else {
             puts.change(slot) { $0.isStale = false }
             if let work = puts[slot] {
@@ -97,7 +97,7 @@ extension RequestShard {
         again.own = own
         again.isStale = false
         again.local.restart()
-        again.coordination = coordination(of: work.put.request, plan, own: own)
+        again.coordination = coordination(of: work.put.options, plan, own: own)
         let alarm = min(work.put.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
         guard let slot = puts.insert(again, alarm: alarm) else { return }
         let step = puts.change(slot) { $0.coordination.resume() }
@@ -110,7 +110,7 @@ extension RequestShard {
             // The store will report the commit for the old slot, which is ignored. Merging the same object again gives
             // a report for the new one. And if this node has only now become a holder, it may have more than it had.
             let operation: StoreOperation = .storing(
-                object, token: work.put.token, key: work.put.request.key, generation: work.generation,
+                object, token: work.put.token, key: work.put.key, generation: work.generation,
                 asksForUnseen: work.asksForUnseen)
             effects.emit(.store(CallID(.puts, slot, position: own), operation))
             reportIfNotOwner(work.put.token, into: &effects)
@@ -119,7 +119,7 @@ extension RequestShard {
 
     /// Handles the own store's result after ``restartPut(_:at:into:)``. The store then acts like that of any replica.
     mutating func restartedPutPrepared(
-        _ call: CallID, _ operation: PreparedOperation, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ call: CallID, _ operation: PreparedOperation, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         switch PreparedCopy(operation) {
         case .stored:

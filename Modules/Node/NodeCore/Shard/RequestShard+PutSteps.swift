@@ -8,7 +8,7 @@ import Storage
 extension RequestShard {
     /// Performs the actions that ``PutCoordination`` has decided on.
     mutating func applyPutStep(
-        _ step: PutStep?, of slot: SlotID, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ step: PutStep?, of slot: SlotID, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         guard let step, !step.isEmpty else { return }
         let isTraced: Bool = configuration.isTraced
@@ -29,7 +29,7 @@ extension RequestShard {
 
     /// Sends the outcome of a write to its sender: to the client, or to the node that forwarded the write.
     mutating func replyToWriter(
-        _ response: Response, to put: ReceivedPut, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ response: KeyResponse, to put: ReceivedPut, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         var response = response
         if put.isSecond, case .failed(let failure) = response, failure.outcome == .notApplied {
@@ -37,7 +37,7 @@ extension RequestShard {
         }
         if put.isFromPeer {
             effects.emit(.answerPeer(.coordinated(response, at: time(at: now)), to: put.caller))
-        } else if let operation = put.request.atomic, givesWay(operation, after: response) {
+        } else if let operation = put.request.operation, givesWay(operation, after: response) {
             giveWay(put, operation, at: now, into: &effects)
         } else {
             effects.emit(.reply(response, to: put.caller))
@@ -46,7 +46,7 @@ extension RequestShard {
 
     /// Reports the failure of a write to its sender.
     mutating func fail(
-        _ failure: RequestFailure, _ put: ReceivedPut, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ failure: KeyFailure, _ put: ReceivedPut, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         replyToWriter(.failed(failure), to: put, at: now, into: &effects)
     }

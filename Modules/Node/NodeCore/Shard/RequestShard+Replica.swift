@@ -28,7 +28,7 @@ struct ServedWork {
 extension RequestShard {
     /// Handles a request of another node: performs it as a replica, or coordinates the write that was forwarded here.
     mutating func servePeer(
-        _ request: ReplicaRequest, for caller: Caller, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ request: PeerRequest, for caller: Caller, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         switch request {
         case .read(let key, let placement, let generation):
@@ -64,7 +64,7 @@ extension RequestShard {
     /// Has the store read the local copy. ``loadedForPeer(_:_:into:)`` answers.
     private mutating func serveRead(
         of key: ByteBuffer, under placement: PlacementView, _ generation: ReapGeneration, for caller: Caller,
-        at now: Instant, into effects: inout Effects<ShardEffect>
+        at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         let token: Token = view.ring.tokenSpace.token(of: key)
         // If either node has gone back in time, its copy must not be merged with the other's.
@@ -87,7 +87,7 @@ extension RequestShard {
     /// Passes another node's object to the store. ``committedForPeer(_:_:at:into:)`` answers.
     private mutating func serveStore(
         of object: Object, key: ByteBuffer, _ purpose: StorePurpose, _ generation: ReapGeneration, for caller: Caller,
-        at now: Instant, into effects: inout Effects<ShardEffect>
+        at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         let token: Token = view.ring.tokenSpace.token(of: key)
         let placement: PlacementView? = if case .write(let placement) = purpose { placement } else { nil }
@@ -104,13 +104,13 @@ extension RequestShard {
     }
 
     mutating func loadedForPeer(
-        _ slot: SlotID, _ result: Result<Object?, StorageFailure>, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, _ result: Result<Object?, StorageFailure>, into effects: inout Effects<RequestEffect>
     ) {
         guard let work = served.remove(slot) else { return }
         switch result {
         case .success(let object):
             let isVouched = work.vouches(for: object, forgettings: forgettings)
-            effects.emit(.answerPeer(.carrying(copy: object, isVouched: isVouched), to: work.caller))
+            effects.emit(.answerPeer(isVouched ? .copy(object) : .nonVotingCopy(object), to: work.caller))
         case .failure(.damaged): effects.emit(.answerPeer(.damaged, to: work.caller))
         case .failure(.busy): effects.emit(.answerPeer(.busy, to: work.caller))
         case .failure: effects.emit(.answerPeer(.failed, to: work.caller))
@@ -118,7 +118,7 @@ extension RequestShard {
     }
 
     mutating func preparedForPeer(
-        _ slot: SlotID, _ operation: PreparedOperation, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, _ operation: PreparedOperation, into effects: inout Effects<RequestEffect>
     ) {
         switch PreparedCopy(operation) {
         case .stored:
@@ -127,7 +127,7 @@ extension RequestShard {
             served.change(slot) { $0.unseen = unseen }
         case .refused(let refusal):
             guard let work = served.remove(slot) else { return }
-            let response: ReplicaResponse =
+            let response: PeerResponse =
                 switch refusal {
                 case .busy, .suspended: .busy
                 case .otherGeneration: .differentView(view.ring.epoch)
@@ -138,20 +138,20 @@ extension RequestShard {
     }
 
     mutating func committedForPeer(
-        _ slot: SlotID, _ failure: StorageFailure?, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ slot: SlotID, _ failure: StorageFailure?, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         guard let work = served.remove(slot) else { return }
         // A node to which no client is connected must not delay the writes of others either.
         busyReporter.countRequest(at: now, into: &effects)
-        let stored: ReplicaResponse =
+        let stored: PeerResponse =
             work.unseen.map { .storedButUnseen($0) } ?? .stored(durable: configuration.isDurable)
         effects.emit(.answerPeer(failure == nil ? stored : .failed, to: work.caller))
     }
 
     /// Coordinates a write that another node has forwarded to this one.
     private mutating func coordinateForPeer(
-        _ request: PutRequest, token: Token, for caller: Caller, latest: Instant?, at now: Instant,
-        into effects: inout Effects<ShardEffect>
+        _ request: WriteRequest, token: Token, for caller: Caller, latest: Instant?, at now: Instant,
+        into effects: inout Effects<RequestEffect>
     ) {
         var plan = ReplicaPlan(view: view, token: token, down: down)
         guard let own = plan.addOwnPosition(down: down) else {
@@ -171,7 +171,8 @@ extension RequestShard {
         NodeTime(bootID: configuration.bootID, instant: now)
     }
 
-    private mutating func accept(_ caller: Caller, at now: Instant, into effects: inout Effects<ShardEffect>) -> SlotID?
+    private mutating func accept(_ caller: Caller, at now: Instant, into effects: inout Effects<RequestEffect>)
+        -> SlotID?
     {
         guard let slot = served.insert(ServedWork(caller: caller, forgettings: view.standing.forgettings)) else {
             effects.emit(.answerPeer(.busy, to: caller))

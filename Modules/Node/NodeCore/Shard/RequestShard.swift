@@ -26,7 +26,7 @@ import Storage
 /// If a replica has a different view of the partition (`differentView`), the control plane exchanges memberships with
 /// it. The request restarts when a new view arrives, and keeps its deadline. If its client has the reply
 /// already, it does not restart, and may stay in its table until that deadline.
-public struct RequestShard: StateMachine {
+public struct RequestShard {
     let configuration: ShardConfiguration
     /// The cluster as the shard sees it now.
     public internal(set) var view: ClusterView
@@ -46,8 +46,6 @@ public struct RequestShard: StateMachine {
     var forgettings: UInt64 = 0
     /// Whether the node is stopping, and so leaves the coordination of new writes to others.
     package var isStopping: Bool = false
-    /// The effects of atomic operations. The driver takes them after each event, and after its other effects.
-    package internal(set) var atomicEffects: [AtomicEffect] = []
 
     /// Creates a shard with its first view of the cluster.
     public init(configuration: ShardConfiguration, view: ClusterView) {
@@ -85,8 +83,8 @@ public struct RequestShard: StateMachine {
     }
 
     /// Handles an event in O(replicas). A lost connection or a new view takes O(requests in progress).
-    public mutating func receive(
-        _ event: consuming ShardEvent, at now: Instant, into effects: inout Effects<ShardEffect>
+    package mutating func handle(
+        _ event: consuming RequestEvent, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         switch consume event {
         case .request(let request, let caller):
@@ -110,12 +108,14 @@ public struct RequestShard: StateMachine {
             committed(call, failure, at: now, into: &effects)
         case .viewChanged(let view):
             change(to: view, at: now, into: &effects)
+        case .atomic(let event):
+            handle(atomic: event, at: now, into: &effects)
         }
     }
 
     /// Handles the alarms that are due: ends requests at their deadline, hedges slow reads, uses fallbacks for replicas
     /// that have not answered, and restarts requests after a disagreement.
-    public mutating func expire(at now: Instant, into effects: inout Effects<ShardEffect>) {
+    package mutating func handleAlarms(at now: Instant, into effects: inout Effects<RequestEffect>) {
         while let slot = gets.popAlarm(at: now) {
             expireGet(slot, at: now, into: &effects)
         }
@@ -130,42 +130,45 @@ public struct RequestShard: StateMachine {
 
     /// Begins a request of a client. (``servePeer(_:for:at:into:)`` handles the requests of other nodes.)
     private mutating func serveClient(
-        _ request: Request, from caller: Caller, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ request: KeyRequest, from caller: Caller, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         guard (1...RequestLimits.keyBytes).contains(request.key.readableBytes) else {
-            let failure: RequestFailure =
+            let failure: KeyFailure =
                 request.key.readableBytes == 0
                 ? .invalid("the key is empty") : .tooLarge(limit: RequestLimits.keyBytes)
             effects.emit(.reply(.failed(failure), to: caller))
             return
         }
-        let timeout = min(max(request.options.timeout ?? configuration.timeout, 1_000_000), configuration.timeoutLimit)
+        let timeout = min(max(request.timeout ?? configuration.timeout, 1_000_000), configuration.timeoutLimit)
         let deadline = now.advanced(byNanoseconds: timeout)
         switch request {
         case .get(let get):
             beginGet(get, for: .caller(caller), began: now, deadline: deadline, at: now, into: &effects)
         case .put(let put):
-            if let operation = put.atomic, operation.givesWay != .never {
-                return begin(put, givingWay: operation, from: caller, deadline: deadline, at: now, into: &effects)
-            }
-            beginPut(put, from: caller, began: now, deadline: deadline, at: now, into: &effects)
+            beginPut(.plain(put), from: caller, began: now, deadline: deadline, at: now, into: &effects)
+        case .atomic(let command) where command.operation.givesWay != .never:
+            begin(givingWay: command, from: caller, deadline: deadline, at: now, into: &effects)
+        case .atomic(let command):
+            beginPut(.atomic(command), from: caller, began: now, deadline: deadline, at: now, into: &effects)
         }
     }
 
     /// Handles another node's answer to a call. The call's ID tells which request made the call.
     private mutating func answered(
-        _ call: CallID, _ response: ReplicaResponse, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ call: CallID, _ response: PeerResponse, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         switch call.table {
         case .gets: replicaAnsweredGet(call, response, at: now, into: &effects)
         case .puts: replicaAnsweredPut(call, response, at: now, into: &effects)
         case .forwards: forwardAnswered(call, response, at: now, into: &effects)
         case .served, nil:
-            if call == .farewell, case .tooLate(let time) = response { coordinatorStops(time, at: now, into: &effects) }
+            if call == .farewell, case .farewell(let time) = response {
+                coordinatorStops(time, at: now, into: &effects)
+            }
         }
     }
 
-    private mutating func notSent(_ call: CallID, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    private mutating func notSent(_ call: CallID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         switch call.table {
         case .gets: replicaFailedGet(call.slot, call.position, at: now, into: &effects)
         case .puts: replicaFailedPut(call.slot, call.position, at: now, into: &effects)
@@ -176,7 +179,7 @@ public struct RequestShard: StateMachine {
 
     private mutating func loaded(
         _ call: CallID, _ result: Result<Object?, StorageFailure>, at now: Instant,
-        into effects: inout Effects<ShardEffect>
+        into effects: inout Effects<RequestEffect>
     ) {
         switch call.table {
         case .gets:
@@ -194,7 +197,7 @@ public struct RequestShard: StateMachine {
     }
 
     private mutating func prepared(
-        _ call: CallID, _ operation: PreparedOperation, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ call: CallID, _ operation: PreparedOperation, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         if case .partitionDirtied(let dirtyPartition) = operation {
             effects.emit(.transferNeeded(.partitionDirtied(dirtyPartition)))
@@ -212,7 +215,7 @@ public struct RequestShard: StateMachine {
     }
 
     private mutating func committed(
-        _ call: CallID, _ failure: StorageFailure?, at now: Instant, into effects: inout Effects<ShardEffect>
+        _ call: CallID, _ failure: StorageFailure?, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         switch call.table {
         case .puts: putCommitted(call, failure, at: now, into: &effects)
@@ -224,13 +227,13 @@ public struct RequestShard: StateMachine {
 
     /// Handles a lost connection: outstanding calls to the node have failed, and requests do not use it until it is
     /// connected again or a new view arrives.
-    private mutating func lost(_ node: NodeID, at now: Instant, into effects: inout Effects<ShardEffect>) {
+    private mutating func lost(_ node: NodeID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         down.insert(node)
         failCalls({ $0.position(of: node).map { [$0] } ?? [] }, at: now, into: &effects)
     }
 
     private mutating func change(
-        to view: ClusterView, at now: Instant, into effects: inout Effects<ShardEffect>
+        to view: ClusterView, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         self.view = view
         down = DownNodes()
@@ -247,7 +250,7 @@ public struct RequestShard: StateMachine {
     }
 
     /// Restarts the requests that met a different view, with the new one.
-    private mutating func restartStaleRequests(at now: Instant, into effects: inout Effects<ShardEffect>) {
+    private mutating func restartStaleRequests(at now: Instant, into effects: inout Effects<RequestEffect>) {
         for slot in gets.ids where gets[slot]?.isStale ?? false {
             restartGet(slot, at: now, into: &effects)
         }
@@ -261,7 +264,7 @@ public struct RequestShard: StateMachine {
 
     /// Fails the outstanding calls of each request to the replicas that `positions` returns for its plan.
     private mutating func failCalls(
-        _ positions: (ReplicaPlan) -> [Int], at now: Instant, into effects: inout Effects<ShardEffect>
+        _ positions: (ReplicaPlan) -> [Int], at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         for slot in gets.ids {
             guard let plan = gets[slot]?.plan else { continue }
@@ -291,7 +294,7 @@ public struct RequestShard: StateMachine {
     }
 
     /// Reports the failure of a request to the client that sent it. A write that has begun uses ``fail(_:_:at:into:)``.
-    func failClient(_ failure: RequestFailure, _ caller: Caller, into effects: inout Effects<ShardEffect>) {
+    func failClient(_ failure: KeyFailure, _ caller: Caller, into effects: inout Effects<RequestEffect>) {
         effects.emit(.reply(.failed(failure), to: caller))
     }
 
@@ -304,7 +307,7 @@ public struct RequestShard: StateMachine {
     /// Tells the control plane that a copy was just stored here, if this node does not own the partition, because the
     /// owners may need it. This depends on the current view rather than on that of the request: a request that began
     /// earlier may store its copy after this node has transferred the partition.
-    func reportIfNotOwner(_ token: Token, into effects: inout Effects<ShardEffect>) {
+    func reportIfNotOwner(_ token: Token, into effects: inout Effects<RequestEffect>) {
         let replicas = view.ring.replicas(of: view.ring.partition(of: token))
         guard !(view.ownIndex.map { replicas.isOwner($0) } ?? false) else { return }
         effects.emit(.transferNeeded(.storedWithoutOwning(view.ring.partition(of: token))))

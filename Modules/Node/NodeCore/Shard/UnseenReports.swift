@@ -25,22 +25,23 @@ struct UnseenReports {
     /// It replaces what the first object knew and what was reported, but no later write that the coordinator has
     /// received since.
     func second(after put: ReceivedPut, made object: Object) -> ReceivedPut? {
-        guard !unseen.isEmpty, let first = object.replacingWrite else { return nil }
+        guard !unseen.isEmpty, let first = object.replacingWrite, case .plain(var request) = put.request else {
+            return nil
+        }
         var seen = object.context
         seen.merge(unseen)
-        var request = put.request
         request.seeing = .seen(seen)
         request.precondition = .none
         request.expiry = first.expiry == 0 ? .never : .at(milliseconds: first.expiry)
         return ReceivedPut(
-            request: request, caller: put.caller, token: put.token, began: put.began, deadline: put.deadline,
+            request: .plain(request), caller: put.caller, token: put.token, began: put.began, deadline: put.deadline,
             latest: put.latest, isFromPeer: put.isFromPeer, firstTimestamp: first.timestamp)
     }
 }
 
-extension RequestFailure {
+extension KeyFailure {
     /// The failure of a second write that was not applied, for a client whose first write was.
-    var afterFirstWrite: RequestFailure {
+    var afterFirstWrite: KeyFailure {
         switch self {
         case .unavailable(let required, let available, let missing, _):
             .unavailable(required: required, available: available, missing: missing, outcome: .unknown)

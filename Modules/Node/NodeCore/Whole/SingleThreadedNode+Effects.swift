@@ -12,8 +12,6 @@ import WireFormat
 extension SingleThreadedNode {
     func executeShardEffects(_ index: Int, into effects: inout Effects<NodeEffect>) {
         shardEffects.drain { execute($0, ofShard: index, into: &effects) }
-        guard !shards[index].atomicEffects.isEmpty else { return }
-        for effect in shards[index].takeAtomicEffects() { execute(effect, ofShard: index, into: &effects) }
     }
 
     private func execute(_ effect: AtomicEffect, ofShard index: Int, into effects: inout Effects<NodeEffect>) {
@@ -39,13 +37,13 @@ extension SingleThreadedNode {
     }
 
     private func execute(
-        _ effect: consuming ShardEffect, ofShard index: Int, into effects: inout Effects<NodeEffect>
+        _ effect: consuming RequestEffect, ofShard index: Int, into effects: inout Effects<NodeEffect>
     ) {
         switch consume effect {
         case .reply(let response, .client(let client)) where client & Self.queryGetBit != 0:
             inbox.emit(.query(.got(response, number: client ^ Self.queryGetBit)))
         case .reply(let response, .client(let client)):
-            effects.emit(.reply(response, client: client))
+            effects.emit(.reply(Response(response), client: client))
         case .reply(let response, .connection(let connection, let requestID)):
             answer(.request, .reply, requestID, over: connection, into: &effects) {
                 response.encode(into: &$0, isExtended: configuration.writesExtensions)
@@ -78,6 +76,8 @@ extension SingleThreadedNode {
             inbox.emit(.control(.transfer(TransferEvent(cause))))
         case .observe(let observation):
             effects.emit(.observe(.shard(observation)))
+        case .atomic(let effect):
+            execute(effect, ofShard: index, into: &effects)
         }
     }
 

@@ -29,11 +29,9 @@ extension SingleThreadedNode {
                 return inbox.emit(.query(.asked(try MemberQuestion(decoding: &payload), by: caller)))
             }
             switch try RequestRoute(to: frame.kind, ofPeer: true) {
-            case .shard where frame.kind == .consensus:
-                inbox.emit(.atomic(Int(connection) % shards.count, try AtomicEvent(question: frame, over: connection)))
             case .shard:
                 var trace: TraceCarrier?
-                let event = try ShardEvent(question: frame, over: connection, at: commonTime, trace: &trace)
+                let event = try RequestEvent(question: frame, over: connection, at: commonTime, trace: &trace)
                 deliver(toShard: Int(connection) % shards.count, event, at: now, into: &effects)
             case .control:
                 switch try calls.read(question: frame, of: node, over: connection, knowing: control.membership) {
@@ -64,11 +62,8 @@ extension SingleThreadedNode {
         var flaw: String?
         if frame.kind == .member {
             inbox.emit(.query(.answered(frame, by: node)))
-        } else if lane < shards.count, frame.kind == .consensus {
-            inbox.emit(.atomic(lane, AtomicEvent(answer: frame, flaw: &flaw)))
-            if let flaw { effects.emit(.observe(.unreadable(flaw))) }
         } else if lane < shards.count {
-            let event = ShardEvent(answer: frame, flaw: &flaw)
+            let event = RequestEvent(answer: frame, flaw: &flaw)
             if let flaw { effects.emit(.observe(.unreadable(flaw))) }
             deliver(toShard: lane, event, at: now, into: &effects)
         } else {

@@ -41,7 +41,7 @@ extension SingleThreadedNode {
                     })
                 if !configuration.isAsynchronous { prepareOperations() }
             case .get(let get, _, let number):
-                let request: Request = Request.get(get).withFixedExpiry(at: commonTime)
+                let request: KeyRequest = KeyRequest.get(get).withFixedExpiry(at: commonTime)
                 inbox.emit(
                     .shard(
                         Int(number % UInt64(shards.count)), .request(request, from: .client(number | Self.queryGetBit)))

@@ -59,7 +59,7 @@ public final class SingleThreadedNode: StateMachine {
     var queryEffects: Effects<QueryEffect> = Effects(capacity: 1)
     var queryAnswers: [(answer: QueryAnswer, client: UInt64)] = []
     var shards: [RequestShard]
-    var shardEffects = Effects<ShardEffect>()
+    var shardEffects = Effects<RequestEffect>()
     /// The internal events that wait, and those that are being handled.
     var inbox = Effects<InternalEvent>()
     var turns = Effects<InternalEvent>(capacity: 1)
@@ -78,11 +78,12 @@ public final class SingleThreadedNode: StateMachine {
 
     /// An event from one part of the node to another.
     enum InternalEvent {
-        case shard(Int, ShardEvent)
-        case atomic(Int, AtomicEvent)
+        case shard(Int, RequestEvent)
         case control(ControlEvent)
         indirect case query(QueryEvent)
         case storeHasForgotten(UInt64)
+
+        static func atomic(_ shard: Int, _ event: AtomicEvent) -> InternalEvent { .shard(shard, .atomic(event)) }
     }
 
     /// Creates a node from its data directory, with the engine that stores its objects.
@@ -241,6 +242,20 @@ public final class SingleThreadedNode: StateMachine {
         if !mailbox.coordinated.isEmpty { mailbox.coordinated.removeAll(keepingCapacity: true) }
     }
 
+    /// Does what ``NodeEvent/request(_:client:)`` does, for a request of any kind.
+    package func serve(_ request: KeyRequest, client: UInt64, at now: Instant, into effects: inout Effects<NodeEffect>)
+    {
+        readClock(at: now)
+        begin(request, client: client, at: now, into: &effects)
+        handleInternalEvents(at: now, into: &effects)
+    }
+
+    private func begin(_ request: KeyRequest, client: UInt64, at now: Instant, into effects: inout Effects<NodeEffect>)
+    {
+        let event: RequestEvent = .request(request.withFixedExpiry(at: commonTime), from: .client(client))
+        deliver(toShard: Int(client % UInt64(shards.count)), event, at: now, into: &effects)
+    }
+
     /// Handles an event and all internal events that result from it.
     public func receive(_ event: consuming NodeEvent, at now: Instant, into effects: inout Effects<NodeEffect>) {
         readClock(at: now)
@@ -251,9 +266,7 @@ public final class SingleThreadedNode: StateMachine {
             control.receive(.start(seeds: seeds), at: now, into: &controlEffects)
             executeControlEffects(at: now, into: &effects)
         case .request(let request, let client):
-            let index = Int(client % UInt64(shards.count))
-            let taken = request.withFixedExpiry(at: commonTime)
-            deliver(toShard: index, .request(taken, from: .client(client)), at: now, into: &effects)
+            begin(KeyRequest(request), client: client, at: now, into: &effects)
         case .list(let request, let client):
             inbox.emit(.control(.list(request, request: client)))
         case .datagram(let bytes, let address):
@@ -316,7 +329,7 @@ public final class SingleThreadedNode: StateMachine {
         queries.expire(at: now, time: time, into: &queryEffects)
         executeQueryEffects(into: &effects)
         for index in shards.indices {
-            shards[index].expire(at: now, into: &shardEffects)
+            shards[index].handleAlarms(at: now, into: &shardEffects)
             executeShardEffects(index, into: &effects)
         }
         handleInternalEvents(at: now, into: &effects)
@@ -370,13 +383,13 @@ public final class SingleThreadedNode: StateMachine {
     /// Passes an event to a shard. Does so at once if no internal event waits, because it is expensive to queue an
     /// event.
     func deliver(
-        toShard index: Int, _ event: consuming ShardEvent, at now: Instant, into effects: inout Effects<NodeEffect>
+        toShard index: Int, _ event: consuming RequestEvent, at now: Instant, into effects: inout Effects<NodeEffect>
     ) {
         guard inbox.isEmpty else {
             inbox.emit(.shard(index, event))
             return
         }
-        shards[index].receive(event, at: now, into: &shardEffects)
+        shards[index].handle(event, at: now, into: &shardEffects)
         executeShardEffects(index, into: &effects)
     }
 
@@ -400,11 +413,8 @@ public final class SingleThreadedNode: StateMachine {
     ) {
         switch consume event {
         case .shard(let index, let event):
-            if case .loaded = event { shards[index].note(forgettings: store.reader.forgettings) }
-            shards[index].receive(event, at: now, into: &shardEffects)
-            executeShardEffects(index, into: &effects)
-        case .atomic(let index, let event):
-            shards[index].receive(atomic: event, at: now, into: &shardEffects)
+            if case .loaded = event { shards[index].note(forgettings: store.reader.forgettings, into: &shardEffects) }
+            shards[index].handle(event, at: now, into: &shardEffects)
             executeShardEffects(index, into: &effects)
         case .query(let event):
             queries.receive(event, at: now, time: time, into: &queryEffects)

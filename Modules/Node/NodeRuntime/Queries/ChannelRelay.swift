@@ -10,7 +10,7 @@ import WireFormat
 /// Passes each published message to all members that can be reached, once, and adds up the numbers of their
 /// subscribers. The messages of one node keep their order, because they share a connection to each member.
 struct ChannelRelay {
-    typealias Completion = @Sendable (Result<Int, RequestFailure>) -> Void
+    typealias Completion = @Sendable (Result<Int, KeyFailure>) -> Void
 
     private struct Publication {
         let completion: Completion

@@ -25,7 +25,7 @@ extension LocalNodeService: QueryService, PollService {
         }
     }
 
-    func publish(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, RequestFailure>) -> Void) {
+    func publish(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, KeyFailure>) -> Void) {
         inBatch {
             $0.channels.publish(message, in: $0.machine.view, over: $0.peers, completion: completion)
         } stopped: {

@@ -96,7 +96,7 @@ final class InboundConnection: RPCConnectionDelegate {
     }
 
     /// Appends a failure as the response. Returns the same as ``reply(kind:requestID:_:)``.
-    private func fail(kind: FrameKind, requestID: UInt64, _ failure: RequestFailure) -> Bool {
+    private func fail(kind: FrameKind, requestID: UInt64, _ failure: KeyFailure) -> Bool {
         isFirstUnflushed(
             after: connection.send(kind: kind, flags: [.reply, .failure], requestID: requestID) {
                 failure.encode(into: &$0, isExtended: readsExtensions)
@@ -135,7 +135,7 @@ final class InboundConnection: RPCConnectionDelegate {
     }
 
     /// Closes the connection of a peer with the last response of the shard.
-    func close(with farewell: ReplicaResponse) {
+    func close(with farewell: PeerResponse) {
         guard isPeer, readsFarewell else { return }
         _ = reply(kind: .replica, requestID: FrameHeader.farewellID) { farewell.encode(into: &$0, isExtended: $1) }
         connection.close(awaitsRemote: true)
@@ -167,11 +167,11 @@ final class InboundConnection: RPCConnectionDelegate {
                 .rejected(
                     frame.kind, from: connection.remote?.address ?? "unknown", error, isFirst: !hasRefused)))
         hasRefused = true
-        fail(frame, .refused(frame.kind, error))
+        fail(frame, KeyFailure(.refused(frame.kind, error), code: .invalid))
     }
 
     /// Responds to a request with a failure, at the end of the batch.
-    private func fail(_ frame: Frame, _ failure: RequestFailure) {
+    private func fail(_ frame: Frame, _ failure: KeyFailure) {
         if fail(kind: frame.kind, requestID: frame.requestID, failure) {
             shard.flushLater(self)
         }
@@ -204,14 +204,12 @@ final class InboundConnection: RPCConnectionDelegate {
         default: break
         }
         switch try RequestRoute(to: frame.kind, ofPeer: isPeer) {
-        case .shard where frame.kind == .consensus:
-            shard.handle(atomic: try AtomicEvent(question: frame, over: id))
         case .shard:
             var trace: TraceCarrier?
             // This precedes the time by which a read judges expiry, so the response removes no value that the read has
             // found alive.
             let arrival = Clock.now()
-            let event = try ShardEvent(question: frame, over: id, at: shard.commonTime, trace: &trace)
+            let event = try RequestEvent(question: frame, over: id, at: shard.commonTime, trace: &trace)
             if case .request(let request, _) = event {
                 do {
                     try service.gate.check(request, in: client)
@@ -251,12 +249,12 @@ final class InboundConnection: RPCConnectionDelegate {
     }
 
     /// Passes a client's request to the shard when the node has room for it.
-    private func enter(_ request: Request, id requestID: UInt64, trace: TraceCarrier?, at arrival: Instant) {
+    private func enter(_ request: KeyRequest, id requestID: UInt64, trace: TraceCarrier?, at arrival: Instant) {
         guard let line else { return begin(request, id: requestID, by: nil, trace: trace, at: arrival) }
         let passage: WaitingLine.Passage<WaitingLine.Pass>? = line.enter(request, in: client) {
             { [bound = NIOLoopBound(self, eventLoop: connection.eventLoop), shard] passage, request in
                 let arrival: Instant = Clock.now()
-                let request: Request = request.withFixedExpiry(at: shard.commonTime)
+                let request: KeyRequest = request.withFixedExpiry(at: shard.commonTime)
                 bound.value.begin(request, id: requestID, by: passage, trace: trace, at: arrival)
                 bound.value.readOn()
             }
@@ -266,7 +264,7 @@ final class InboundConnection: RPCConnectionDelegate {
     }
 
     private func begin(
-        _ request: Request, id requestID: UInt64, by passage: WaitingLine.Passage<WaitingLine.Pass>?,
+        _ request: KeyRequest, id requestID: UInt64, by passage: WaitingLine.Passage<WaitingLine.Pass>?,
         trace: TraceCarrier?,
         at arrival: Instant
     ) {
@@ -277,9 +275,8 @@ final class InboundConnection: RPCConnectionDelegate {
         case .open(let pass): shard.passes.updateValue(pass, forKey: caller)?.finish(with: .absent)
         case nil: break
         }
-        let event: ShardEvent = .request(request, from: caller)
-        shard.tracing?.begin(event, with: trace)
-        shard.handle(event, via: .rpc, at: arrival)
+        shard.tracing?.begin(.request(request, from: caller), with: trace)
+        shard.handle(request, from: caller, via: .rpc, at: arrival)
     }
 
     /// Asks for room before a large request is read, and skips one that is refused.
@@ -302,9 +299,10 @@ final class InboundConnection: RPCConnectionDelegate {
     }
 
     /// Responds to a request that the node has no room for, as its shard would.
-    private func refuse(_ requestID: UInt64, _ failure: RequestFailure) {
+    private func refuse(_ requestID: UInt64, _ failure: KeyFailure) {
         guard connection.isOpen,
-            reply(kind: .request, requestID: requestID, { Response.failed(failure).encode(into: &$0, isExtended: $1) })
+            reply(
+                kind: .request, requestID: requestID, { KeyResponse.failed(failure).encode(into: &$0, isExtended: $1) })
         else { return }
         shard.flushLater(self)
     }

@@ -27,7 +27,7 @@ struct LocalReads {
     }
 
     /// Performs the next few reads. Those that would wait for the disk are passed to `slow`.
-    mutating func performSome(on reader: ObjectReader, into events: inout Effects<ShardEvent>, slow: (Read) -> Void) {
+    mutating func performSome(on reader: ObjectReader, into events: inout Effects<RequestEvent>, slow: (Read) -> Void) {
         let end: Int = min(next + Self.groupLimit, waiting.count)
         if let tokens = (next..<end).prefetchGroup({ waiting[$0].token }) { reader.prefetch(tokens) }
         for index in next..<end {

@@ -40,7 +40,9 @@ extension ShardRunner {
     /// Serves a request from this process. After the shard has stopped, the response is that no replica is available.
     ///
     /// On the shard's event loop, `completion` may be called before this returns.
-    func serve(_ request: Request, via interface: ClientInterface, completion: @escaping @Sendable (Response) -> Void) {
+    func serve(
+        _ request: KeyRequest, via interface: RequestInterface, completion: @escaping @Sendable (KeyResponse) -> Void
+    ) {
         let context: ServiceContext? = tracing == nil ? nil : ServiceContext.current
         if eventLoop.inEventLoop, takesCallsAtOnce {
             passToShard(request, via: interface, in: context, completion: completion)
@@ -171,26 +173,26 @@ extension ShardRunner {
     }
 
     private func passToShard(
-        _ request: Request, via interface: ClientInterface, in context: ServiceContext?,
-        completion: @escaping @Sendable (Response) -> Void
+        _ request: KeyRequest, via interface: RequestInterface, in context: ServiceContext?,
+        completion: @escaping @Sendable (KeyResponse) -> Void
     ) {
         guard let slot = localCallers.insert(LocalCaller(completion: completion)) else {
             return completion(.failed(.busy(retryAfterMilliseconds: 100)))
         }
         if let context { tracing?.begin(request, from: .client(slot.rawValue), in: context) }
-        handle(.request(request.withFixedExpiry(at: commonTime), from: .client(slot.rawValue)), via: interface)
+        handle(request.withFixedExpiry(at: commonTime), from: .client(slot.rawValue), via: interface, at: Clock.now())
     }
 }
 
 /// The caller of a request from this process. A generic table would wrap a bare closure in another one.
 struct LocalCaller {
-    let completion: @Sendable (Response) -> Void
+    let completion: @Sendable (KeyResponse) -> Void
 }
 
 /// A request from this process that waits for the event loop.
 struct LocalCall: Sendable {
-    let request: Request
-    let interface: ClientInterface
+    let request: KeyRequest
+    let interface: RequestInterface
     let context: ServiceContext?
-    let completion: @Sendable (Response) -> Void
+    let completion: @Sendable (KeyResponse) -> Void
 }

@@ -41,54 +41,42 @@ extension ShardRunner: RegisterClient {
     /// Handles events from any thread, as one batch.
     func handle(_ events: [AtomicEvent]) {
         eventLoop.execute {
-            for event in events { self.handle(atomic: event) }
+            for event in events { self.handle(.atomic(event)) }
             self.finishBatch()
         }
     }
 
-    /// Passes an event to the state machine, and carries out the effects.
-    func handle(atomic event: AtomicEvent) {
-        now = Clock.now()
-        if batchBegan == nil { batchBegan = now }
-        machine.receive(atomic: event, at: now, into: &effects)
-        carryOutEffects()
-    }
-
-    func carryOutAtomicEffects() {
-        for effect in machine.takeAtomicEffects() {
-            switch effect {
-            case .submit(let submission):
-                atomics.post(.submitted(submission), to: submission.shard(of: atomics.shardCount))
-            case .respond(let response, let origin):
-                atomics.post(.responded(response, to: origin), to: origin.shard)
-            case .send(let exchange, let node, let call):
-                let outcome = peers?.send(to: node, kind: .consensus, requestID: call.rawValue) {
-                    exchange.encode(into: &$0)
-                }
-                if outcome != .queued { machine.receive(atomic: .answered(call, .abstains), at: now, into: &effects) }
-            case .answer(let answer, let caller):
-                guard case .connection(let id, let requestID) = caller, let connection = inbound[id] else { continue }
-                if connection.reply(
-                    kind: .consensus, requestID: requestID, { buffer, _ in answer.encode(into: &buffer) })
-                {
-                    flushLater(connection)
-                }
-            case .store(let task):
-                atomics.tasks.append(task)
-            case .run(let run, let call):
-                storage.programs.perform(run) { self.handle([.ran(call, $0)]) }
-            case .storeHasForgotten(let count):
-                atomics.control?.storeHasForgotten(count)
-            case .countAttempt(let isRetry):
-                observers.count(.atomicAttempt)
-                if isRetry { observers.count(.atomicConflict) }
+    func carryOut(atomic effect: AtomicEffect) {
+        switch effect {
+        case .submit(let submission):
+            atomics.post(.submitted(submission), to: submission.shard(of: atomics.shardCount))
+        case .respond(let response, let origin):
+            atomics.post(.responded(response, to: origin), to: origin.shard)
+        case .send(let exchange, let node, let call):
+            let outcome = peers?.send(to: node, kind: .consensus, requestID: call.rawValue) {
+                exchange.encode(into: &$0)
             }
+            if outcome != .queued { pendingEvents.emit(.atomic(.answered(call, .abstains))) }
+        case .answer(let answer, let caller):
+            guard case .connection(let id, let requestID) = caller, let connection = inbound[id] else { return }
+            if connection.reply(kind: .consensus, requestID: requestID, { buffer, _ in answer.encode(into: &buffer) }) {
+                flushLater(connection)
+            }
+        case .store(let task):
+            atomics.tasks.append(task)
+        case .run(let run, let call):
+            storage.programs.perform(run) { self.handle([.ran(call, $0)]) }
+        case .storeHasForgotten(let count):
+            atomics.control?.storeHasForgotten(count)
+        case .countAttempt(let isRetry):
+            observers.count(.atomicAttempt)
+            if isRetry { observers.count(.atomicConflict) }
         }
     }
 
     func submitRegisterTasks() {
         let tasks = atomics.tasks
         atomics.tasks = []
-        for rejection in storage.submit(tasks, from: self) { handle(atomic: rejection) }
+        for rejection in storage.submit(tasks, from: self) { handle(.atomic(rejection)) }
     }
 }

@@ -18,19 +18,15 @@ extension ShardRunner {
         defer { isCarryingOut = false }
         while true {
             effects.drain { carryOut($0) }
-            if !machine.atomicEffects.isEmpty {
-                carryOutAtomicEffects()
-                continue
-            }
             guard !pendingEvents.isEmpty else { return }
             pendingEvents.drain { event in
                 activeTracing?.note(event)
-                machine.receive(event, at: now, into: &effects)
+                machine.handle(event, at: now, into: &effects)
             }
         }
     }
 
-    private func carryOut(_ effect: consuming ShardEffect) {
+    private func carryOut(_ effect: consuming RequestEffect) {
         activeTracing?.note(effect, of: machine)
         switch consume effect {
         case .send(let request, let node, let call):
@@ -53,10 +49,12 @@ extension ShardRunner {
             break
         case .observe(let observation):
             observers.observe(.shard(observation))
+        case .atomic(let effect):
+            carryOut(atomic: effect)
         }
     }
 
-    private func send(_ request: ReplicaRequest, to node: NodeID, call: CallID) {
+    private func send(_ request: PeerRequest, to node: NodeID, call: CallID) {
         func transmit(as call: CallID, trace: TraceCarrier?) -> Bool {
             peers?.send(to: node, kind: .replica, requestID: call.rawValue) { buffer in
                 request.encode(into: &buffer)
@@ -70,7 +68,7 @@ extension ShardRunner {
         }
     }
 
-    private func answerPeer(_ response: ReplicaResponse, to caller: Caller) {
+    private func answerPeer(_ response: PeerResponse, to caller: Caller) {
         guard case .connection(let id, let requestID) = caller, let connection = inbound[id] else { return }
         if connection.reply(kind: .replica, requestID: requestID, { response.encode(into: &$0, isExtended: $1) }) {
             unflushed.append(connection)
@@ -78,13 +76,15 @@ extension ShardRunner {
     }
 
     /// Sends a response to a client: in this process, or over an RPC connection.
-    private func reply(_ response: Response, to caller: Caller) {
+    private func reply(_ response: KeyResponse, to caller: Caller) {
         // Not `now`, which has not advanced if the request was served from memory.
         let end = Clock.now()
         let request = pendingRequests.finish(caller, with: response, at: end)
         if let request {
             observers.observe(.request(request))
-            if let read = SiblingRead(response, at: commonTime.wall) { observers.observe(.siblings(read)) }
+            if case .found(let object) = response, let read = SiblingRead(of: object, at: commonTime.wall) {
+                observers.observe(.siblings(read))
+            }
         }
         switch caller {
         case .client(let slot):
@@ -104,7 +104,7 @@ extension ShardRunner {
 
     /// Removes expired values by the common time, so that the result does not depend on the client's clock. The time is
     /// that of the request's arrival: a lock that has expired since may still be renewed.
-    private func withoutExpiredValues(_ response: Response, began: Instant) -> Response {
+    private func withoutExpiredValues(_ response: KeyResponse, began: Instant) -> KeyResponse {
         func arrival() -> UInt64 {
             let now = storage.time.milliseconds()
             return now - min(now, UInt64(max(began.nanoseconds(to: Clock.now()), 0) + 999_999) / 1_000_000)
@@ -112,7 +112,8 @@ extension ShardRunner {
         return switch response {
         case .found(let object): .found(object.ended(at: arrival()))
         case .written(let dot, let object?): .written(dot: dot, object: object.ended(at: arrival()))
-        case .written, .absent, .failed: response
+        case .fellBack(let object): .fellBack(object.ended(at: arrival()))
+        case .written, .returned, .absent, .failed: response
         }
     }
 
@@ -121,13 +122,13 @@ extension ShardRunner {
         reads.performSome(on: storage.reader, into: &pendingEvents) { read in
             storage.read(token: read.token, key: read.key) { [call = read.call] result in
                 self.eventLoop.execute {
-                    self.machine.note(forgettings: self.storage.reader.forgettings)
+                    self.machine.note(forgettings: self.storage.reader.forgettings, into: &self.effects)
                     self.handle(.loaded(call, result))
                     self.finishBatch()
                 }
             }
         }
-        machine.note(forgettings: storage.reader.forgettings)
+        machine.note(forgettings: storage.reader.forgettings, into: &effects)
         carryOutEffects()
     }
 }

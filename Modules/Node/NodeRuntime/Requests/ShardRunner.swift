@@ -31,7 +31,7 @@ final class ShardRunner: @unchecked Sendable {
     let tracing: ShardTracing?
 
     var machine: RequestShard
-    var effects = Effects<ShardEffect>(capacity: 64)
+    var effects = Effects<RequestEffect>(capacity: 64)
     var timer = DeadlineTimer()
     /// The time of the last event. Events that arrive together have the same time, because reading the clock for each
     /// would take longer than handling some of them.
@@ -39,7 +39,7 @@ final class ShardRunner: @unchecked Sendable {
     var peers: PeerConnections?
     /// Events that result from effects. They are handled after all effects have been carried out. Not an array, because
     /// that would copy each event when it is handled.
-    var pendingEvents = Effects<ShardEvent>()
+    var pendingEvents = Effects<RequestEvent>()
     var reads: LocalReads = LocalReads()
     var operations: [StoreQueue.Operation] = []
     var atomics = AtomicDriver()
@@ -118,18 +118,24 @@ final class ShardRunner: @unchecked Sendable {
     /// The spans of the shard while it has traced requests.
     var activeTracing: ShardTracing? { tracing?.isActive == true ? tracing : nil }
 
-    /// Passes an event to the state machine, and carries out the effects. A client's request comes with its interface.
-    func handle(_ event: consuming ShardEvent, via interface: ClientInterface? = nil, at time: Instant = Clock.now()) {
+    /// Passes an event to the state machine, and carries out the effects.
+    func handle(_ event: consuming RequestEvent, at time: Instant = Clock.now()) {
         now = time
-        if let interface { pendingRequests.note(event, via: interface, at: now) }
         handleNow(event)
     }
 
+    /// Does the same for the request of a client.
+    func handle(_ request: consuming KeyRequest, from caller: Caller, via interface: RequestInterface, at time: Instant)
+    {
+        pendingRequests.note(request, from: caller, via: interface, at: time)
+        handle(.request(request, from: caller), at: time)
+    }
+
     /// Passes an event to the state machine that has arrived together with the last one.
-    func handleNow(_ event: consuming ShardEvent) {
+    func handleNow(_ event: consuming RequestEvent) {
         if batchBegan == nil { batchBegan = now }
         activeTracing?.note(event)
-        machine.receive(event, at: now, into: &effects)
+        machine.handle(event, at: now, into: &effects)
         carryOutEffects()
     }
 
@@ -189,7 +195,7 @@ final class ShardRunner: @unchecked Sendable {
     private func expire() {
         timer.cancel()
         now = Clock.now()
-        machine.expire(at: now, into: &effects)
+        machine.handleAlarms(at: now, into: &effects)
         carryOutEffects()
         activeTracing?.sweep(at: now, of: machine)
         finishBatchSoon()
@@ -200,16 +206,12 @@ extension ShardRunner: StoreClient {}
 
 extension ShardRunner: PeerConnectionsDelegate {
     func peers(_ peers: PeerConnections, received frame: Frame, from peer: NodeID) {
-        guard frame.flags.contains(.reply) else { return }
-        var flaw: String?
-        if frame.kind == .replica {
-            if CallID(rawValue: frame.requestID).holdsUpClient {
-                answers.count(isCongested: frame.flags.contains(.congestion))
-            }
-            handle(ShardEvent(answer: frame, flaw: &flaw))
-        } else if frame.kind == .consensus {
-            handle(atomic: AtomicEvent(answer: frame, flaw: &flaw))
+        guard frame.flags.contains(.reply), frame.kind == .replica || frame.kind == .consensus else { return }
+        if frame.kind == .replica, CallID(rawValue: frame.requestID).holdsUpClient {
+            answers.count(isCongested: frame.flags.contains(.congestion))
         }
+        var flaw: String?
+        handle(RequestEvent(answer: frame, flaw: &flaw))
         if let flaw { observers.observe(.unreadable("\(peer): \(flaw)")) }
     }
 

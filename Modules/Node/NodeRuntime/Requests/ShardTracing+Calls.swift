@@ -11,9 +11,10 @@ import WireFormat
 /// The children of a request's span: calls to other nodes, operations of the local store, and hints.
 extension ShardTracing {
     /// Ends the spans of the calls whose outcome an event reports.
-    func note(_ event: ShardEvent) {
+    func note(_ event: RequestEvent) {
         switch event {
-        case .replicaResponse(let call, let response): end(call, SpanOutcome(response), asksTime: response.isTime)
+        case .replicaResponse(let call, let response):
+            end(call, SpanOutcome(ReplicaResponse(response)), asksTime: response.isTime)
         case .loaded(let call, let result): end(call, SpanOutcome(result))
         case .prepared(let call, .refused(let refusal)): end(call, SpanOutcome(refusal))
         case .committed(let call, let failure): end(call, failure == nil ? .success("stored") : .error("storage"))
@@ -26,12 +27,12 @@ extension ShardTracing {
     }
 
     /// Starts or ends a span for an effect. Messages to other nodes go through ``send(_:to:call:of:_:)``.
-    func note(_ effect: ShardEffect, of shard: RequestShard) {
+    func note(_ effect: RequestEffect, of shard: RequestShard) {
         switch effect {
         case .reply(let response, let caller):
-            respond(to: caller, SpanOutcome(response))
+            respond(to: caller, SpanOutcome(Response(response)))
         case .answerPeer(let response, let caller):
-            if !response.isTime { respond(to: caller, SpanOutcome(response)) }
+            if !response.isTime { respond(to: caller, SpanOutcome(ReplicaResponse(response))) }
         case .followUp(let caller):
             followedUp = caller
         case .load(let call, _, _):
@@ -55,7 +56,7 @@ extension ShardTracing {
     ///
     /// - Parameter transmit: Sends the request with this ID and trace context, and returns whether it has.
     func send(
-        _ request: ReplicaRequest, to node: NodeID, call: CallID, of shard: RequestShard,
+        _ request: PeerRequest, to node: NodeID, call: CallID, of shard: RequestShard,
         _ transmit: (CallID, TraceCarrier?) -> Bool
     ) -> Bool {
         guard let caller = call == .ignored ? followedUp : shard.caller(of: call),
@@ -116,7 +117,7 @@ extension ShardTracing {
     }
 }
 
-extension ReplicaRequest {
+extension PeerRequest {
     /// The name of the request's spans, at its sender and at its receiver.
     var spanName: String {
         switch self {
@@ -130,7 +131,7 @@ extension ReplicaRequest {
     }
 }
 
-extension ReplicaResponse {
+extension PeerResponse {
     fileprivate var isTime: Bool {
         if case .time = self { true } else { false }
     }

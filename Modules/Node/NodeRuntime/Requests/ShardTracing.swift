@@ -56,12 +56,14 @@ final class ShardTracing {
     var isActive: Bool { nextSweep != nil }
 
     /// Starts the span of a request from this process, in the context of its task.
-    func begin(_ request: Request, from caller: Caller, in context: ServiceContext) {
-        begin(caller) { tracer.startSpan(ofOperation: RequestSpan.name(of: request), kind: .internal, in: context) }
+    func begin(_ request: KeyRequest, from caller: Caller, in context: ServiceContext) {
+        begin(caller) {
+            tracer.startSpan(ofOperation: RequestSpan.name(ofKeyRequest: request), kind: .internal, in: context)
+        }
     }
 
     /// Starts the span of a request that came over a connection, if it is to be traced.
-    func begin(_ event: ShardEvent, with carrier: TraceCarrier?) {
+    func begin(_ event: RequestEvent, with carrier: TraceCarrier?) {
         switch event {
         case .request(let request, let caller):
             guard let context = tracer.context(ofClient: carrier) else {
@@ -69,7 +71,7 @@ final class ShardTracing {
                 if isActive { forget(caller) }
                 return
             }
-            let name = RequestSpan.name(of: request)
+            let name = RequestSpan.name(ofKeyRequest: request)
             begin(caller) { tracer.startSpan(ofOperation: name, kind: .server, in: context) }
         case .replicaRequest(let request, let caller):
             guard let carrier, let context = tracer.context(ofPeer: carrier) else { return }

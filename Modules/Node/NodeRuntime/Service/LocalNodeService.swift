@@ -12,7 +12,7 @@ import WireFormat
 
 /// The running node behind its gate. Requests for keys go to a shard, and questions about the cluster to the control
 /// plane.
-final class LocalNodeService: NodeService {
+final class LocalNodeService: NodeService, KeyService {
     let valueByteLimit: Int
     let clusterName: String
     let shards: [ShardRunner]
@@ -40,7 +40,9 @@ final class LocalNodeService: NodeService {
         self.backups = backups
     }
 
-    func serve(_ request: Request, via interface: ClientInterface, completion: @escaping @Sendable (Response) -> Void) {
+    func perform(
+        _ request: KeyRequest, via interface: RequestInterface, completion: @escaping @Sendable (KeyResponse) -> Void
+    ) {
         // If the caller is on an event loop, the shard of that loop avoids two switches between threads.
         if let shard = shards.first(where: { $0.eventLoop.inEventLoop }) {
             shard.serve(request, via: interface, completion: completion)

@@ -55,4 +55,6 @@ extension ExtensionTag {
     static let leavesReserve: ExtensionTag = ExtensionTag(rawValue: 26)
     /// In the answer of a replica that abstains, without content: its disk is too full.
     static let lacksRoom: ExtensionTag = ExtensionTag(rawValue: 27)
+    /// In a failure that is `invalid`: which failure its text stands for, 1 byte.
+    static let failureCode: ExtensionTag = ExtensionTag(rawValue: 28)
 }

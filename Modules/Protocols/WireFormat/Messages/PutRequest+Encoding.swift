@@ -8,7 +8,7 @@ public import StateMachines
 //     key            varint length, 1–4096 bytes
 //     given          bit 0: a value (else a tombstone); 1: the context; 2: expiry; 3: return the object in the reply;
 //                    bits 4–5: the precondition, 0 none, 1 unchanged, 2 absent, 3 present; 6: time to live
-//                    Bit 7, alone: the rest is as in AtomicOperation+Encoding. Releases up to 0.3 reject that.
+//                    Bit 7, alone: an atomic operation (WriteRequest+Encoding)
 //     expiry         8 bytes, not 0: milliseconds since 1970; with bit 6, since the node receives the request
 //     context        as in its own encoding
 //     unchanged      the precondition's context
@@ -27,7 +27,6 @@ extension PutRequest {
         static let precondition: UInt8 = 3 << 4
         static let timeToLive: UInt8 = 1 << 6
         static let all: UInt8 = 0x7f
-        static let atomic: UInt8 = 1 << 7
     }
 
     /// Writes the request, without allocations other than the buffer's.
@@ -38,10 +37,6 @@ extension PutRequest {
     func encode(into writer: inout FieldWriter) {
         options.encode(into: &writer)
         writer.writePrefixed(key)
-        if let atomic {
-            writer.writeInteger(Given.atomic)
-            return atomic.encode(into: &writer)
-        }
         writer.writeInteger(given)
         switch expiry {
         case .never: break
@@ -62,7 +57,6 @@ extension PutRequest {
     /// An upper bound for the size of the encoded request.
     var encodedByteLimit: Int {
         var count = RequestOptions.encodedByteLimit + ByteBuffer.prefixedByteLimit(key.readableBytes) + 9
-        if let atomic { return count + atomic.encodedByteLimit }
         if case .seen(let context) = seeing {
             count += context.encodedByteLimit
         }
@@ -85,14 +79,14 @@ extension PutRequest {
     }
 
     init(decoding reader: inout FieldReader) throws(DecodingFailure) {
-        let options = try RequestOptions(decoding: &reader)
-        let key = try reader.decodeKey()
-        let given = try reader.decodeInteger(as: UInt8.self, "put")
-        if given == Given.atomic {
-            self.init(key: key, atomic: try AtomicOperation(decoding: &reader), timeout: options.timeout)
-            guard options == self.options else { throw .invalid("options of an atomic operation") }
-            return
-        }
+        guard case .plain(let request) = try WriteRequest(decoding: &reader) else { throw .invalid("put") }
+        self = request
+    }
+
+    /// Decodes what follows the byte `given`.
+    init(key: ByteBuffer, options: RequestOptions, given: UInt8, decoding reader: inout FieldReader)
+        throws(DecodingFailure)
+    {
         guard given & ~Given.all == 0 else { throw .invalid("put") }
         let expiry: Expiry
         switch given & (Given.expiry | Given.timeToLive) {

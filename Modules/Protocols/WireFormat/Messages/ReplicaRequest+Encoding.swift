@@ -9,7 +9,7 @@ public import StateMachines
 //     2   store, a write         view, key, object
 //     3   store, as fallback     key, object
 //     4   store, repair          key, object
-//     5   coordinate             view, PutRequest+Encoding
+//     5   coordinate             view, WriteRequest+Encoding
 //     6   coordinate             view, lease: boot ID and time of the receiver, nanoseconds, 8 bytes each; then as 5
 //     7   time
 //
@@ -17,14 +17,14 @@ public import StateMachines
 //
 // Extension fields: of a read or a store, the generation; of 2, that the write has no context; of any, a TraceCarrier.
 
-extension ReplicaRequest {
+extension PeerRequest {
     private enum Tag: UInt8 {
         case read = 1
         case write, fallback, repair, coordinate, coordinateWithLease, time
     }
 
     /// Writes the request, without allocations other than the buffer's.
-    public func encode(into buffer: inout ByteBuffer) {
+    package func encode(into buffer: inout ByteBuffer) {
         switch self {
         case .read(let key, let view, let generation):
             let limit = 1 + PlacementView.byteCount + ByteBuffer.prefixedByteLimit(key.readableBytes)
@@ -69,15 +69,15 @@ extension ReplicaRequest {
     }
 
     /// Decodes a request that fills the buffer. Key and values are slices of it, so copy what you keep.
-    public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         var trace: TraceCarrier?
         try self.init(decoding: &buffer, trace: &trace)
     }
 
     /// Decodes a request like ``init(decoding:)``, and sets `trace` if the request has a trace context.
-    public init(decoding buffer: inout ByteBuffer, trace: inout TraceCarrier?) throws(DecodingFailure) {
+    package init(decoding buffer: inout ByteBuffer, trace: inout TraceCarrier?) throws(DecodingFailure) {
         self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
-            try ReplicaRequest(decoding: &reader)
+            try PeerRequest(decoding: &reader)
         }
         guard buffer.readableBytes > 0 else { return }
         let hasGeneration: Bool =
@@ -122,12 +122,12 @@ extension ReplicaRequest {
             self = try Self.store(decoding: &reader, purpose: .repair)
         case .coordinate:
             let view = try PlacementView(decoding: &reader)
-            self = .coordinate(try PutRequest(decoding: &reader), view: view, lease: nil)
+            self = .coordinate(try WriteRequest(decoding: &reader), view: view, lease: nil)
         case .coordinateWithLease:
             let view = try PlacementView(decoding: &reader)
             let start = try NodeTime(decoding: &reader)
             let lease = WriteLease(start: start, duration: try reader.decodeInteger("duration of a lease"))
-            self = .coordinate(try PutRequest(decoding: &reader), view: view, lease: lease)
+            self = .coordinate(try WriteRequest(decoding: &reader), view: view, lease: lease)
         case .time:
             self = .time
         }
@@ -135,9 +135,30 @@ extension ReplicaRequest {
 
     private static func store(
         decoding reader: inout FieldReader, purpose: StorePurpose
-    ) throws(DecodingFailure) -> ReplicaRequest {
+    ) throws(DecodingFailure) -> PeerRequest {
         let key = try reader.decodeKey()
         return .store(key: key, object: try Object(decoding: &reader), purpose: purpose)
+    }
+}
+
+extension ReplicaRequest {
+    /// Writes the request, without allocations other than the buffer's.
+    public func encode(into buffer: inout ByteBuffer) {
+        PeerRequest(self).encode(into: &buffer)
+    }
+
+    /// Decodes a request that fills the buffer. Key and values are slices of it, so copy what you keep.
+    public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        var trace: TraceCarrier?
+        try self.init(decoding: &buffer, trace: &trace)
+    }
+
+    /// Decodes a request like ``init(decoding:)``, and sets `trace` if the request has a trace context.
+    public init(decoding buffer: inout ByteBuffer, trace: inout TraceCarrier?) throws(DecodingFailure) {
+        guard let request = ReplicaRequest(try PeerRequest(decoding: &buffer, trace: &trace)) else {
+            throw .invalid("put")
+        }
+        self = request
     }
 }
 

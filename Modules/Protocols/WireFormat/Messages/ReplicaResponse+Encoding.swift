@@ -76,6 +76,11 @@ extension ReplicaResponse {
 
     /// Decodes a response that fills the buffer. Values are slices of it, so copy what you keep.
     public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        var code: KeyFailure.Code?
+        try self.init(decoding: &buffer, code: &code)
+    }
+
+    init(decoding buffer: inout ByteBuffer, code: inout KeyFailure.Code?) throws(DecodingFailure) {
         guard let tag = Tag(rawValue: try buffer.decodeInteger("replica response")) else {
             throw .invalid("replica response")
         }
@@ -84,10 +89,10 @@ extension ReplicaResponse {
         case .noCopy: self = .copy(nil)
         case .storedDurably: self = .stored(durable: true)
         case .stored: self = .stored(durable: false)
-        case .coordinated: self = .coordinated(try Response(decoding: &buffer), at: nil)
+        case .coordinated: self = .coordinated(try Response(decoding: &buffer, code: &code), at: nil)
         case .coordinatedAt:
             let time = try Self.time(decoding: &buffer)
-            self = .coordinated(try Response(decoding: &buffer), at: time)
+            self = .coordinated(try Response(decoding: &buffer, code: &code), at: time)
         case .tooLate: self = .tooLate(try Self.time(decoding: &buffer))
         case .time: self = .time(try Self.time(decoding: &buffer))
         case .differentView: self = .differentView(try RingEpoch(decoding: &buffer))

@@ -2,16 +2,16 @@ public import Coordinator
 public import StateMachines
 
 // One byte, 1 for a get or 2 for a put, then the request. Both begin with the options (RequestOptions+Encoding) and the
-// key with a length prefix; PutRequest+Encoding has the rest of a put. Extension field: a TraceCarrier.
+// key with a length prefix; WriteRequest+Encoding has the rest of a put. Extension field: a TraceCarrier.
 
-extension Request {
+extension KeyRequest {
     private enum Tag: UInt8 {
         case get = 1
         case put
     }
 
     /// Writes the request, without allocations other than the buffer's.
-    public func encode(into buffer: inout ByteBuffer) {
+    package func encode(into buffer: inout ByteBuffer) {
         switch self {
         case .get(let request):
             buffer.writeFields(byteLimit: 1 + request.encodedByteLimit) { writer in
@@ -23,10 +23,43 @@ extension Request {
                 writer.writeInteger(Tag.put.rawValue)
                 request.encode(into: &writer)
             }
+        case .atomic(let command):
+            buffer.writeFields(byteLimit: 1 + command.encodedByteLimit) { writer in
+                writer.writeInteger(Tag.put.rawValue)
+                command.encode(into: &writer)
+            }
         }
     }
 
     /// Decodes a request that fills the buffer. Key and value are slices of it, so copy what you keep.
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        var trace: TraceCarrier?
+        try self.init(decoding: &buffer, trace: &trace)
+    }
+
+    /// Decodes a request like ``init(decoding:)``, and sets `trace` if the request has a trace context.
+    package init(decoding buffer: inout ByteBuffer, trace: inout TraceCarrier?) throws(DecodingFailure) {
+        self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
+            guard let tag = Tag(rawValue: try reader.decodeInteger("request")) else { throw .invalid("request") }
+            guard tag == .put else { return .get(try GetRequest(decoding: &reader)) }
+            return switch try WriteRequest(decoding: &reader) {
+            case .plain(let request): .put(request)
+            case .atomic(let command): .atomic(command)
+            }
+        }
+        try buffer.decodeExtensions("request") { (tag, field) throws(DecodingFailure) in
+            if tag == .trace { trace = try TraceCarrier(decoding: &field) }
+        }
+    }
+}
+
+extension Request {
+    /// Writes the request, without allocations other than the buffer's.
+    public func encode(into buffer: inout ByteBuffer) {
+        KeyRequest(self).encode(into: &buffer)
+    }
+
+    /// Decodes a request that fills the buffer. Key and values are slices of it, so copy what you keep.
     public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         var trace: TraceCarrier?
         try self.init(decoding: &buffer, trace: &trace)
@@ -34,16 +67,8 @@ extension Request {
 
     /// Decodes a request like ``init(decoding:)``, and sets `trace` if the request has a trace context.
     public init(decoding buffer: inout ByteBuffer, trace: inout TraceCarrier?) throws(DecodingFailure) {
-        self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
-            guard let tag = Tag(rawValue: try reader.decodeInteger("request")) else { throw .invalid("request") }
-            return switch tag {
-            case .get: .get(try GetRequest(decoding: &reader))
-            case .put: .put(try PutRequest(decoding: &reader))
-            }
-        }
-        try buffer.decodeExtensions("request") { (tag, field) throws(DecodingFailure) in
-            if tag == .trace { trace = try TraceCarrier(decoding: &field) }
-        }
+        guard let request = Request(try KeyRequest(decoding: &buffer, trace: &trace)) else { throw .invalid("put") }
+        self = request
     }
 }
 

@@ -18,6 +18,7 @@ public import StateMachines
 //     missing members          with 1 and 2: number ≤ 64, then each with 16 bytes and its name (varint length,
 //                              UTF-8 of at most 64 bytes)
 //     unattainable             with 7, whose text describes it: 1 byte, 0 r, 1 w, 2 pr, 3 pw, 4 dw; required, replicas
+//     code                     with 7: 1 byte, a `KeyFailure.Code`
 
 extension RequestFailure {
     /// The maximum length of a failure's text in bytes; longer text is truncated at a character.
@@ -91,14 +92,20 @@ extension RequestFailure {
 
     /// Decodes a failure that fills the buffer.
     public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        var code: KeyFailure.Code?
+        try self.init(decoding: &buffer, code: &code)
+    }
+
+    init(decoding buffer: inout ByteBuffer, code: inout KeyFailure.Code?) throws(DecodingFailure) {
         self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
             try RequestFailure(decoding: &reader)
         }
-        try decodeExtensions(from: &buffer)
+        try decodeExtensions(from: &buffer, code: &code)
     }
 
     /// Decodes the extension fields up to the end of the buffer.
-    mutating func decodeExtensions(from buffer: inout ByteBuffer) throws(DecodingFailure) {
+    mutating func decodeExtensions(from buffer: inout ByteBuffer, code: inout KeyFailure.Code?) throws(DecodingFailure)
+    {
         try buffer.decodeExtensions("failure") { (tag, field) throws(DecodingFailure) in
             switch (tag, self) {
             case (.missingMembers, .unavailable(let required, let available, _, let outcome)):
@@ -115,6 +122,8 @@ extension RequestFailure {
                 }
                 let required = try field.decodeNumber("required replicas")
                 self = .unattainable(parameter, required: required, replicas: try field.decodeNumber("replicas"))
+            case (.failureCode, .invalid):
+                code = KeyFailure.Code(rawValue: try field.decodeInteger("code of a failure")) ?? .invalid
             default: break
             }
         }

@@ -48,6 +48,11 @@ extension Response {
 
     /// Decodes a response that fills the buffer. Values are slices of it, so copy what you keep.
     public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        var code: KeyFailure.Code?
+        try self.init(decoding: &buffer, code: &code)
+    }
+
+    init(decoding buffer: inout ByteBuffer, code: inout KeyFailure.Code?) throws(DecodingFailure) {
         self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
             try Response(decoding: &reader)
         }
@@ -55,7 +60,7 @@ extension Response {
             try buffer.decodeExtensions("response")
             return
         }
-        try failure.decodeExtensions(from: &buffer)
+        try failure.decodeExtensions(from: &buffer, code: &code)
         self = .failed(failure)
     }
 

@@ -31,7 +31,7 @@ struct LateCopies {
 
     private static func hasCopies(_ frame: Frame) -> Bool {
         var payload = frame.payload
-        if frame.kind == .replica, case .store = try? ReplicaRequest(decoding: &payload) { return true }
+        if frame.kind == .replica, case .store = try? PeerRequest(decoding: &payload) { return true }
         if frame.kind == .handoff, case .deliver = try? HandoffRequest(decoding: &payload) { return true }
         return false
     }

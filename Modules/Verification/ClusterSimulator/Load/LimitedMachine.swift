@@ -40,7 +40,7 @@ final class LimitedMachine {
 
     private static func byteCount(of event: HostEvent) -> Int {
         switch event {
-        case .node(.request(.put(let put), _)): put.content.byteCount
+        case .request(.put(let put), _): put.content.byteCount
         case .node(.asked(let frame, _, _)), .node(.answered(let frame, _, _)): frame.payload.readableBytes
         default: 0
         }

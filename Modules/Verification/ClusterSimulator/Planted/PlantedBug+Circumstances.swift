@@ -117,6 +117,7 @@ extension PlantedBug {
         case .nonVoterIsReady, .quorumCountsNonVoters: .rollingRestart
         case .promiseUsesRoomForDeletes: .fullDisks
         case .replicaGuessesIntent: .fullReplicas
+        case .expiryUndoesLaterWrite: .fallingBack
         case .promiseIsAChange: .idleOperations
         case .gapWakesNobody: .overflowingJournals
         case .rangeOutrunsAMember: .sparseRange

@@ -143,7 +143,7 @@ struct DegradedScripts {
     ) -> Response? {
         let operation: AtomicOperation = AtomicOperation(change, if: condition)
         return cluster.ask(
-            .put(PutRequest(key: ByteBuffer(string: name), atomic: operation, timeout: 2 * FaultInjector.second)),
+            .atomic(AtomicCommand(operation, on: ByteBuffer(string: name), timeout: 2 * FaultInjector.second)),
             of: host.index)
     }
 

@@ -54,6 +54,8 @@ package enum Script: String, CaseIterable, Sendable {
     case fullDisks
     /// The same, while only the proposer has room.
     case fullReplicas
+    /// Atomic operations fall back to plain writes (``FallbackScript``).
+    case fallingBack
     /// Atomic operations write nothing while a consumer waits.
     case idleOperations
     /// A key is deleted and all nodes restart, while a consumer pauses for less than the history (``FeedScript``).
@@ -135,6 +137,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .rollingRestart: try DegradedScripts(key: key).rollRestart()
         case .fullDisks: try DegradedScripts(key: key).fillDisks()
         case .fullReplicas: try DegradedScripts(key: key).fillReplicas()
+        case .fallingBack: try FallbackScript(key: key).run()
         case .idleOperations: try FeedScript(key: key).writeNothing()
         case .shortPause, .longPause: try FeedScript(key: key).pause(isLong: self == .longPause)
         case .restoredFeed: try FeedScript(key: key).restoreAll()

@@ -60,14 +60,14 @@ final class ScriptedCluster {
     }
 
     /// Sends a request to the node of a host without waiting, and returns its number.
-    func submit(_ request: Request, to host: Int) -> Int {
+    func submit(_ request: KeyRequest, to host: Int) -> Int {
         requestCount += 1
         world.submit(request, operation: requestCount, to: host)
         return requestCount
     }
 
     /// Sends a request to the node of a host, and returns the response, or `nil` if there is none in time.
-    func ask(_ request: Request, of host: Int) -> Response? {
+    func ask(_ request: KeyRequest, of host: Int) -> Response? {
         response(to: submit(request, to: host))
     }
 

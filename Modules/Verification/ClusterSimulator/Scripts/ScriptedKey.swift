@@ -57,10 +57,10 @@ struct ScriptedKey {
 
     /// Sends an atomic operation, and runs until it has got as far as it can. Returns the number of its request.
     func begin(_ change: AtomicOperation.Change, at host: SimulatedHost, milliseconds: Int64 = 60_000) -> Int {
-        let put = PutRequest(
-            key: key, atomic: AtomicOperation(change), timeout: milliseconds * FaultInjector.millisecond)
+        let command: AtomicCommand = AtomicCommand(
+            AtomicOperation(change), on: key, timeout: milliseconds * FaultInjector.millisecond)
         defer { cluster.run(for: 100) }
-        return cluster.submit(.put(put), to: host.index)
+        return cluster.submit(.atomic(command), to: host.index)
     }
 
     /// Sends an atomic operation, and waits until it has ended, with any outcome.

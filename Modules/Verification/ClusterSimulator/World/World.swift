@@ -166,6 +166,10 @@ final class World {
                 marks.count(.failedCommit)
                 host.failure = failure
             }
+        case .request(let request, let number):
+            trace.note(11, at: host, now, request.key)
+            trace.printer?("\(instant) host \(host.index) < \(request), of client \(number)")
+            node.serve(request, client: UInt64(number), at: instant, into: &effects)
         case .query(let query, let number):
             trace.note(17, at: host, now, query.prefix)
             trace.printer?("\(instant) host \(host.index) < \(query)")
@@ -298,10 +302,10 @@ final class World {
     // MARK: - Clients
 
     /// Sends a client's request to a node. The response arrives as ``ClientEvent/reply(operation:_:)``.
-    func submit(_ request: Request, operation: Int, to index: Int) {
+    func submit(_ request: KeyRequest, operation: Int, to index: Int) {
         let host = hosts[index]
-        let event = NodeEvent.request(Self.recoded(request), client: UInt64(operation))
-        after(clientDelay(), .host(.node(event), host: Int32(index), life: host.life))
+        let event: HostEvent = .request(Self.recoded(request), number: operation)
+        after(clientDelay(), .host(event, host: Int32(index), life: host.life))
     }
 
     /// Draws the delay between a client and a node. Faults of the network do not affect it.
@@ -310,13 +314,13 @@ final class World {
     }
 
     /// Encodes and decodes a request, as on its way from a client to a node, if the encoding can carry it.
-    private static func recoded(_ request: Request) -> Request {
+    private static func recoded(_ request: KeyRequest) -> KeyRequest {
         // Only interfaces in the node's own process send these.
         if case .get(let get) = request, get.isStrictForRegisters { return request }
         var bytes = ByteBuffer()
         request.encode(into: &bytes)
         do {
-            return try Request(decoding: &bytes)
+            return try KeyRequest(decoding: &bytes)
         } catch {
             preconditionFailure("an encoded request cannot be decoded: \(error)")
         }

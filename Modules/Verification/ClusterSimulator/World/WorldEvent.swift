@@ -56,6 +56,8 @@ enum ClientEvent {
 enum HostEvent {
     /// An event for its node.
     indirect case node(NodeEvent)
+    /// A client's request arrives.
+    indirect case request(KeyRequest, number: Int)
     /// A client's query arrives.
     indirect case query(KeyQuery, number: Int)
     /// The node's timer is due, unless it was replaced.

@@ -73,12 +73,12 @@ package struct AtomicCall: Sendable {
         }
     }
 
-    func request(for key: ByteBuffer, timeout: Int64) -> Request {
+    func request(for key: ByteBuffer, timeout: Int64) -> KeyRequest {
         var options = RequestOptions()
         (options.sloppy, options.timeout) = (kind == .sloppyRead, timeout)
         switch kind {
         case .atomic(let operation):
-            return .put(PutRequest(key: key, atomic: operation, timeout: timeout))
+            return .atomic(AtomicCommand(operation, on: key, timeout: timeout))
         case .strictRead(let size):
             options.read = size
             return .get(GetRequest(key: key, options: options))

@@ -31,7 +31,7 @@ struct AtomicJudge {
         var running: [Int] { base.running }
         func life(of node: Int) -> UInt32 { base.life(of: node) }
 
-        func submit(_ request: Request, operation: Int, to node: Int) {
+        func submit(_ request: KeyRequest, operation: Int, to node: Int) {
             requestCount += 1
             base.submit(request, operation: AtomicJudge.firstRequest + operation, to: node)
         }

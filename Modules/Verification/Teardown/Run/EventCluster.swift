@@ -9,7 +9,7 @@ final class EventCluster: ClusterUnderTest {
     /// Something that the driver of a real cluster does. When a record is judged, orders are dropped, since the record
     /// has what came of them.
     enum Order {
-        case submit(Request, operation: Int, node: Int)
+        case submit(KeyRequest, operation: Int, node: Int)
         case timer(WorkloadTimer, nanoseconds: Int64)
     }
 
@@ -47,7 +47,7 @@ final class EventCluster: ClusterUnderTest {
 
     func life(of node: Int) -> UInt32 { lives[node] ?? 0 }
 
-    func submit(_ request: Request, operation: Int, to node: Int) {
+    func submit(_ request: KeyRequest, operation: Int, to node: Int) {
         orders.append(.submit(request, operation: operation, node: node))
     }
 

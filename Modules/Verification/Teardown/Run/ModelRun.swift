@@ -29,7 +29,7 @@ package struct ModelRun {
 
     private enum Step {
         case event(RunEvent)
-        case arrival(Request, operation: Int, node: Int)
+        case arrival(KeyRequest, operation: Int, node: Int)
     }
 
     private struct Entry: Comparable {
@@ -47,7 +47,7 @@ package struct ModelRun {
     }
 
     /// Returns the response to a request for a key with atomic operations, at a time in nanoseconds.
-    var serveAtomically: (_ request: Request, _ time: Int64) -> Response = { _, _ in
+    var serveAtomically: (_ request: KeyRequest, _ time: Int64) -> Response = { _, _ in
         .failed(.busy(retryAfterMilliseconds: 0))
     }
 
@@ -134,8 +134,10 @@ package struct ModelRun {
 
     private mutating func delay() -> Int64 { generator.logUniform(100_000...30_000_000) }
 
-    private mutating func response(to request: Request, at node: Int) -> Response {
+    private mutating func response(to request: KeyRequest, at node: Int) -> Response {
         switch request {
+        case .atomic:
+            return .failed(.invalid("a key without atomic operations has got one"))
         case .get(let get):
             return objects[get.key].map { .found($0) } ?? .absent
         case .put(let put):

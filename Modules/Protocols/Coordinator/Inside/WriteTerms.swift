@@ -1,5 +1,3 @@
-import Coordinator
-
 /// What an interface must know of its node to choose between an atomic operation and a plain write.
 package struct WriteTerms: Sendable {
     /// The number of owners that a key has now.

@@ -1,0 +1,32 @@
+import Causality
+import Ring
+import StateMachines
+
+/// A request from one node to another about one key. ``ReplicaRequest`` documents the cases.
+package enum PeerRequest: Equatable, Sendable {
+    case read(key: ByteBuffer, view: PlacementView, generation: ReapGeneration = .first)
+    case store(key: ByteBuffer, object: Object, purpose: StorePurpose, generation: ReapGeneration = .first)
+    indirect case coordinate(WriteRequest, view: PlacementView, lease: WriteLease?)
+    case time
+}
+
+/// The reply to a ``PeerRequest``. ``ReplicaResponse`` documents the cases that both have.
+package enum PeerResponse: Equatable, Sendable {
+    /// The copy, or `nil` if there is none.
+    case copy(Object?)
+    /// The same from a replica that may lack a vote of an atomic operation.
+    case nonVotingCopy(Object?)
+    case stored(durable: Bool)
+    /// The object was stored, but its write has not seen these dots of the copy, which comes without its values.
+    case storedButUnseen(Object)
+    /// The response to a coordinated write, and the coordinator's time; `nil` from an earlier release.
+    case coordinated(KeyResponse, at: NodeTime?)
+    case tooLate(NodeTime)
+    case time(NodeTime)
+    /// The node stops, and has applied no forwarded write that it has not answered.
+    case farewell(NodeTime)
+    case differentView(RingEpoch)
+    case busy
+    case damaged
+    case failed
+}

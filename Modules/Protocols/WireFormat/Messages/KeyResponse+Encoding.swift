@@ -1,0 +1,57 @@
+import Coordinator
+import StateMachines
+
+// The responses inside a node have the bytes of their public forms. A failure that is `invalid` there ends with its
+// code, in an extension field.
+
+extension KeyFailure {
+    package func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
+        RequestFailure(self).encode(into: &buffer, isExtended: isExtended)
+        if isExtended { encodeCode(into: &buffer) }
+    }
+
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        var code: Code?
+        let failure: RequestFailure = try RequestFailure(decoding: &buffer, code: &code)
+        self.init(failure, code: code)
+    }
+
+    fileprivate func encodeCode(into buffer: inout ByteBuffer) {
+        if let code { buffer.writeExtension(.failureCode) { $0.writeInteger(code.rawValue) } }
+    }
+}
+
+extension KeyResponse {
+    package func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
+        Response(self).encode(into: &buffer, isExtended: isExtended)
+        if isExtended, case .failed(let failure) = self { failure.encodeCode(into: &buffer) }
+    }
+
+    /// Decodes a response that fills the buffer. That to an atomic operation also needs `answering(_:)`.
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        var code: KeyFailure.Code?
+        let response: Response = try Response(decoding: &buffer, code: &code)
+        if case .failed(let failure) = response {
+            self = .failed(KeyFailure(failure, code: code))
+        } else {
+            self.init(response)
+        }
+    }
+}
+
+extension PeerResponse {
+    package func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
+        ReplicaResponse(self).encode(into: &buffer, isExtended: isExtended)
+        if isExtended, case .coordinated(.failed(let failure), _) = self { failure.encodeCode(into: &buffer) }
+    }
+
+    package init(decoding buffer: inout ByteBuffer, to question: Question) throws(DecodingFailure) {
+        var code: KeyFailure.Code?
+        let response: ReplicaResponse = try ReplicaResponse(decoding: &buffer, code: &code)
+        if let code, case .coordinated(.failed(let failure), let time) = response {
+            self = .coordinated(.failed(KeyFailure(failure, code: code)), at: time)
+        } else {
+            self.init(response, to: question)
+        }
+    }
+}

@@ -1,0 +1,68 @@
+import Causality
+import Coordinator
+import StateMachines
+import Testing
+import WireFormat
+
+/// What the types inside a node become on the wire, for this release and for earlier ones.
+@Suite struct KeyResponseTests {
+    private static let dot = Dot(actor: ActorID(node: NodeID(high: 1, low: 2), epoch: 1), counter: 3)
+    private static let value = ByteBuffer(string: "v")
+    private static let object = Object(Sibling(dot: dot, timestamp: .zero, content: .value(value, contentType: "")))
+
+    private func sent(_ response: KeyResponse, isExtended: Bool = true) -> ByteBuffer {
+        encoded { response.encode(into: &$0, isExtended: isExtended) }
+    }
+
+    @Test(arguments: [
+        (KeyFailure.denied("no"), "denied: no"), (.unsupported(.atomicOperations, "no"), "atomic operations: no"),
+        (.unsupported(.keyQueries, "no"), "ordered listings and feeds: no"),
+        (.valueIsStructured, "the value is a collection of the Redis port"), (.invalid("no"), "no"),
+    ])
+    func `a failure keeps its released text, by which it is known without its code`(failure: KeyFailure, text: String)
+        throws
+    {
+        var (withCode, again, without) = (
+            sent(.failed(failure)), sent(.failed(failure)), sent(.failed(failure), isExtended: false)
+        )
+        #expect(try Response(decoding: &withCode) == .failed(.invalid(text)))
+        #expect(
+            try [KeyResponse(decoding: &again), KeyResponse(decoding: &without)] == [
+                .failed(failure), .failed(failure),
+            ])
+    }
+
+    @Test func `the code decides, not the text`() throws {
+        let response = KeyResponse.failed(.invalid("denied: says a user"))
+        var direct = sent(response)
+        var forwarded = encoded { PeerResponse.coordinated(response, at: nil).encode(into: &$0, isExtended: true) }
+        #expect(try KeyResponse(decoding: &direct) == response)
+        #expect(try PeerResponse(decoding: &forwarded, to: .forward) == .coordinated(response, at: nil))
+    }
+
+    @Test(arguments: [
+        (AtomicOperation(.increment(1)), KeyResponse.returned(value, dot: dot)),
+        (AtomicOperation(.program(value)), .returned(ByteBuffer(), dot: nil)),
+        (AtomicOperation(.delete, returning: .oldValue), .returned(value, contentType: "t", dot: dot)),
+        (AtomicOperation(.delete, returning: .oldValue), .absent),
+        (AtomicOperation(.delete, returning: .object), .written(dot: dot, object: object)),
+        (AtomicOperation(.none), .found(object)),
+        (AtomicOperation(.delete, givesWay: .withoutVote), .fellBack(object)),
+        (AtomicOperation(.delete, givesWay: .withoutMajority), .fellBack(Object())),
+    ])
+    func `the response to an atomic operation comes back`(operation: AtomicOperation, response: KeyResponse) throws {
+        var bytes = sent(response)
+        #expect(try KeyResponse(decoding: &bytes).answering(operation) == response)
+    }
+
+    @Test(arguments: [
+        (PeerResponse.copy(object), PeerResponse.Question.read), (.nonVotingCopy(object), .read),
+        (.nonVotingCopy(nil), .read), (.storedButUnseen(object), .write), (.coordinated(.absent, at: nil), .forward),
+        (.tooLate(NodeTime(bootID: 1, instant: .zero)), .forward),
+        (.farewell(NodeTime(bootID: 1, instant: .zero)), .none),
+    ])
+    func `a peer's response is read by its question`(response: PeerResponse, question: PeerResponse.Question) throws {
+        var bytes = encoded { response.encode(into: &$0, isExtended: true) }
+        #expect(try PeerResponse(decoding: &bytes, to: question) == response)
+    }
+}
