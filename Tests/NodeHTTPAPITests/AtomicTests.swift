@@ -158,7 +158,7 @@ struct AtomicTests {
             (.timeout(required: 2, available: 1, outcome: .notApplied), 503),
             (.unavailable(required: 2, available: 1, missing: [], outcome: .unknown), 504),
             (.storage("full", outcome: .unknown), 504), (.invalid("value is not an integer or out of range"), 409),
-            (.invalid("atomic operations: upgrade n2"), 400),
+            (.unsupported(.atomicOperations, "upgrade n2"), 400),
         ]
         for (failure, status) in cases {
             let (response, requests) = try await ask("POST", "increment=1", script: [.failed(failure)])
@@ -170,7 +170,9 @@ struct AtomicTests {
     @Test func `in a batch, an operation waits for the fallback of the one before it`() async throws {
         let node = FakeNode(terms: Self.terms)
         let dot = Self.object("1").siblings[0].dot
-        node.withState { $0.script = [.absent, .written(dot: dot, object: nil), Self.written(Self.object("3"))] }
+        node.withState {
+            $0.script = [.fellBack(Object()), .written(dot: dot, object: nil), Self.written(Self.object("3"))]
+        }
         let body = """
             [{"op": "put", "key": "a", "value": "MQ==", "ifNoneMatch": "*"},
              {"op": "increment", "key": "a", "increment": 2},

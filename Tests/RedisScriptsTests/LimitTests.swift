@@ -25,8 +25,8 @@ import Testing
     }
 
     @Test func `garbage makes room for a large string`() throws {
-        let source = "local t = {} for i = 1, 30 do t[i] = ('x'):rep(1e6) .. i end t = nil return #('y'):rep(2e7)"
-        #expect(try key.eval(source) == .integer(20_000_000))
+        let source = "local t = {} for i = 1, 38 do t[i] = ('x'):rep(1e6) .. i end t = nil return #('y'):rep(1e7)"
+        #expect(try key.eval(source) == .integer(10_000_000))
     }
 
     /// A table of 30 entries whose length is 2^29.
