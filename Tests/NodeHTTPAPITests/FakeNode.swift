@@ -197,5 +197,5 @@ final class FakeNode: NodeService, KeyService {
 }
 
 extension KeyRequest {
-    var options: RequestOptions { Request(self)?.options ?? RequestOptions(sloppy: false, timeout: timeout) }
+    var options: RequestOptions { Request(self).options }
 }

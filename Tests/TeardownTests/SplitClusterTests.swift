@@ -61,7 +61,7 @@ struct SplitClusterTests {
     /// Asks for a lock until the node says who has it.
     private static func holder(of key: String, _ node: Int, _ nodes: [any SystemClient]) async throws -> Int {
         while true {
-            switch await nodes[node].respond(toAny: lock(key, for: node, seconds: 2)) {
+            switch await nodes[node].respond(to: lock(key, for: node, seconds: 2)) {
             case .written:
                 return node
             case .found(let object):
@@ -78,7 +78,7 @@ struct SplitClusterTests {
         // Until the node notices that the others are gone, requests time out.
         for seconds: Int64 in [1, 60] {
             while true {
-                let response = await nodes[node].respond(toAny: lock(keys.lock, for: node, seconds: seconds))
+                let response = await nodes[node].respond(to: lock(keys.lock, for: node, seconds: seconds))
                 if case .failed(.unavailable(_, _, _, .notApplied)) = response { break }
                 guard seconds == 1, case .failed = response else {
                     Issue.record("node \(node) answers \(String(describing: response)) for \(keys.lock)")
@@ -96,10 +96,10 @@ struct SplitClusterTests {
         }
     }
 
-    private static func lock(_ key: String, for node: Int, seconds: Int64) -> KeyRequest {
+    private static func lock(_ key: String, for node: Int, seconds: Int64) -> Request {
         let operation = AtomicOperation(
             .set(ByteBuffer(string: "\(node)"), contentType: "", .never), if: .absent, returning: .oldValue)
-        return .atomic(AtomicCommand(operation, on: ByteBuffer(string: key), timeout: seconds * 1_000_000_000))
+        return Request(.atomic(AtomicCommand(operation, on: ByteBuffer(string: key), timeout: seconds * 1_000_000_000)))
     }
 
     /// Returns keys with none, one and two of their owners on the small side, as far as the ring has them.

@@ -50,9 +50,15 @@ package enum JSONEscaping: Sendable {
 
     private static func character(afterBackslash rest: inout Slice<UnsafeRawBufferPointer>) -> Unicode.Scalar? {
         func codeUnit() -> Int? {
-            let digits: [Int] = rest.prefix(4).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
-            rest = rest.dropFirst(4)
-            return digits.count == 4 ? digits.reduce(0) { $0 << 4 | $1 } : nil
+            var unit: Int = 0
+            for _ in 0..<4 {
+                switch rest.popFirst() {
+                case let digit? where 0x30...0x39 ~= digit: unit = unit << 4 | Int(digit - 0x30)
+                case let letter? where 0x61...0x66 ~= letter | 0x20: unit = unit << 4 | Int((letter | 0x20) - 0x57)
+                default: return nil
+                }
+            }
+            return unit
         }
         guard let letter = rest.popFirst().map(Unicode.Scalar.init) else { return nil }
         switch letter {

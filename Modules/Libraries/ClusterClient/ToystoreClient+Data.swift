@@ -26,7 +26,7 @@ extension ToystoreClient: KeyValueStore {
             request.seeing = await currentContext(for: request, by: deadline)
         }
         let answer = try await send(
-            .put(request), as: request.content == .tombstone ? .delete : .put,
+            KeyRequest(.put(request)), as: request.content == .tombstone ? .delete : .put,
             repetition: Repetition(of: request, policy: configuration.writeRetries), by: deadline)
         guard case .written(let dot, _) = answer.response else { throw answer.malformed(.invalid("answer to a write")) }
         return WriteResult(dot, of: request)

@@ -28,8 +28,8 @@ extension ToystoreNode {
     /// whether it may be repeated.
     public func perform(_ request: PutRequest) async throws(ClientFailure) -> WriteResult {
         try request.check()
-        switch try await response(to: admit(.put(request))) {
-        case .written(let dot, _): return WriteResult(dot, of: request)
+        switch try await response(to: admit(KeyRequest(.put(request)))) {
+        case .written(let dot, _), .returned(_, _, let dot?): return WriteResult(dot, of: request)
         case .failed(let failure): throw .failed(RequestFailure(failure))
         case .found, .absent, .returned, .fellBack:
             throw .failed(.storage("unexpected response to a write", outcome: .unknown))

@@ -29,7 +29,7 @@ public enum Request: Equatable, Sendable {
     ///
     /// - Parameter wall: The time when the node received the request, in milliseconds since 1970.
     public func withFixedExpiry(receivedAt wall: @autoclosure () -> UInt64) -> Request {
-        Request(KeyRequest(self).withFixedExpiry(at: CommonTime(wall()))) ?? self
+        Request(KeyRequest(self).withFixedExpiry(at: CommonTime(wall())))
     }
 }
 
@@ -71,6 +71,9 @@ public struct PutRequest: Equatable, Sendable {
     public var returnsObject: Bool
     /// W, PW, DW, sloppy or strict, and the timeout.
     public var options: RequestOptions
+
+    /// An atomic operation that passes through a program's hands. Only conversions look at it.
+    var carried: AtomicOperation?
 
     /// Creates a write of `content` at `key`.
     public init(

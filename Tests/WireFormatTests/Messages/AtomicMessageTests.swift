@@ -38,6 +38,16 @@ import WireFormat
         }
     }
 
+    @Test func `a program can relay an operation through the public types`() throws {
+        let command = AtomicCommand(AtomicOperation(.increment(1)), on: Self.key, timeout: 5_000_000)
+        let forward = PeerRequest.coordinate(
+            .atomic(command), view: PlacementView(epoch: RingEpoch(measure: 1, digest: 2), fingerprint: 3), lease: nil)
+        let (direct, forwarded) = (encoded(KeyRequest.atomic(command).encode), encoded(forward.encode))
+        #expect(try KeyRequest(Request.decoded(direct)) == .atomic(command))
+        #expect(try encoded(Request.decoded(direct).encode) == direct)
+        #expect(try encoded(ReplicaRequest.decoded(forwarded).encode) == forwarded)
+    }
+
     @Test func `exchanges and their answers`() throws {
         try expect(
             Exchange(key: Self.key, object: Self.promise, hash: 5, fingerprint: 4, generation: ReapGeneration(6)),

@@ -1,7 +1,7 @@
 import Coordinator
 public import StateMachines
 
-/// The shard for drivers of other packages, which has no atomic operations.
+/// The shard for drivers of other packages, which forwards atomic operations, but cannot propose them.
 extension RequestShard: StateMachine {
     /// What happens to a shard.
     public typealias Event = ShardEvent
@@ -50,9 +50,7 @@ extension ShardEffect {
         switch effect {
         case .reply(let response, let caller): self = .reply(Response(response), to: caller)
         case .answerPeer(let response, let caller): self = .answerPeer(ReplicaResponse(response), to: caller)
-        case .send(let request, let node, let call):
-            guard let request = ReplicaRequest(request) else { return nil }
-            self = .send(request, to: node, call: call)
+        case .send(let request, let node, let call): self = .send(ReplicaRequest(request), to: node, call: call)
         case .load(let call, let token, let key): self = .load(call, token: token, key: key)
         case .store(let call, let operation): self = .store(call, operation)
         case .exchangeNeeded(let node): self = .exchangeNeeded(with: node)

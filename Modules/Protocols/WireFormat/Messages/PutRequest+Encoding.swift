@@ -31,7 +31,8 @@ extension PutRequest {
 
     /// Writes the request, without allocations other than the buffer's.
     public func encode(into buffer: inout ByteBuffer) {
-        buffer.writeFields(byteLimit: encodedByteLimit) { encode(into: &$0) }
+        let request: WriteRequest = WriteRequest(self)
+        buffer.writeFields(byteLimit: request.encodedByteLimit) { request.encode(into: &$0) }
     }
 
     func encode(into writer: inout FieldWriter) {
@@ -74,13 +75,8 @@ extension PutRequest {
     /// itself enforces its limit for clients, with an error that names it.
     public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
-            try PutRequest(decoding: &reader)
+            PutRequest(try WriteRequest(decoding: &reader))
         }
-    }
-
-    init(decoding reader: inout FieldReader) throws(DecodingFailure) {
-        guard case .plain(let request) = try WriteRequest(decoding: &reader) else { throw .invalid("put") }
-        self = request
     }
 
     /// Decodes what follows the byte `given`.

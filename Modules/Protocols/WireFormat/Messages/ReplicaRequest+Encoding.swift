@@ -155,10 +155,7 @@ extension ReplicaRequest {
 
     /// Decodes a request like ``init(decoding:)``, and sets `trace` if the request has a trace context.
     public init(decoding buffer: inout ByteBuffer, trace: inout TraceCarrier?) throws(DecodingFailure) {
-        guard let request = ReplicaRequest(try PeerRequest(decoding: &buffer, trace: &trace)) else {
-            throw .invalid("put")
-        }
-        self = request
+        self.init(try PeerRequest(decoding: &buffer, trace: &trace))
     }
 }
 

@@ -42,10 +42,7 @@ extension KeyRequest {
         self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
             guard let tag = Tag(rawValue: try reader.decodeInteger("request")) else { throw .invalid("request") }
             guard tag == .put else { return .get(try GetRequest(decoding: &reader)) }
-            return switch try WriteRequest(decoding: &reader) {
-            case .plain(let request): .put(request)
-            case .atomic(let command): .atomic(command)
-            }
+            return KeyRequest(writing: try WriteRequest(decoding: &reader))
         }
         try buffer.decodeExtensions("request") { (tag, field) throws(DecodingFailure) in
             if tag == .trace { trace = try TraceCarrier(decoding: &field) }
@@ -67,8 +64,7 @@ extension Request {
 
     /// Decodes a request like ``init(decoding:)``, and sets `trace` if the request has a trace context.
     public init(decoding buffer: inout ByteBuffer, trace: inout TraceCarrier?) throws(DecodingFailure) {
-        guard let request = Request(try KeyRequest(decoding: &buffer, trace: &trace)) else { throw .invalid("put") }
-        self = request
+        self.init(try KeyRequest(decoding: &buffer, trace: &trace))
     }
 }
 

@@ -18,19 +18,24 @@ struct FallbackScript {
         let create: PutRequest = PutRequest(key: key.key, content: ScriptedKey.value, precondition: .absent)
         let creation: AtomicOperation = AtomicOperation(.set(Self.bytes, contentType: "", .never), if: .absent)
         let terms: WriteTerms = WriteTerms(owners: 3, write: .quorum, timeout: 0)
-        for isFirst in [true, false] {
-            guard let write = try? AtomicOrPlain(create, as: creation, isAtomic: nil, under: terms),
-                (perform(write)?.dot != nil) == isFirst
-            else { throw Violation(.goodput, "a conditional write without a majority ignores its condition, or fails") }
+        let write: AtomicOrPlain? = try? AtomicOrPlain(create, as: creation, isAtomic: nil, under: terms)
+        guard let write, perform(write)?.dot != nil, perform(write) == .failed(.preconditionFailed) else {
+            throw Violation(.goodput, "a conditional write without a majority ignores its condition, or fails")
         }
-        guard perform(derived(.set(Self.bytes, contentType: "", nil), of: counter))?.dot == nil else {
-            throw Violation(.atomicsAreLinearizable, "a plain write has replaced an atomic one")
+        let replacement: AtomicOperation.Change = .set(Self.bytes, contentType: "", nil)
+        guard perform(derived(replacement, of: key))?.dot != nil else {
+            throw Violation(.goodput, "a write without a majority fails, although its key has no atomic write")
+        }
+        var isPlain: Bool = false
+        let refusal: KeyResponse? = perform(derived(replacement, of: counter)) { isPlain = true }
+        guard case .failed = refusal, !isPlain else {
+            throw Violation(.atomicsAreLinearizable, "a plain write is sent for a key with an atomic one")
         }
 
         // A delete comes between the read and the write that repeats the value with another expiry.
         let expiry: AtomicOrPlain = derived(.expire(.after(milliseconds: 600_000)), of: key)
-        _ = perform(expiry) { _ = ask(.put(PutRequest(key: key.key, content: .tombstone))) }
-        if case .found(let object) = ask(.get(GetRequest(key: key.key))), !object.isDeleted(at: 0) {
+        let response: KeyResponse? = perform(expiry) { _ = ask(.put(PutRequest(key: key.key, content: .tombstone))) }
+        guard response == .failed(.preconditionFailed), key.read(.all, at: key.owners[0]) == false else {
             throw Violation(.nothingInvented, "a change of the expiry has brought a deleted value back")
         }
     }

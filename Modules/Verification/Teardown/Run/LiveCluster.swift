@@ -38,7 +38,7 @@ struct LiveCluster {
                         guard let client = clients[node] else { continue }
                         group.addTask {
                             // Without a response, the client gives up at its deadline.
-                            guard let response = await client.respond(toAny: request) else { return }
+                            guard let response = await client.respond(to: Request(request)) else { return }
                             input.yield(.response(response, operation: operation))
                         }
                     case .timer(let timer, let nanoseconds):

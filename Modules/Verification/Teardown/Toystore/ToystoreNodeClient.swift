@@ -11,7 +11,7 @@ import WireFormat
 /// writes go over HTTP.
 ///
 /// It has one RPC connection, opened with the first request and again after it was lost.
-final class ToystoreNodeClient: KeyRequestClient {
+final class ToystoreNodeClient: SystemClient {
     private let link: NodeLink
     private let writer: ToystoreHTTPWriter
     /// How many writes there were that could go over HTTP.
@@ -33,11 +33,7 @@ final class ToystoreNodeClient: KeyRequestClient {
     }
 
     func respond(to request: Request) async -> Response? {
-        await perform(KeyRequest(request))
-    }
-
-    func perform(_ request: KeyRequest) async -> Response? {
-        let timeout = request.timeout.map { Duration.nanoseconds($0) } ?? RequestOptions.standardTimeout
+        let timeout = request.options.timeout.map { Duration.nanoseconds($0) } ?? RequestOptions.standardTimeout
         if case .put(let put) = request, ToystoreHTTPWriter.supports(put),
             writeCount.add(1, ordering: .relaxed).oldValue % Self.writerRarity == 0
         {
