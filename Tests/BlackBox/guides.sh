@@ -11,20 +11,22 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib/namespace.sh"
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 cd "$root" || exit 1
 
-documents=(README.md Modules/Guides/{Concepts,ApplicationGuide,HTTP,Redis,RedisRecipes}.md
-    Modules/Guides/{OperatorsGuide,Security,Backups,CommandLine,Settings,Overload}.md)
+documents=(Modules/Guides/{OperatorsGuide,Security,ApplicationGuide,Concepts}.md README.md
+    Modules/Guides/{HTTP,Redis,RedisRecipes,Backups,CommandLine,Settings,Overload}.md)
 options=()
 [[ ${1-} == --transcript ]] && options=("$1") documents=("${2?which document?}")
 
 # When the first process of a namespace for process IDs ends, so does everything that a document has started. That
 # process is a shell, because it also has to collect orphans.
+failed=0
 for document in "${documents[@]}"; do
+    # With more clusters at once, members answer so late that listings leave them out.
+    while (($(jobs -pr | wc -l) >= 3)); do sleep 0.2; done
     unshare --net --mount --pid --mount-proc --kill-child bash -c '"$@"; exit' - \
         python3 -B Tests/BlackBox/guides/follow.py "$document" "$(dirname "$node_program")" \
         "$folder/${document##*/}" ${options[@]+"${options[@]}"} &
     started+=($!)
 done
-failed=0
 for pid in "${started[@]}"; do wait "$pid" || failed=1; done
 started=()
 exit "$failed"

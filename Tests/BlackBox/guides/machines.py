@@ -91,6 +91,8 @@ class RedisTerminal:
     """A terminal on the reader's own machine, in which redis-cli keeps one connection to an address."""
 
     PROMPT = re.compile(r"^[\d.]+:\d+\S*> \Z", re.MULTILINE)
+    # redis-cli adds this to a reply that has taken more than half a second.
+    DURATION = re.compile(r"^\(\d+\.\d\ds\)\r?\n", re.MULTILINE)
 
     def __init__(self, address):
         host, port = address.split(":")
@@ -116,5 +118,5 @@ class RedisTerminal:
             received += os.read(self._terminal, 65536)
             text = received.decode(errors="replace")
             if prompt := self.PROMPT.search(text):
-                return 0, text[: prompt.start()]
+                return 0, self.DURATION.sub("", text[: prompt.start()])
         return None, received.decode(errors="replace")
