@@ -15,7 +15,7 @@ say() {
 # quick; ends the script on failure. Colours are off, because they change the compiler's arguments, and a build from a
 # pipe would be repeated on a terminal. A trait and other options change them too, so each has a folder of its own.
 build_release() {
-    local root product begun options=("${release_options[@]}") scratch=.build mode=release tls='' minutes=6
+    local root product begun options=("${release_options[@]}") scratch=.build mode=release tls='' minutes=7
     while [[ $1 == --* ]]; do
         [[ $1 == --tls ]] && tls=-tls
         [[ $1 == --quick ]] && mode=debug minutes=3 options=("${quick_options[@]}")

@@ -46,7 +46,7 @@ extension MetricCatalogue {
             "Reads that have returned several values: distinct ones, or duplicated ones with the same bytes.",
             by: "values", [("distinct", .distinctSiblingsRead), ("duplicated", .duplicatedSiblingsRead)]),
         .counter(
-            "toystore_fallback_writes_total", "Copies that were sent to a fallback in place of an owner.",
+            "toystore_fallback_writes_total", "Copies that were sent to a fallback node in place of an owner.",
             of: .fallbackWrite),
         .counter(
             "toystore_view_disagreements_total",
