@@ -186,7 +186,7 @@ final class KeyTrace {
 
     /// Writes the key through a node, and waits for the response.
     func put(_ value: String, to name: String, _ options: RequestOptions = RequestOptions()) {
-        send(Request(VirtualCluster.write(Self.key, value, options)), to: name)
+        if let request = Request(VirtualCluster.write(Self.key, value, options)) { send(request, to: name) }
     }
 
     /// Deletes the key through a node, and waits for the response.

@@ -197,5 +197,5 @@ final class FakeNode: NodeService, KeyService {
 }
 
 extension KeyRequest {
-    var options: RequestOptions { Request(self).options }
+    var options: RequestOptions { Request(self)?.options ?? RequestOptions() }
 }

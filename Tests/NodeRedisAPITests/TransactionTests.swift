@@ -150,7 +150,7 @@ import Testing
         connection.send("WATCH a")
         node.isHolding = true
         connection.send("GET a", "UNWATCH", "GET b")
-        #expect(node.held.map { Request($0.request).options.sloppy } == [false, true])
+        #expect(node.held.map { Request($0.request)?.options.sloppy } == [false, true])
     }
 
     @Test(arguments: ["1 k", "0"])

@@ -99,7 +99,8 @@ struct SplitClusterTests {
     private static func lock(_ key: String, for node: Int, seconds: Int64) -> Request {
         let operation = AtomicOperation(
             .set(ByteBuffer(string: "\(node)"), contentType: "", .never), if: .absent, returning: .oldValue)
-        return Request(.atomic(AtomicCommand(operation, on: ByteBuffer(string: key), timeout: seconds * 1_000_000_000)))
+        let command = AtomicCommand(operation, on: ByteBuffer(string: key), timeout: seconds * 1_000_000_000)
+        return .put(PutRequest(.atomic(command)))
     }
 
     /// Returns keys with none, one and two of their owners on the small side, as far as the ring has them.

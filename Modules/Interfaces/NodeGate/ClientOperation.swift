@@ -2,7 +2,6 @@ import AccessControl
 import Causality
 import Coordinator
 import NIOCore
-import NodeCore
 
 /// What a client asks of a node, in the same terms for every interface.
 package struct ClientOperation: Hashable, Sendable {
@@ -119,10 +118,9 @@ package struct ClientOperation: Hashable, Sendable {
 
     /// Describes a request for one key.
     package init(_ request: KeyRequest) {
-        switch AnsweredRequest.Operation(of: request) {
+        switch request {
         case .get: kind = .get
-        case .put: kind = .put
-        case .delete: kind = .delete
+        case .put, .atomic: kind = request.isDelete ? .delete : .put
         }
         keys = .key(request.key)
         alsoReads =

@@ -121,7 +121,12 @@ extension RequestContext {
 }
 
 extension KeyRequest {
-    fileprivate var isRead: Bool { if case .get = self { true } else { false } }
+    fileprivate var isRead: Bool {
+        switch self {
+        case .get: true
+        case .put, .atomic: false
+        }
+    }
 
     fileprivate var byteCount: Int {
         switch self {

@@ -20,7 +20,7 @@ extension ToystoreClient {
         do throws(ClientFailure) {
             let answer = try await send(span.carrier)
             span.describe(server: answer.node)
-            span.end(answer.response.map { SpanOutcome(Response($0)) } ?? .error("malformed"))
+            span.end(answer.response.map { SpanOutcome(of: $0) } ?? .error("malformed"))
             return answer
         } catch {
             span.end(error.spanOutcome)

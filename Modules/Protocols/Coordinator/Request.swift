@@ -29,7 +29,7 @@ public enum Request: Equatable, Sendable {
     ///
     /// - Parameter wall: The time when the node received the request, in milliseconds since 1970.
     public func withFixedExpiry(receivedAt wall: @autoclosure () -> UInt64) -> Request {
-        Request(KeyRequest(self).withFixedExpiry(at: CommonTime(wall())))
+        Request(KeyRequest(self).withFixedExpiry(at: CommonTime(wall()))) ?? self
     }
 }
 

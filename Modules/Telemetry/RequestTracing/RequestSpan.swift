@@ -107,6 +107,9 @@ public struct RequestSpan: Sendable {
     }
 
     package static func name(ofKeyRequest request: KeyRequest) -> String {
-        if case .get = request { "get" } else { request.isDelete ? "delete" : "put" }
+        switch request {
+        case .get: "get"
+        case .put, .atomic: request.isDelete ? "delete" : "put"
+        }
     }
 }

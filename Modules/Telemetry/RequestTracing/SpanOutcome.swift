@@ -30,6 +30,12 @@ extension SpanOutcome {
             }
     }
 
+    package init(of response: KeyResponse) {
+        switch response {
+        case .found, .absent, .written, .returned, .fellBack, .failed: self.init(Response(response))
+        }
+    }
+
     /// Creates the outcome of a request that has failed.
     public init(_ failure: RequestFailure) {
         self =

@@ -144,11 +144,11 @@ struct StateFingerprint {
         let works = Mirror(reflecting: slots).children.map { Mirror(reflecting: $0.value) }
         var waiting: [[UInt64]] = Array(repeating: [], count: ModelState.nodeCount + 1)
         for call in uncommitted where call.rawValue != CallID.ignored.rawValue {
-            guard call.rawValue >> 30 & 3 == 3 else {
+            guard call.rawValue >> 29 & 7 == 3 else {
                 waiting[ModelState.nodeCount].append(call.rawValue)
                 continue
             }
-            let work = works[Int(call.rawValue & 0xff_ffff)]
+            let work = works[Int(call.rawValue & 0x7f_ffff)]
             guard let generation = work.descendant("generation") as? UInt32 else {
                 preconditionFailure("a slot without a generation")
             }

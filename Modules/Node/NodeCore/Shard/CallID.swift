@@ -6,9 +6,9 @@ import WireFormat
 /// request the call belongs to, and which replica was called.
 ///
 ///     bits 63–32   generation of the slot
-///     bits 31–30   table: gets, puts, puts forwarded to peers, or requests served for peers
-///     bits 29–24   position of the replica
-///     bits 23–0    slot in the table
+///     bits 31–29   table: gets, puts, puts forwarded to peers, or requests served for peers
+///     bits 28–23   position of the replica
+///     bits 22–0    slot in the table
 ///
 /// If the request is over when the answer arrives, the generation no longer matches, and the answer is ignored.
 public struct CallID: Hashable, Sendable {
@@ -21,7 +21,7 @@ public struct CallID: Hashable, Sendable {
     }
 
     /// The maximum capacity of a table.
-    static let slotLimit = 1 << 24
+    static let slotLimit = 1 << 23
 
     enum Table: UInt64 {
         case gets = 0
@@ -41,7 +41,7 @@ public struct CallID: Hashable, Sendable {
 
     init(_ table: Table, _ slot: SlotID, position: Int = 0) {
         rawValue =
-            UInt64(slot.generation) << 32 | table.rawValue << 30 | UInt64(position) << 24 | UInt64(slot.index)
+            UInt64(slot.generation) << 32 | table.rawValue << 29 | UInt64(position) << 23 | UInt64(slot.index)
     }
 
     /// Whether a client waits for this very node's answer. Of the replicas of a write, any may answer first.
@@ -56,10 +56,10 @@ public struct CallID: Hashable, Sendable {
         }
     }
 
-    var table: Table? { Table(rawValue: (rawValue >> 30) & 3) }
-    var position: Int { Int((rawValue >> 24) & 63) }
+    var table: Table? { Table(rawValue: (rawValue >> 29) & 7) }
+    var position: Int { Int((rawValue >> 23) & 63) }
 
     var slot: SlotID {
-        SlotID(index: UInt32(rawValue & 0xff_ffff), generation: UInt32(rawValue >> 32))
+        SlotID(index: UInt32(rawValue & 0x7f_ffff), generation: UInt32(rawValue >> 32))
     }
 }

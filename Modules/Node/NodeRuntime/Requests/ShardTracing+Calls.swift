@@ -30,7 +30,7 @@ extension ShardTracing {
     func note(_ effect: RequestEffect, of shard: RequestShard) {
         switch effect {
         case .reply(let response, let caller):
-            respond(to: caller, SpanOutcome(Response(response)))
+            respond(to: caller, SpanOutcome(of: response))
         case .answerPeer(let response, let caller):
             if !response.isTime { respond(to: caller, SpanOutcome(ReplicaResponse(response))) }
         case .followUp(let caller):

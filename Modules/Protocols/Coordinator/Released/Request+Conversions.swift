@@ -47,7 +47,8 @@ extension KeyRequest {
 }
 
 extension Request {
-    package init(_ request: KeyRequest) {
+    /// Returns `nil` for a kind of request that has no public form.
+    package init?(_ request: KeyRequest) {
         switch request {
         case .get(let get): self = .get(get)
         case .put(let put): self = .put(put)

@@ -23,7 +23,10 @@ extension KeyFailure {
 
 extension KeyResponse {
     package func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
-        Response(self).encode(into: &buffer, isExtended: isExtended)
+        switch self {
+        case .found, .absent, .written, .returned, .fellBack, .failed:
+            Response(self).encode(into: &buffer, isExtended: isExtended)
+        }
         if isExtended, case .failed(let failure) = self { failure.encodeCode(into: &buffer) }
     }
 

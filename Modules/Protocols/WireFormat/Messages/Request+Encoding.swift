@@ -41,8 +41,10 @@ extension KeyRequest {
     package init(decoding buffer: inout ByteBuffer, trace: inout TraceCarrier?) throws(DecodingFailure) {
         self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
             guard let tag = Tag(rawValue: try reader.decodeInteger("request")) else { throw .invalid("request") }
-            guard tag == .put else { return .get(try GetRequest(decoding: &reader)) }
-            return KeyRequest(writing: try WriteRequest(decoding: &reader))
+            switch tag {
+            case .get: return .get(try GetRequest(decoding: &reader))
+            case .put: return KeyRequest(writing: try WriteRequest(decoding: &reader))
+            }
         }
         try buffer.decodeExtensions("request") { (tag, field) throws(DecodingFailure) in
             if tag == .trace { trace = try TraceCarrier(decoding: &field) }
@@ -64,7 +66,8 @@ extension Request {
 
     /// Decodes a request like ``init(decoding:)``, and sets `trace` if the request has a trace context.
     public init(decoding buffer: inout ByteBuffer, trace: inout TraceCarrier?) throws(DecodingFailure) {
-        self.init(try KeyRequest(decoding: &buffer, trace: &trace))
+        guard let request = Request(try KeyRequest(decoding: &buffer, trace: &trace)) else { throw .invalid("request") }
+        self = request
     }
 }
 

@@ -35,10 +35,10 @@ struct LiveCluster {
                 for order in (try? judge.handle(event, at: now)) ?? [] {
                     switch order {
                     case .submit(let request, let operation, let node):
-                        guard let client = clients[node] else { continue }
+                        guard let client = clients[node], let request = Request(request) else { continue }
                         group.addTask {
                             // Without a response, the client gives up at its deadline.
-                            guard let response = await client.respond(to: Request(request)) else { return }
+                            guard let response = await client.respond(to: request) else { return }
                             input.yield(.response(response, operation: operation))
                         }
                     case .timer(let timer, let nanoseconds):
