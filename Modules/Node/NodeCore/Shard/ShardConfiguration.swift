@@ -35,7 +35,7 @@ public struct ShardConfiguration: Sendable {
     /// Whether a read first asks only as many holders as it needs, and the others if these are slow. If not, it asks
     /// all holders at once.
     public var isHedging = true
-    /// Whether the driver traces requests, and so needs ``RequestEffect/followUp(for:)``.
+    /// Whether the driver traces requests, and so needs ``ShardEffect/followUp(for:)``.
     public var isTraced = false
     /// The bounds of the time that a hedged read waits before it asks the other holders, in nanoseconds. Within them,
     /// it is the time in which 19 of 20 holders answer.
