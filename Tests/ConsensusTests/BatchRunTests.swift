@@ -77,6 +77,12 @@ import Testing
         #expect(growths == [.shrinks, .shrinks, .stays, .stays])
     }
 
+    @Test func `a delete may make room even if the proposer has missed the value`() {
+        #expect(run([AtomicOperation(.delete)]).mayMakeRoom)
+        #expect(run([set("a")], on: object("abc")).mayMakeRoom)
+        #expect(!run([set("abc")], on: object("abc")).mayMakeRoom && !run([set("a")]).mayMakeRoom)
+    }
+
     @Test func `while the time is disputed, no expiry is set, and one that may not have come has not`() {
         let (time, lock) = (CommonTime(100_000, .disputed(by: 500_000)), object("first", expiry: 200_000))
         let take = AtomicOperation(.set(ByteBuffer(string: "second"), contentType: "", .never), if: .absent)

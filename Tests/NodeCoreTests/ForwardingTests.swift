@@ -38,7 +38,7 @@ import Testing
                     let id = NodeID(high: 0, low: number)
                     return Member(
                         id: id, name: "\(number)", host: "10.0.0.\(number)", port: 7400, state: .up,
-                        holdings: holdings(id), bootID: number)
+                        holdings: holdings(id), softwareVersion: Member.ownSoftwareVersion, bootID: number)
                 }
                 return HashRing(Membership(records), configuration: ring)
             }
@@ -119,6 +119,22 @@ import Testing
             return
         }
         #expect(forwarded.options.write == sent)
+    }
+
+    @Test func `a forwarded operation that has found no value has not fallen back`() throws {
+        var sender = try Sender.make()
+        let take = AtomicOperation(.delete, returning: .oldValue, givesWay: .withoutMajority)
+        let request = Request(.atomic(AtomicCommand(take, on: sender.put.key)))
+        let sent = try sender.reportTime(sender.receive(.request(request, from: .client(1))))
+        guard case .send(.coordinate, _, let call)? = sent.first else {
+            Issue.record("\(sent)")
+            return
+        }
+        var effects = Effects<RequestEffect>()
+        sender.shard.handle(.replicaResponse(call, .coordinated(.absent, at: nil)), at: sender.now, into: &effects)
+        var responses: [KeyResponse] = []
+        for case .reply(let response, _) in effects.takeAll() { responses.append(response) }
+        #expect(responses == [.absent])
     }
 
     @Test func `a write is sent once the coordinator has reported its time, and the next one at once`() throws {

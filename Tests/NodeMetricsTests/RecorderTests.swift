@@ -116,6 +116,8 @@ extension MetricsRecorder {
         let yielding = KeyRequest.atomic(AtomicCommand(AtomicOperation(.delete, givesWay: .withoutVote), on: key))
         let written = KeyResponse.written(dot: Dot(actor: ActorID(node: .zero, epoch: 1), counter: 1), object: nil)
         #expect(count(strict, written) == [.atomicDone])
+        #expect(count(strict, .returned(key, dot: written.dot)) == [.atomicDone])
+        #expect(count(strict, .returned(key, dot: nil)) == [.atomicConditionFailed])
         #expect(count(yielding, .failed(.preconditionFailed)) == [.atomicConditionFailed])
         #expect(count(strict, .absent) == [.atomicConditionFailed])
         #expect(count(yielding, .fellBack(Object())) == [.atomicFallback])

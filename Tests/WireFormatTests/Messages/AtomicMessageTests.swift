@@ -48,6 +48,13 @@ import WireFormat
         #expect(try encoded(ReplicaRequest.decoded(forwarded).encode) == forwarded)
     }
 
+    @Test func `a program that takes a relayed operation for a plain write stores nothing`() {
+        let put = PutRequest(.atomic(AtomicCommand(AtomicOperation(.increment(1)), on: Self.key)))
+        let dot = Dot(actor: ActorID(node: NodeID(high: 1, low: 2), epoch: 1), counter: 1)
+        let written = Object(Sibling(dot: dot, timestamp: .zero, content: .value(Self.value, contentType: "")))
+        #expect(!put.precondition.holds(for: Object(), at: 0) && !put.precondition.holds(for: written, at: 0))
+    }
+
     @Test func `exchanges and their answers`() throws {
         try expect(
             Exchange(key: Self.key, object: Self.promise, hash: 5, fingerprint: 4, generation: ReapGeneration(6)),

@@ -32,6 +32,17 @@ import WireFormat
             ])
     }
 
+    @Test(arguments: [
+        (KeyFailure.invalid("no"), "00"), (.denied("no"), "01"), (.unsupported(.atomicOperations, "no"), "02"),
+        (.unsupported(.keyQueries, "no"), "03"), (.timeIsDisputed, "04"), (.valueIsStructured, "05"),
+    ])
+    func `each code keeps its byte, which follows the released form`(failure: KeyFailure, code: String) {
+        var expected = encoded { Response.failed(RequestFailure(failure)).encode(into: &$0, isExtended: false) }
+        #expect(sent(.failed(failure), isExtended: false) == expected)
+        expected.writeImmutableBuffer(bytes("1c 0001" + code))
+        #expect(sent(.failed(failure)) == expected)
+    }
+
     @Test func `the code decides, not the text`() throws {
         let response = KeyResponse.failed(.invalid("denied: says a user"))
         var direct = sent(response)
