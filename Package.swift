@@ -181,6 +181,10 @@ let package = Package(
             "KeyQueries", in: "Protocols",
             ["StateMachines", "Hashing", "Causality", "Ring", "Coordinator", "WireFormat"]),
         tests("KeyQueries", ["StateMachines", "Causality", "Ring", "Coordinator"]),
+        module(
+            "RowGroups", in: "Protocols",
+            ["PlantedBugs", "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat"]),
+        tests("RowGroups", ["StateMachines"]),
 
         // Layer 4
         module(
@@ -188,7 +192,7 @@ let package = Package(
             [
                 "KeyQueries", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Storage", "WireFormat",
-                "ClusterAdministration", "Consensus",
+                "ClusterAdministration", "Consensus", "RowGroups",
             ]),
         tests(
             "NodeCore",
@@ -369,7 +373,7 @@ let package = Package(
                 "KeyQueries", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "Consensus", "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
                 "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "Backup", "ProcessOutput", deque,
-                "AccessControl", "LoadControl",
+                "AccessControl", "LoadControl", "RowGroups",
             ]),
         tests(
             "ClusterSimulator",

@@ -128,7 +128,10 @@ struct PlantedCommand: AsyncParsableCommand {
     private func circumstances(of bug: PlantedBug) -> [PlantedBug.Circumstances?] {
         if let faults {
             let isAtomic = bug.circumstances?.isAtomic ?? false
-            return [PlantedBug.Circumstances(faults: faults, seconds: seconds, isAtomic: isAtomic)]
+            let hasGroups: Bool = bug.circumstances?.hasGroups ?? false
+            return [
+                PlantedBug.Circumstances(faults: faults, seconds: seconds, isAtomic: isAtomic, hasGroups: hasGroups)
+            ]
         }
         guard let circumstances = bug.circumstances else { return [nil] }
         // The runs that seeds draw have no atomic operations.

@@ -38,6 +38,9 @@ struct WorldArguments: ParsableArguments {
     @Option(help: "Whether further clients list keys in their order and read feeds: true or false.")
     var feeds: Bool = false
 
+    @Option(help: "Whether further clients use groups, which implies --atomic true: true or false.")
+    var groups: Bool = false
+
     @Option(parsing: .unconditional, help: "Partition the network once more, for this many simulated days: 0 to 30.")
     var partitionDays = 0
 
@@ -70,7 +73,8 @@ struct WorldArguments: ParsableArguments {
         options.nodes = nodes
         options.isReaping = reaping
         options.isListing = listing
-        options.isAtomic = atomic
+        options.isAtomic = atomic || groups
+        options.hasGroups = groups
         options.hasFeeds = feeds
         options.partitionDays = partitionDays
         options.seconds = seconds ?? (minutes ?? 1) * 60

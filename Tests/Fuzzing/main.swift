@@ -18,7 +18,7 @@ extension FuzzTarget {
         "frames": frames, "messages": messages, "datagrams": datagrams, "redis": redis, "redis-values": redisValues,
         "http": http, "http-bodies": httpBodies, "contexts": contexts, "cursors": cursors, "records": records,
         "manifests": manifests, "segments": segments, "backups": backups, "imports": imports, "access": access,
-        "queries": queries,
+        "queries": queries, "groups": groups,
     ]
 
     static let chosen: FuzzTarget? = ProcessInfo.processInfo.environment["FUZZ_TARGET"].map { name in

@@ -351,6 +351,39 @@
     /// An atomic operation that writes nothing is a change in the feed.
     case promiseIsAChange
 
+    // MARK: Groups
+
+    /// A head is swapped before a majority has its new pages.
+    case headPrecedesItsPages
+    /// Two flushes for one version give their pages the same names.
+    case pageNamesRepeat
+    /// A head that is made again has the ID of the deleted one.
+    case headIDRepeats
+    /// A page that passes changes to one child forgets those for the others.
+    case flushDropsOtherChanges
+    /// A runner deletes its new pages although its swap may have been applied.
+    case failedFlushDeletesPages
+    /// A sweep judges its list by a head from before the listing.
+    case sweepUsesEarlierHead
+    /// A sweep deletes the pages of a flush that can still be installed.
+    case sweepOnlyReadsHead
+    /// Replaced pages are deleted although a pin has them.
+    case sweepIgnoresPins
+    /// A sweep deletes what a restore has written so far.
+    case sweepIgnoresDrafts
+    /// A page that a node lacks counts as one without rows.
+    case missingPageIsEmpty
+    /// A runner answers reads from the head that it knows.
+    case readIsNotConfirmed
+    /// A runner that has stalled applies a request that its sender has repeated elsewhere.
+    case oldTicketIsAdmitted
+    /// A new ticket drops the receipts of unanswered requests.
+    case renewalDropsReceipts
+    /// A request is repeated although its receipt may have gone with its session.
+    case lostSessionIsIgnored
+    /// A waiter is not woken by the write of another runner.
+    case foreignWriteWakesNobody
+
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between
     /// runs.

@@ -9,8 +9,6 @@ extension ByteBuffer {
     /// The most entries that a list in a message may have.
     static let listLimit: Int = 1 << 14
 
-    mutating func writeFlag(_ isSet: Bool) { writeInteger(UInt8(isSet ? 1 : 0)) }
-
     mutating func write<Value>(optional value: Value?, _ body: (inout ByteBuffer, Value) -> Void) {
         writeFlag(value != nil)
         if let value { body(&self, value) }

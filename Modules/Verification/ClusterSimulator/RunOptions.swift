@@ -20,6 +20,8 @@ public struct RunOptions: Sendable {
     public var isAtomic = false
     /// Whether further clients list keys in their order and read feeds. Seeds do not draw this either.
     package var hasFeeds: Bool = false
+    /// Whether further clients use groups. It counts only together with ``isAtomic``.
+    package var hasGroups: Bool = false
     /// The length in days of one more partition, in the middle of the faults; 0 for none. Requests and other faults
     /// pause, except during its first and last 30 seconds.
     public var partitionDays = 0
@@ -54,6 +56,9 @@ public struct RunOptions: Sendable {
         }
         if hasFeeds {
             command += " --feeds true"
+        }
+        if hasGroups {
+            command += " --groups true"
         }
         if partitionDays > 0 {
             command += " --partition-days \(partitionDays)"

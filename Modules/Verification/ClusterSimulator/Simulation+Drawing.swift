@@ -28,10 +28,12 @@ extension Simulation {
         cluster.drawMaintenance(seed: run.seed)
         cluster.drawReleases(seed: run.seed, nodes: run.nodes)
         cluster.drawPlacement(seed: run.seed)
-        cluster.drawRepair(seed: run.seed)
+        // No client reads pages in the end, so only anti-entropy makes their copies equal.
+        cluster.drawRepair(seed: run.seed, isNeeded: run.hasGroups)
         cluster.drawReaping(seed: run.seed)
         if !run.isReaping { cluster.reaping.period = nil }
         if run.isAtomic { cluster.drawForAtomicOperations(seed: run.seed) }
+        if run.hasGroups { cluster.durability = .sync }
         if run.hasFeeds { cluster.drawFeeds(seed: run.seed) }
         return cluster
     }
@@ -116,10 +118,10 @@ extension WorldOptions {
     }
 
     /// Draws the pace of anti-entropy. Half of the runs have none, because it would hide bugs of hints and transfers.
-    fileprivate mutating func drawRepair(seed: UInt64) {
+    fileprivate mutating func drawRepair(seed: UInt64, isNeeded: Bool) {
         var pace = SeededGenerator(seed: seed ^ 0xae_1b17)
         (repair.period, repair.scrubPeriod) = (nil, nil)
-        guard pace.chance(1, in: 2) else { return }
+        guard pace.chance(1, in: 2) || isNeeded else { return }
         repair.period = .seconds(4 << pace.below(3))
         repair.scrubPeriod = pace.chance(1, in: 2) ? .seconds(30 << pace.below(3)) : nil
         repair.settlingTime = .milliseconds(1 << pace.below(8))

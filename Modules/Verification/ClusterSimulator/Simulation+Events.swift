@@ -107,6 +107,10 @@ extension Simulation {
             feeds?.take(turn: turn, of: client)
         case .queried(let number, let answer):
             try endRun(if: check(answer, to: number))
+        case .groupTurn(let client):
+            groups?.takeTurn(of: client)
+        case .groupOutcome(let outcome, let request):
+            try groups?.receive(outcome, of: request)
         case .listingTurn:
             requestPage()
         case .listed(let request, let response):

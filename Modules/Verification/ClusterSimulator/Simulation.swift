@@ -29,6 +29,7 @@ public final class Simulation {
     var listing: ListingClient
     let atomic: AtomicClients?
     let feeds: FeedClients?
+    let groups: ClusterGroups?
     /// The members that have left or were removed, according to any node at any time.
     var formerMembers: Set<NodeID> = []
     /// A fingerprint of each key's owners and holders at the last check.
@@ -72,6 +73,10 @@ public final class Simulation {
         world = World(options: cluster, seed: generator.next())
         atomic = options.isAtomic ? AtomicClients(options, in: world) : nil
         feeds = options.hasFeeds ? FeedClients(in: world, seed: options.seed) : nil
+        groups =
+            if let atomic, options.hasGroups { ClusterGroups(in: world, beside: atomic, seed: options.seed) } else {
+                nil
+            }
         let omissions = options.omissions
         workload = Workload(load, replicas: cluster.ring.replicas, seed: generator.next()) { client, turn in
             omissions.contains(turn, of: .client(client))
@@ -97,6 +102,7 @@ public final class Simulation {
             try recover()  // 5
             try comeToRest()  // 6
             try finishAtomicKeys()
+            try groups?.audit(in: self)
             try awaitRepair()
             try readEverything()
             try checkFinalState()  // 7
@@ -113,6 +119,7 @@ public final class Simulation {
         var marks = world.marks
         marks.merge(Marks(workload.counts))
         if let atomic { marks.atomic.count(atomic.workload.keys, judgedUntil: atomic.checker.end) }
+        if let groups { marks.groups = groups.marks }
         return RunOutcome(
             options: options, faults: injector.options, violation: violation ?? drill?.violation,
             seconds: Double(world.now) / 1e9,
@@ -159,6 +166,7 @@ public final class Simulation {
     private func runLoadWithFaults() throws(Violation) {
         let clients: [(name: String, areOn: Bool)] = [
             ("atomic operations", options.isAtomic), ("listings", options.isListing), ("feeds", options.hasFeeds),
+            ("groups", groups != nil),
         ]
         furtherChecks = clients.filter(\.areOn).map(\.name)
         workload.start(in: world)
@@ -166,6 +174,7 @@ public final class Simulation {
         world.after(FaultInjector.second, .check)
         if options.isListing { world.after(0, .listingTurn) }
         feeds?.start(keys: workload.history.keys)
+        if let groups { groups.clients.start(in: groups) }
         injector.begin(in: world)
         if options.isReaping, injector.options[.replay] > 0 { world.lateCopies = LateCopies(seed: ~options.seed) }
         let began = world.now
@@ -277,6 +286,7 @@ public final class Simulation {
                 { DamageDrill(seed: seed, tracer: tracer).run() }
             ),
             ("security", isDrawn, { SecurityDrill(seed: seed, tracer: tracer).run() }),
+            ("groups", groups != nil, { GroupDrill(seed: seed).run() }),
             // The seed also chooses the kind of load, so this period has no factor in common with their number.
             ("load", isDrawn && seed % 7 == 5, { LoadDrill(seed: seed, tracer: tracer).run() }),
             ("backups", isDrawn && seed % 4 == 3, { BackupDrill(seed: seed, tracer: tracer).run() }),

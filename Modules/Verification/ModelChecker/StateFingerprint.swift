@@ -26,8 +26,8 @@ struct StateFingerprint {
         // Handoff and gossip are not part of the model: none of their messages arrive, and they change neither a shard
         // nor an object after the start.
         "control", "controlEffects", "calls",
-        // The model has no listings and no feeds.
-        "queries", "queryEffects", "queryAnswers",
+        // The model has no listings, feeds or groups.
+        "queries", "queryEffects", "queryAnswers", "groups",
         // Tasks within these nodes finish at once.
         "adoptions", "lastPublication", "generator",
         // The position of a record in the log does not count. Its value is added by `init`.

@@ -1,5 +1,6 @@
 import Consensus
 import Ring
+import RowGroups
 import StateMachines
 
 /// An internal task that takes time in production: a write of the node's own files, a read that waits for the disk, the
@@ -17,6 +18,7 @@ public struct NodeTask: Sendable {
         case adopt(ClusterView, shard: Int, publication: UInt64)
         case load(CallID, shard: Int, token: UInt64, key: ByteBuffer)
         case run(BatchRun, CallID, shard: Int)
+        indirect case runGroup(GroupBatch)
     }
 
     /// The kinds of threads that perform tasks.
@@ -36,7 +38,7 @@ public struct NodeTask: Sendable {
         switch work {
         case .persistIncarnation, .persistMembership, .adoptActor, .acceptWrites, .forgetLoss: .disk
         case .adopt(_, let shard, _): .shard(shard)
-        case .load, .run: .reader
+        case .load, .run, .runGroup: .reader
         }
     }
 }

@@ -42,6 +42,8 @@ extension SingleThreadedNode {
         switch consume effect {
         case .reply(let response, .client(let client)) where client & Self.queryGetBit != 0:
             inbox.emit(.query(.got(response, number: client ^ Self.queryGetBit)))
+        case .reply(let response, .client(let client)) where groups != nil && client & HostedGroups.callBit != 0:
+            groups?.post(response, client: client)
         case .reply(let response, .client(let client)):
             effects.emit(.reply(Response(response), client: client))
         case .reply(let response, .connection(let connection, let requestID)):
@@ -117,10 +119,13 @@ extension SingleThreadedNode {
             answer(.exchange(exchange), to: caller, into: &effects)
         case .answerCommit(let outcome, let request):
             effects.emit(.answerCommit(outcome, request: request))
+        case .answerListing(let response, let client) where groups != nil && client & HostedGroups.callBit != 0:
+            groups?.post(response, client: client)
         case .answerListing(let response, let client):
             effects.emit(.answerListing(response, client: client))
         case .publish(let view):
             inbox.emit(.query(.viewChanged(view, control.membership)))
+            groups?.adopt(view)
             lastPublication += 1
             adoptions[lastPublication] = shards.count
             for index in shards.indices {
@@ -139,7 +144,7 @@ extension SingleThreadedNode {
 
     // MARK: - Tasks
 
-    private func begin(_ work: NodeTask.Work, at now: Instant, into effects: inout Effects<NodeEffect>) {
+    func begin(_ work: NodeTask.Work, at now: Instant, into effects: inout Effects<NodeEffect>) {
         if configuration.isAsynchronous {
             effects.emit(.begin(NodeTask(work: work)))
         } else {
@@ -175,6 +180,8 @@ extension SingleThreadedNode {
             if left == 1 { inbox.emit(.control(.viewAdopted(view.ring.epoch))) }
         case .load(let call, let shard, let token, let key):
             inbox.emit(.shard(shard, .loaded(call, load(token: token, key: key))))
+        case .runGroup(let batch):
+            groups?.perform(batch)
         case .run(let run, let call, let shard):
             inbox.emit(.atomic(shard, .ran(call, run.perform(at: commonTime, interpreter: interpreter) { now })))
         }

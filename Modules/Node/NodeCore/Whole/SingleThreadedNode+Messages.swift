@@ -28,6 +28,7 @@ extension SingleThreadedNode {
                 let caller = ControlCaller(connection: connection, requestID: frame.requestID)
                 return inbox.emit(.query(.asked(try MemberQuestion(decoding: &payload), by: caller)))
             }
+            if frame.kind == .group, let groups { return try groups.post(question: frame, of: node, over: connection) }
             switch try RequestRoute(to: frame.kind, ofPeer: true) {
             case .shard:
                 var trace: TraceCarrier?
@@ -62,6 +63,8 @@ extension SingleThreadedNode {
         var flaw: String?
         if frame.kind == .member {
             inbox.emit(.query(.answered(frame, by: node)))
+        } else if frame.kind == .group {
+            groups?.post(answer: frame, of: node)
         } else if lane < shards.count {
             let event = RequestEvent(answer: frame, flaw: &flaw)
             if let flaw { effects.emit(.observe(.unreadable(flaw))) }

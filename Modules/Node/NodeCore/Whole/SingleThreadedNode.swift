@@ -5,6 +5,7 @@ public import Gossip
 import KeyQueries
 public import ReplicaHandoff
 public import Ring
+import RowGroups
 public import StateMachines
 public import Storage
 public import WireFormat
@@ -58,6 +59,8 @@ public final class SingleThreadedNode: StateMachine {
     let queries: QueryPlane
     var queryEffects: Effects<QueryEffect> = Effects(capacity: 1)
     var queryAnswers: [(answer: QueryAnswer, client: UInt64)] = []
+    /// The groups, if the driver has set them before the first event.
+    package var groups: HostedGroups?
     var shards: [RequestShard]
     var shardEffects = Effects<RequestEffect>()
     /// The internal events that wait, and those that are being handled.
@@ -81,6 +84,7 @@ public final class SingleThreadedNode: StateMachine {
         case shard(Int, RequestEvent)
         case control(ControlEvent)
         indirect case query(QueryEvent)
+        indirect case group(GroupEvent)
         case storeHasForgotten(UInt64)
 
         static func atomic(_ shard: Int, _ event: AtomicEvent) -> InternalEvent { .shard(shard, .atomic(event)) }
@@ -218,6 +222,7 @@ public final class SingleThreadedNode: StateMachine {
             earliest = min(earliest, deadline)
         }
         earliest = min(earliest, maintainsAt, queries.nextDeadline ?? .distantFuture)
+        if let deadline = groups?.plane.nextDeadline { earliest = min(earliest, deadline) }
         return earliest == .distantFuture ? nil : earliest
     }
 
@@ -250,8 +255,7 @@ public final class SingleThreadedNode: StateMachine {
         handleInternalEvents(at: now, into: &effects)
     }
 
-    private func begin(_ request: KeyRequest, client: UInt64, at now: Instant, into effects: inout Effects<NodeEffect>)
-    {
+    func begin(_ request: KeyRequest, client: UInt64, at now: Instant, into effects: inout Effects<NodeEffect>) {
         let event: RequestEvent = .request(request.withFixedExpiry(at: commonTime), from: .client(client))
         deliver(toShard: Int(client % UInt64(shards.count)), event, at: now, into: &effects)
     }
@@ -277,9 +281,11 @@ public final class SingleThreadedNode: StateMachine {
             handle(answer: frame, of: node, lane: lane, at: now, into: &effects)
         case .pushPullAnswered(let frame):
             handlePushPull(answer: frame, into: &effects)
-        case .notSent(let frame, _, let lane):
+        case .notSent(let frame, let node, let lane):
             if frame.kind == .member {
                 inbox.emit(.query(.notSent(requestID: frame.requestID)))
+            } else if frame.kind == .group {
+                groups?.post(.lost(node))
             } else if frame.kind == .consensus {
                 inbox.emit(.atomic(lane, .answered(CallID(rawValue: frame.requestID), .abstains)))
             } else if lane < shards.count {
@@ -303,6 +309,7 @@ public final class SingleThreadedNode: StateMachine {
                 inbox.emit(.control(.lost(node)))
                 inbox.emit(.query(.lost(node)))
             }
+            if lane == nil || lane == HostedGroups.lane { groups?.post(.lost(node)) }
         case .contacted(let node):
             inbox.emit(.control(.contacted(by: node)))
         case .commit(let order, let request):
@@ -328,6 +335,7 @@ public final class SingleThreadedNode: StateMachine {
         executeControlEffects(at: now, into: &effects)
         queries.expire(at: now, time: time, into: &queryEffects)
         executeQueryEffects(into: &effects)
+        groups?.expire(at: now, into: &effects)
         for index in shards.indices {
             shards[index].handleAlarms(at: now, into: &shardEffects)
             executeShardEffects(index, into: &effects)
@@ -419,6 +427,8 @@ public final class SingleThreadedNode: StateMachine {
         case .query(let event):
             queries.receive(event, at: now, time: time, into: &queryEffects)
             executeQueryEffects(into: &effects)
+        case .group(let event):
+            groups?.handle(event, at: now, into: &effects)
         case .storeHasForgotten(let count):
             control.storeHasForgotten(count, at: now, into: &controlEffects)
             executeControlEffects(at: now, into: &effects)

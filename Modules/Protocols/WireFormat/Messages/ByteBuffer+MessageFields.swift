@@ -15,6 +15,8 @@ extension ByteBuffer {
         try decodeCount(limit: .max, field())
     }
 
+    package mutating func writeFlag(_ isSet: Bool) { writeInteger(UInt8(isSet ? 1 : 0)) }
+
     /// Decodes a flag: a byte of 0 or 1.
     package mutating func decodeFlag(_ field: @autoclosure () -> String) throws(DecodingFailure) -> Bool {
         switch try decodeInteger(as: UInt8.self, field()) {

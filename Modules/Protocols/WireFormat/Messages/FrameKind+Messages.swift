@@ -35,4 +35,6 @@ extension FrameKind {
     public static let backup = FrameKind(rawValue: 30)
     /// A `RedisQuestion` between nodes; answered by a `RedisAnswer`. The module `KeyQueries` has both.
     package static let redis: FrameKind = FrameKind(rawValue: 32)
+    /// A `GroupQuestion` between nodes; answered by a `GroupAnswer`. The module `RowGroups` has both.
+    package static let group: FrameKind = FrameKind(rawValue: 33)
 }

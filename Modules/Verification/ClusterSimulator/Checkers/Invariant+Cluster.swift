@@ -2,18 +2,23 @@ import Histories
 
 /// The rules whose checks look into the nodes.
 extension Invariant {
-    package static let ofClusters: [Invariant] = [
-        .ownersAlike, .ownersAreTold, .enoughCopies, .holdersMeet, .newHoldersHaveAll, .answeredInTime,
-        .membershipConverges, .deadAreUnreachable, .membershipGrows, .operatorsDecide, .incarnationsGrow,
-        .hintsAreConfirmed, .samePlacement, .zonesDistinct, .comesToRest, .goodput, .roomIsReclaimed, .starts,
-        .answeredWritesAreOver, .plansAreKept, .departuresAreSafe, .formerMembersStayGone, .seatsAreInherited,
-        .evictionsAreSafe, .digestsAreRight, .repairConverges, .gaugeIsExact, .reapedStaysGone,
-        .onlyTombstonesAreReaped, .tombstonesAreReaped, .quarantineHasACause, .quarantineKeepsValues,
-        .listingsAreComplete, .handoversAreComplete, .damageIsNotAbsence, .intactIsServed, .damageHealsOrIsNamed,
-        .backupsKeepWrites, .restoresReviveNothing, .votesAreUnique, .ballotsOutliveReaping, .accessIsOnAMajority,
-        .tokensAreKept, .revocationsHold, .plaintextStaysOff, .nobodyIsLockedOut, .ledgersComeToRest,
-        .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds, .stopsFailNoWrite,
-        .feedsAreComplete, .feedsResume,
+    package static let ofClusters: [Invariant] =
+        [
+            .ownersAlike, .ownersAreTold, .enoughCopies, .holdersMeet, .newHoldersHaveAll, .answeredInTime,
+            .membershipConverges, .deadAreUnreachable, .membershipGrows, .operatorsDecide, .incarnationsGrow,
+            .hintsAreConfirmed, .samePlacement, .zonesDistinct, .comesToRest, .goodput, .roomIsReclaimed, .starts,
+            .answeredWritesAreOver, .plansAreKept, .departuresAreSafe, .formerMembersStayGone, .seatsAreInherited,
+            .evictionsAreSafe, .digestsAreRight, .repairConverges, .gaugeIsExact, .reapedStaysGone,
+            .onlyTombstonesAreReaped, .tombstonesAreReaped, .quarantineHasACause, .quarantineKeepsValues,
+            .listingsAreComplete, .handoversAreComplete, .damageIsNotAbsence, .intactIsServed, .damageHealsOrIsNamed,
+            .backupsKeepWrites, .restoresReviveNothing, .votesAreUnique, .ballotsOutliveReaping, .accessIsOnAMajority,
+            .tokensAreKept, .revocationsHold, .plaintextStaysOff, .nobodyIsLockedOut, .ledgersComeToRest,
+            .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds, .stopsFailNoWrite,
+            .feedsAreComplete, .feedsResume,
+        ] + ofGroups
+
+    static let ofGroups: [Invariant] = [
+        .groupsAreLinearizable, .programsRunOnce, .headsHaveTheirPages, .groupsLeaveNothing, .waitersAreServed,
     ]
 
     /// All rules that the simulator checks.
@@ -147,5 +152,15 @@ extension Invariant {
         "tokensShareEqually", "greedy tokens get equal shares within 10 %, however many connections they have")
     package static let overloadEnds: Invariant = Invariant(
         "overloadEnds", "a flood makes no member suspect another, and latency is back 5 s after it")
+    package static let groupsAreLinearizable: Invariant = Invariant(
+        "groupsAreLinearizable", "the programs of a group are linearizable, and a pin keeps its rows")
+    package static let programsRunOnce: Invariant = Invariant(
+        "programsRunOnce", "a request for a group writes at most once, and as its outcome says")
+    package static let headsHaveTheirPages: Invariant = Invariant(
+        "headsHaveTheirPages", "every page that a head names is stored")
+    package static let groupsLeaveNothing: Invariant = Invariant(
+        "groupsLeaveNothing", "in the end a group has no other page, and no session, pin or draft")
+    package static let waitersAreServed: Invariant = Invariant(
+        "waitersAreServed", "programs that wait for a row get it in the order of their arrival")
     package static let starts = Invariant("starts", "a node starts on a disk that works")
 }

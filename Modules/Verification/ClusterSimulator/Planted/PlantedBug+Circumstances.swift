@@ -10,10 +10,11 @@ extension PlantedBug {
         package var isListing = false
         package var isAtomic = false
         package var hasFeeds: Bool = false
+        package var hasGroups: Bool = false
 
         package init(
             faults: [FaultKind], nodes: Int = 5, seconds: Int = 60, isListing: Bool = false, isAtomic: Bool = false,
-            hasFeeds: Bool = false
+            hasFeeds: Bool = false, hasGroups: Bool = false
         ) {
             self.faults = faults
             self.nodes = nodes
@@ -21,6 +22,7 @@ extension PlantedBug {
             self.isListing = isListing
             self.isAtomic = isAtomic
             self.hasFeeds = hasFeeds
+            self.hasGroups = hasGroups
         }
     }
 
@@ -87,6 +89,9 @@ extension PlantedBug {
         case .expiryIsNotVoted: Circumstances(faults: [.clock, .clogging, .slowDisk], isAtomic: true)
         case .restartedReplicaIsTrusted:
             Circumstances(faults: [.restoredBackup, .partition, .clogging, .halfOpen], seconds: 120, isAtomic: true)
+        case .flushDropsOtherChanges, .sweepIgnoresPins, .missingPageIsEmpty, .readIsNotConfirmed,
+            .renewalDropsReceipts:
+            Circumstances(faults: [.partition, .kill, .disconnection], isAtomic: true, hasGroups: true)
         default: nil
         }
     }
@@ -130,6 +135,10 @@ extension PlantedBug {
         case .windowAdmitsEverything, .windowNeverGrows, .congestionOfPeersIsIgnored, .pausesDoNotCount,
             .stalledClientsPassAsSteady, .tokensShareOneTurn:
             .load
+        case .headPrecedesItsPages, .pageNamesRepeat, .headIDRepeats, .failedFlushDeletesPages, .sweepUsesEarlierHead,
+            .sweepOnlyReadsHead, .sweepIgnoresDrafts, .oldTicketIsAdmitted, .lostSessionIsIgnored,
+            .foreignWriteWakesNobody:
+            .groups
         default: nil
         }
     }
@@ -156,6 +165,7 @@ extension PlantedBug {
         options.isListing = circumstances.isListing
         options.isAtomic = circumstances.isAtomic
         options.hasFeeds = circumstances.hasFeeds
+        options.hasGroups = circumstances.hasGroups
         options.faults = circumstances.faults
         options.areFaultsFixed = true
         return options

@@ -97,6 +97,9 @@ extension RunOptions {
             case "--feeds":
                 guard let hasFeeds = Bool(value) else { return nil }
                 self.hasFeeds = hasFeeds
+            case "--groups":
+                guard let hasGroups = Bool(value) else { return nil }
+                self.hasGroups = hasGroups
             case "--partition-days":
                 guard let days = Int(value) else { return nil }
                 partitionDays = days

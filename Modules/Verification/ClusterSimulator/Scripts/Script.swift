@@ -74,12 +74,15 @@ package enum Script: String, CaseIterable, Sendable {
     case security
     /// A flood of requests on limited machines (``LoadDrill``).
     case load
+    /// Groups on an ideal store, with stalls and several runners (``GroupDrill``).
+    case groups
 
     /// Returns the first rule that is broken, if any.
     package func run(seed: UInt64) -> Violation? {
         guard self != .backup else { return BackupDrill(seed: seed).run() }
         guard self != .security else { return SecurityDrill(seed: seed).run() }
         guard self != .load else { return LoadDrill(seed: seed).run() }
+        guard self != .groups else { return GroupDrill(seed: seed).run() }
         let cluster = ScriptedCluster(options: options, seed: seed)
         do throws(Violation) {
             try cluster.start(nodes: nodeCount)
@@ -143,7 +146,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .restoredFeed: try FeedScript(key: key).restoreAll()
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
-        case .backup, .security, .load: break
+        case .backup, .security, .load, .groups: break
         }
     }
 

@@ -103,6 +103,7 @@ extension Mark {
 public struct Marks: Equatable, Sendable {
     private var counts = [Int](repeating: 0, count: Mark.allCases.count)
     var atomic = AtomicMarks()
+    var groups: GroupMarks = GroupMarks()
 
     /// Creates counts of zero.
     public init() {}
@@ -126,6 +127,7 @@ public struct Marks: Equatable, Sendable {
             counts[index] += other.counts[index]
         }
         atomic.merge(other.atomic)
+        groups.merge(other.groups)
     }
 
     mutating func count(_ mark: Mark) {
@@ -175,6 +177,6 @@ extension Marks: CustomStringConvertible {
         let lines = Mark.Group.allCases.flatMap { group in
             [group.rawValue] + Mark.allCases.filter { $0.group == group }.map { "  \($0): \(self[$0])" }
         }
-        return (lines + atomic.lines).joined(separator: "\n")
+        return (lines + atomic.lines + groups.lines).joined(separator: "\n")
     }
 }

@@ -159,6 +159,9 @@ extension World {
         host.node = try SingleThreadedNode(
             home: home, engine: engine, configuration: configuration, seed: generator.next(), at: instant)
         host.node?.interpreter = SimulatedProgram.interpreter
+        if let groups, let node = host.node, !host.isEarlierRelease {
+            node.groups = HostedGroups(in: node, groups, seed: generator.next())
+        }
         host.node?.store.willRemove = { [unowned self, unowned host] in evidence.removals.append((host, $0, $1, $2)) }
         host.hasLackedRecords = host.hasLackedRecords || host.node?.reader.mayLackRecords == true
         host.failure = engine.statistics.isReadOnly ? .readOnly : nil

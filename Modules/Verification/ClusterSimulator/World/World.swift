@@ -47,6 +47,9 @@ final class World {
     /// Sees the effects of each event of a node, before they are carried out.
     var observer: ((SimulatedHost, [NodeEffect]) -> Void)?
 
+    /// What the nodes run groups with, if they do.
+    var groups: HostedGroups.Configuration?
+
     private var effects = Effects<NodeEffect>()
 
     init(options: WorldOptions, seed: UInt64) {
@@ -174,6 +177,10 @@ final class World {
             trace.note(17, at: host, now, query.prefix)
             trace.printer?("\(instant) host \(host.index) < \(query)")
             node.serve(query, client: UInt64(number), at: instant, into: &effects)
+        case .group(let event):
+            trace.note(18, at: host, now)
+            trace.printer?("\(instant) host \(host.index) < \(event)")
+            node.groups?.serve(event, at: instant, into: &effects)
         case .node(let event):
             trace.note(event, at: host, now)
             lateCopies?.note(event, at: host)
@@ -212,6 +219,9 @@ final class World {
         for (answer, number) in node.takeQueryAnswers() {
             trace.printer?("\(instant) host \(host.index) > \(answer)")
             after(clientDelay(), .queried(number: Int(number), answer))
+        }
+        for (outcome, number) in node.groups?.takeOutcomes() ?? [] {
+            after(clientDelay(), .groupOutcome(outcome, request: Int(number)))
         }
         armTimer(of: host, node)
         scheduleCommitIfNeeded(of: host, node)

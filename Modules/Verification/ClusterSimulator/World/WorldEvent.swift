@@ -2,6 +2,7 @@ import Coordinator
 import KeyQueries
 import NodeCore
 import Ring
+import RowGroups
 import StateMachines
 
 /// An event in the schedule. Large payloads are stored indirectly, because each event is moved many times.
@@ -50,6 +51,10 @@ enum ClientEvent {
     case feedTurn(Int, of: Int)
     /// A query is answered.
     indirect case queried(number: Int, QueryAnswer)
+    /// A client of groups begins its next turn.
+    case groupTurn(client: Int)
+    /// A request for a group has ended.
+    indirect case groupOutcome(GroupOutcome, request: Int)
 }
 
 /// An event for a host, which handles one at a time.
@@ -60,6 +65,8 @@ enum HostEvent {
     indirect case request(KeyRequest, number: Int)
     /// A client's query arrives.
     indirect case query(KeyQuery, number: Int)
+    /// An event of a client of groups arrives.
+    indirect case group(GroupEvent)
     /// The node's timer is due, unless it was replaced.
     case timer(version: UInt32)
     /// The node commits to its disk.

@@ -1,0 +1,124 @@
+import Coordinator
+import Hashing
+import Ring
+import RowGroups
+import StateMachines
+import Storage
+import WireFormat
+
+/// Drives a `GroupPlane` inside a ``SingleThreadedNode``.
+package final class HostedGroups {
+    package struct Configuration {
+        let keys: GroupKeys
+        let limits: GroupLimits
+        let interpreter: GroupInterpreter
+
+        package init(keys: GroupKeys, limits: GroupLimits, interpreter: @escaping GroupInterpreter) {
+            self.keys = keys
+            self.limits = limits
+            self.interpreter = interpreter
+        }
+    }
+
+    /// The bit that tells the requests of groups from those of clients.
+    static let callBit: UInt64 = 1 << 62
+    /// The lane of all questions, so that they stay in order.
+    static let lane: Int = 0
+
+    private(set) var plane: GroupPlane
+    private var planeEffects: Effects<GroupEffect> = Effects()
+    private var outcomes: [(outcome: GroupOutcome, client: UInt64)] = []
+    private let configuration: Configuration
+    private unowned let node: SingleThreadedNode
+
+    package init(in node: SingleThreadedNode, _ configuration: Configuration, seed: UInt64) {
+        self.node = node
+        self.configuration = configuration
+        plane = GroupPlane(own: node.id, limits: configuration.limits, seed: seed)
+        adopt(node.view)
+    }
+
+    /// Handles an event of a client, and all that follows from it in the node.
+    package func serve(_ event: GroupEvent, at now: Instant, into effects: inout Effects<NodeEffect>) {
+        node.readClock(at: now)
+        post(event)
+        node.handleInternalEvents(at: now, into: &effects)
+    }
+
+    /// Returns the outcomes of requests since the last call.
+    package func takeOutcomes() -> [(outcome: GroupOutcome, client: UInt64)] { exchange(&outcomes, with: []) }
+
+    func post(_ event: GroupEvent) { node.inbox.emit(.group(event)) }
+
+    func post(_ response: KeyResponse, client: UInt64) {
+        post(.stored(configuration.keys.result(of: response), call: client ^ Self.callBit))
+    }
+
+    func post(_ response: ListResponse, client: UInt64) {
+        post(.stored(configuration.keys.result(of: response), call: client ^ Self.callBit))
+    }
+
+    func post(question frame: Frame, of peer: NodeID, over connection: UInt32) throws(DecodingFailure) {
+        var payload: ByteBuffer = frame.payload
+        let caller: GroupCaller = GroupCaller(node: peer, connection: connection, requestID: frame.requestID)
+        post(.asked(try GroupQuestion(decoding: &payload), by: caller))
+    }
+
+    func post(answer frame: Frame, of peer: NodeID) {
+        var payload: ByteBuffer = frame.payload
+        let answer: GroupAnswer? = frame.header.flags.contains(.failure) ? nil : try? GroupAnswer(decoding: &payload)
+        post(answer.map { .answered($0, by: peer) } ?? .lost(peer))
+    }
+
+    func adopt(_ view: ClusterView) {
+        post(.placementChanged { [keys = configuration.keys] in view.runners(forHead: keys.head(of: $0)) })
+    }
+
+    func perform(_ batch: GroupBatch) {
+        let result: BatchResult = batch.perform(interpreter: configuration.interpreter) { [node, configuration] name in
+            let key: ByteBuffer = configuration.keys.page(name, of: batch.group)
+            let token: UInt64 = node.view.ring.tokenSpace.token(of: key).value
+            return (try? node.reader.read(token: token, key: key)).flatMap(GroupKeys.value)
+        }
+        post(.ran(result))
+    }
+
+    func handle(_ event: GroupEvent, at now: Instant, into effects: inout Effects<NodeEffect>) {
+        plane.receive(event, at: now, into: &planeEffects)
+        planeEffects.drain { execute($0, at: now, into: &effects) }
+    }
+
+    func expire(at now: Instant, into effects: inout Effects<NodeEffect>) {
+        plane.expire(at: now, into: &planeEffects)
+        planeEffects.drain { execute($0, at: now, into: &effects) }
+    }
+
+    private func execute(_ effect: GroupEffect, at now: Instant, into effects: inout Effects<NodeEffect>) {
+        switch effect {
+        case .reply(let outcome, let client):
+            outcomes.append((outcome, client))
+        case .ask(let question, let peer):
+            effects.emit(.ask(node.question(.group, question.call, question.encode), of: peer, lane: Self.lane))
+        case .answer(let answer, let caller):
+            node.answer(.group, .reply, caller.requestID, over: caller.connection, into: &effects, answer.encode)
+        case .run(let batch):
+            node.begin(.runGroup(batch), at: now, into: &effects)
+        case .store(let call, let group, let number):
+            switch configuration.keys.request(for: call, of: group) {
+            case .key(let request): node.begin(request, client: number | Self.callBit, at: now, into: &effects)
+            case .listing(let request): node.inbox.emit(.control(.list(request, request: number | Self.callBit)))
+            }
+        }
+    }
+}
+
+extension ClusterView {
+    /// Returns the replicas of a head that can be reached, in the order in which they would coordinate its writes.
+    fileprivate func runners(forHead key: ByteBuffer) -> [NodeID] {
+        let replicas: ReplicaSet = ring.replicas(of: ring.partition(of: ring.tokenSpace.token(of: key)))
+        let reachable: [Int] = replicas.indices.filter { isReachable(replicas[$0]) }
+        return (reachable.filter(replicas.holds) + reachable.filter { !replicas.holds(at: $0) }).map {
+            id(of: replicas[$0])
+        }
+    }
+}

@@ -1,0 +1,44 @@
+/// The sizes and times of a node's groups. Nodes need not agree on those that can be set.
+package struct GroupLimits: Sendable {
+    package static let nameBytes: Int = 3 << 10
+    package static let keyBytes: Int = 8 << 10
+    package static let valueBytes: Int = 512 << 10
+    /// The size of a program, and of its output.
+    package static let messageBytes: Int = 8 << 20
+    /// The requests for one group that a sender or a runner has at a time.
+    static let requests: Int = 16_384
+    /// The size of their programs together.
+    static let requestBytes: Int = 32 << 20
+    /// The pins and drafts of a group.
+    static let copies: Int = 4
+    /// The pages that are written or deleted at a time.
+    static let pagesInFlight: Int = 16
+
+    /// The weight of the changes that a head keeps before they move into pages.
+    package var headBytes: Int = 8 << 10
+    /// The weight of the rows in a page. A larger row has a page of its own.
+    package var pageBytes: Int = 32 << 10
+    /// The most children of a page; at least 3.
+    package var fanout: Int = 8
+    /// The number of removed rows in a row that a scan may pass before its program clears them away.
+    package var gapRows: Int = 256
+    /// What one program may write, together with the pages that it rewrites.
+    package var programBytes: Int = 64 << 20
+    /// A batch begins no further program once its programs have written and returned this much.
+    package var batchBytes: Int = 1 << 20
+    /// The outputs that a head keeps for senders.
+    package var receiptBytes: Int = 256 << 10
+    package var sessions: Int = 256
+    package var cacheBytes: Int = 32 << 20
+
+    /// The unit of the times below. They are counted in ticks, so that a node which was paused does not blame others.
+    package var tick: Duration = .milliseconds(250)
+    /// How long a sender and a runner wait for a word from each other.
+    package var silenceTicks: Int = 6
+    /// How long an unused session, pin or draft lasts.
+    package var leaseTicks: Int = 240
+    /// How long a full sweep waits, so that it serves several reasons at once.
+    package var sweepTicks: Int = 40
+
+    package init() {}
+}

@@ -1,0 +1,164 @@
+import StateMachines
+
+/// All groups at one node: for each that is in use, a sender for the node's own clients, and a runner for those senders
+/// that turn to this node.
+package struct GroupPlane: StateMachine {
+    private struct Group {
+        let name: ByteBuffer
+        var sender: GroupSender
+        var runner: GroupRunner = GroupRunner()
+        var nextTick: Instant
+        /// The ticks since the last request or question.
+        var idleTicks: Int = 0
+
+        var isIdle: Bool { sender.isIdle && runner.isIdle }
+
+        mutating func adopt(candidates: [NodeID], own: NodeID) {
+            sender.adopt(candidates: candidates)
+            runner.isPreferred = candidates.first == own
+        }
+    }
+
+    private let own: NodeID
+    private var context: GroupContext
+    private var candidates: @Sendable (ByteBuffer) -> [NodeID] = { _ in [] }
+    private var groups: SlotTable<Group> = SlotTable(capacity: 4096)
+    private var deadlines: DeadlineQueue = DeadlineQueue()
+    /// The group of each name, and of each call to the store. Neither is iterated.
+    private var slots: [ByteBuffer: SlotID] = [:]
+    private var calls: [UInt64: SlotID] = [:]
+
+    /// Creates the plane of a node. The seed has to differ for each process, because IDs are drawn from it.
+    package init(own: NodeID, limits: GroupLimits = GroupLimits(), seed: UInt64) {
+        self.own = own
+        context = GroupContext(limits: limits, seed: seed)
+    }
+
+    package var nextDeadline: Instant? { deadlines.earliest }
+
+    package mutating func receive(
+        _ event: consuming GroupEvent, at now: Instant, into effects: inout Effects<GroupEffect>
+    ) {
+        context.now = now
+        handle(event)
+        pass(into: &effects)
+    }
+
+    package mutating func expire(at now: Instant, into effects: inout Effects<GroupEffect>) {
+        context.now = now
+        while let index = deadlines.popExpired(at: now) {
+            change(groups.id(at: index)) { group, context in
+                guard group.nextTick <= now else { return }
+                group.nextTick = now.advanced(by: context.limits.tick)
+                group.idleTicks += 1
+                group.sender.tick(&context)
+                group.runner.tick(&context)
+            }
+        }
+        pass(into: &effects)
+    }
+
+    private mutating func handle(_ event: GroupEvent) {
+        switch event {
+        case .requested(let request, let name, let client):
+            let flaw: GroupFailure? = Self.flaw(of: request, for: name)
+            guard flaw == nil, let slot = use(name) else {
+                return context.emit(.reply(.notApplied(flaw ?? .busy), client: client))
+            }
+            change(slot) { $0.sender.submit(request, of: client, &$1) }
+        case .withdrawn(let name, let client):
+            change(slots[name]) { $0.sender.withdraw(client: client, &$1) }
+        case .asked(let question, let caller):
+            guard let slot = use(question.group) else {
+                context.group = question.group
+                return context.answer(.declined(.busy), to: question.call, of: caller)
+            }
+            change(slot) { $0.runner.handle(question, of: caller, &$1) }
+        case .answered(let answer, let node):
+            change(slots[answer.group]) { $0.sender.handle(answer, of: node, &$1) }
+        case .stored(let result, let call):
+            change(calls.removeValue(forKey: call)) { $0.runner.handle(result, of: call, &$1) }
+        case .ran(let result):
+            change(slots[result.group]) { $0.runner.handle(result, &$1) }
+        case .sweepIsDue(let name):
+            change(use(name)) { group, _ in group.runner.sweeper.requestFullSweep() }
+        case .lost(let node):
+            for slot in groups.ids {
+                change(slot) { group, context in
+                    group.sender.lose(node, &context)
+                    group.runner.lose(node)
+                }
+            }
+        case .placementChanged(let next):
+            candidates = next
+            for slot in groups.ids {
+                change(slot) { [own] group, _ in group.adopt(candidates: next(group.name), own: own) }
+            }
+        }
+    }
+
+    private static func flaw(of request: GroupRequest, for name: ByteBuffer) -> GroupFailure? {
+        if name.readableBytes > GroupLimits.nameBytes {
+            return .tooLarge("the group's name", limit: GroupLimits.nameBytes)
+        }
+        return request.program.readableBytes > GroupLimits.messageBytes
+            ? .tooLarge("the request", limit: GroupLimits.messageBytes) : nil
+    }
+
+    /// Returns the place of a group, which it gets if it has none; `nil` if all places have work.
+    private mutating func use(_ name: ByteBuffer) -> SlotID? {
+        if let slot = slots[name] {
+            groups.change(slot) { $0.idleTicks = 0 }
+            return slot
+        }
+        if groups.isFull {
+            for slot in groups.ids where groups.change(slot, { $0.isIdle }) == true { forget(slot) }
+        }
+        var group: Group = Group(
+            name: name.detached, sender: GroupSender(id: context.generator.next()),
+            nextTick: context.now.advanced(by: context.limits.tick))
+        group.adopt(candidates: candidates(name), own: own)
+        slots[group.name] = groups.insert(group)
+        return slots[name]
+    }
+
+    /// Passes an event to a group, and lets it go on. It is forgotten once its leases and sweeps have had their time.
+    private mutating func change(_ slot: SlotID?, _ event: (inout Group, inout GroupContext) -> Void) {
+        guard let slot, groups.contains(slot) else { return }
+        var deadline: Instant?
+        groups.change(slot) { group in
+            context.group = group.name
+            event(&group, &context)
+            group.sender.advance(&context)
+            group.runner.advance(&context)
+            let isOver: Bool = group.idleTicks > 2 * (context.limits.leaseTicks + context.limits.sweepTicks)
+            if isOver, group.isIdle { return }
+            deadline = group.sender.nextDeadline.orEarlier(group.runner.nextDeadline).orEarlier(group.nextTick)
+        }
+        if let deadline { deadlines.set(deadline, for: slot.index) } else { forget(slot) }
+    }
+
+    private mutating func forget(_ slot: SlotID) {
+        deadlines.remove(slot.index)
+        if let group = groups.remove(slot) { slots[group.name] = nil }
+    }
+
+    /// Gives the effects to the driver, except for the messages between this node's own sender and runner.
+    private mutating func pass(into effects: inout Effects<GroupEffect>) {
+        while !context.effects.isEmpty {
+            for effect in exchange(&context.effects, with: []) {
+                switch effect {
+                case .ask(let question, own):
+                    handle(.asked(question, by: GroupCaller(node: own)))
+                case .answer(let answer, let caller) where caller.node == own:
+                    handle(.answered(answer, by: own))
+                case .store(_, let name, let call):
+                    calls[call] = slots[name]
+                    effects.emit(effect)
+                default:
+                    effects.emit(effect)
+                }
+            }
+        }
+    }
+}

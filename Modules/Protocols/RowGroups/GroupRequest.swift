@@ -1,0 +1,64 @@
+import StateMachines
+
+/// A program to run on the rows of a group, at most once.
+package struct GroupRequest: Equatable, Sendable {
+    /// Bytes for the ``GroupInterpreter``.
+    package let program: ByteBuffer
+    /// Whether the program probably writes nothing, and so needs no session. A wrong guess costs a round trip.
+    package var isRead: Bool
+    /// How long the program may wait for rows, up to ``longestWait``.
+    package let patience: Duration
+    /// How long the request may take besides that.
+    package let timeout: Duration
+
+    package static let longestWait: Duration = .seconds(10 * 365 * 86_400)
+
+    package init(program: ByteBuffer, isRead: Bool = false, patience: Duration = .zero, timeout: Duration = .seconds(5))
+    {
+        self.program = program
+        self.isRead = isRead && patience <= .zero
+        self.patience = min(max(patience, .zero), Self.longestWait)
+        self.timeout = min(max(timeout, .zero), Self.longestWait)
+    }
+}
+
+/// How a request has ended. Each has exactly one outcome.
+package enum GroupOutcome: Equatable, Sendable {
+    /// The program has run once, and this is its output.
+    case done(ByteBuffer)
+    case notApplied(GroupFailure)
+    /// The program may have run, once. It does not run after a write that its node sends later.
+    case unknown(GroupFailure)
+}
+
+/// Why a request has no output.
+package struct GroupFailure: Error, Equatable, Sendable {
+    /// The numbers travel between nodes.
+    package enum Kind: UInt8, Sendable {
+        case unavailable = 0
+        case busy = 1
+        case tooLarge = 2
+        case invalid = 3
+        /// No owner has a page that the program needs.
+        case damaged = 4
+        /// A session, a pin or a draft has run out.
+        case expired = 5
+        case withdrawn = 6
+    }
+
+    package let kind: Kind
+    package let reason: String
+
+    package init(_ kind: Kind, _ reason: String) {
+        self.kind = kind
+        self.reason = reason
+    }
+
+    static let busy: Self = Self(.busy, "too many requests wait for the group: try again later")
+    static let timeout: Self = Self(.unavailable, "no owner of the group has answered in time")
+    static let rowsAreElsewhere: Self = Self(.unavailable, "the node lacks many of the group's rows: try again later")
+    static let rowsAreLost: Self = Self(.damaged, "no owner has some of the group's rows: restore it, or clear it")
+    static let withdrawn: Self = Self(.withdrawn, "the client has withdrawn the request")
+
+    static func tooLarge(_ what: String, limit: Int) -> Self { Self(.tooLarge, "\(what) has more than \(limit) bytes") }
+}

@@ -1,0 +1,88 @@
+import StateMachines
+
+/// The trees of a group.
+struct GroupTrees: Equatable, Sendable {
+    /// A tree beside the group's own, which lasts while it is used.
+    struct Copy: Equatable, Sendable {
+        let id: UInt64
+        /// For a pin, the last version whose pages it can share with the group's own tree; `nil` for a draft.
+        let pinnedVersion: UInt64?
+        var root: Page
+    }
+
+    var root: Page = Page()
+    var copies: [Copy] = []
+
+    var tops: [PageReference] { ([root] + copies.map(\.root)).flatMap(\.children).compactMap(\.reference) }
+}
+
+/// The value of a group's register.
+struct GroupHead: Equatable, Sendable {
+    private static let format: UInt8 = 1
+
+    /// A random number, which tells this head from those that the group had before it was last empty.
+    let id: UInt64
+    /// The number of swaps so far.
+    var version: UInt64 = 0
+    var trees: GroupTrees = GroupTrees()
+    var sessions: Sessions = Sessions()
+
+    /// Whether the register can be deleted.
+    var isEmpty: Bool { trees.root.isEmpty && trees.copies.isEmpty && sessions.all.isEmpty }
+}
+
+extension GroupHead {
+    init(decoding bytes: ByteBuffer) throws(DecodingFailure) {
+        var buffer: ByteBuffer = bytes
+        func decodeRoot() throws(DecodingFailure) -> Page {
+            let root: Page = try Page(decoding: &buffer)
+            guard root.children.count <= 1 else { throw .invalid("root") }
+            return root
+        }
+        guard try buffer.decodeInteger(as: UInt8.self, "format") == Self.format else { throw .invalid("format") }
+        id = try buffer.decodeInteger(as: UInt64.self, "head")
+        version = UInt64(try buffer.decodeCount(limit: 1 << 62, "version"))
+        trees.root = try decodeRoot()
+        for _ in 0..<(try buffer.decodeCount(limit: GroupLimits.copies, "copies")) {
+            let id: UInt64 = try buffer.decodeInteger(as: UInt64.self, "copy")
+            let pinned: UInt64 = try buffer.decodeVarint("pin")
+            trees.copies.append(
+                GroupTrees.Copy(id: id, pinnedVersion: pinned == 0 ? nil : pinned - 1, root: try decodeRoot()))
+        }
+        sessions = try Sessions(decoding: &buffer)
+        try buffer.decodeEnd("head")
+    }
+
+    var encoded: ByteBuffer {
+        var buffer: ByteBuffer = ByteBuffer(capacity: trees.root.rows.bytes.readableBytes + 512)
+        buffer.writeMultipleIntegers(Self.format, id)
+        buffer.writeVarint(version)
+        trees.root.encode(into: &buffer)
+        buffer.writeVarint(UInt64(trees.copies.count))
+        for copy in trees.copies {
+            buffer.writeInteger(copy.id)
+            buffer.writeVarint(copy.pinnedVersion.map { $0 + 1 } ?? 0)
+            copy.root.encode(into: &buffer)
+        }
+        sessions.encode(into: &buffer)
+        return buffer
+    }
+}
+
+/// What a group's register has had at some time. Both parts are `nil` if it had no value.
+struct KnownHead: Sendable {
+    static let absent: KnownHead = KnownHead(GroupHead(id: 0))
+
+    let head: GroupHead?
+    let bytes: ByteBuffer?
+
+    init(_ head: GroupHead) {
+        self.head = head.isEmpty ? nil : head
+        bytes = self.head?.encoded
+    }
+
+    init(decoding bytes: ByteBuffer?) throws(DecodingFailure) {
+        self.bytes = bytes
+        head = if let bytes { try GroupHead(decoding: bytes) } else { nil }
+    }
+}

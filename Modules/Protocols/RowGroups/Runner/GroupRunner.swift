@@ -1,0 +1,171 @@
+import PlantedBugs
+import StateMachines
+
+/// Runs the requests for a group, one batch at a time, against the head that it knows. Several runners of a group are
+/// safe, and only slow.
+struct GroupRunner {
+    private static let batchJobs: Int = 1024
+
+    /// Whether senders prefer this node. Only then does it know which sessions, pins and drafts are in use.
+    var isPreferred: Bool = false {
+        didSet { if isPreferred, !oldValue { leases = Leases() } }
+    }
+    var sweeper: Sweeper = Sweeper()
+
+    private var known: KnownHead?
+    /// The last job that had arrived when the head was read.
+    private var freshSerial: UInt64 = 0
+    private var commit: Commit?
+    /// Jobs stay in the queue and in the room until their batch is over.
+    private var queue: [Job] = []
+    private var room: WaitingRoom = WaitingRoom()
+    private var lastSerial: UInt64 = 0
+    private var load: (jobs: Int, bytes: Int) = (0, 0)
+
+    private var leases: Leases = Leases()
+    private var acknowledged: Set<RequestID> = []
+    private var withdrawn: Set<RequestID> = []
+    private var lostNodes: Set<NodeID> = []
+    private var hasTicked: Bool = false
+
+    var isIdle: Bool { commit == nil && load.jobs == 0 && sweeper.isIdle }
+    var nextDeadline: Instant? { commit == nil ? room.alarm : nil }
+
+    mutating func handle(_ question: GroupQuestion, of caller: GroupCaller, _ context: inout GroupContext) {
+        leases.use(question.sender)
+        for number in question.acknowledged where acknowledged.count < 2 * GroupLimits.requests {
+            acknowledged.insert(RequestID(sender: question.sender, number: number))
+        }
+        var answer: GroupAnswer.Kind? = .pong
+        switch question.kind {
+        case .ping: break
+        case .withdraw(let number): withdrawn.insert(RequestID(sender: question.sender, number: number))
+        case .run(let attempt): answer = admit(.run(attempt), of: question, caller, at: context.now)
+        case .renew(let epoch, let keeping):
+            answer = admit(.renew(epoch: epoch, keeping: keeping), of: question, caller, at: context.now)
+        }
+        if let answer { context.answer(answer, to: question.call, of: caller) }
+    }
+
+    mutating func lose(_ node: NodeID) { lostNodes.insert(node) }
+
+    mutating func handle(_ result: BatchResult, _ context: inout GroupContext) {
+        if let outcome = commit?.handle(result, &context) { finish(outcome, &context) }
+    }
+
+    mutating func handle(_ result: StoreResult, of call: UInt64, _ context: inout GroupContext) {
+        sweeper.handle(result, of: call)
+        if let outcome = commit?.handle(result, of: call, &context) { finish(outcome, &context) }
+    }
+
+    mutating func tick(_ context: inout GroupContext) {
+        hasTicked = true
+        leases.tick(with: known?.head, limit: context.limits.leaseTicks)
+        sweeper.tick()
+    }
+
+    /// Does what the time and the events so far allow. Call it after each event.
+    mutating func advance(_ context: inout GroupContext) {
+        sweeper.advance(&context)
+        if PlantedBug.sweepUsesEarlierHead.isPlanted, sweeper.needsSwap { sweeper.mark(from: known?.head) }
+        guard commit == nil else { return }
+        dismissJobs(&context)
+        var chores: GroupBatch.Chores = GroupBatch.Chores(acknowledged: acknowledged, isForSweep: sweeper.needsSwap)
+        if hasTicked, isPreferred { chores.expired = leases.expired(in: known?.head, limit: context.limits.leaseTicks) }
+        // Only a read of the head shows that another runner has written an awaited row.
+        let isPollDue: Bool = exchange(&hasTicked, with: false) && !room.isEmpty
+        guard !queue.isEmpty || room.hasSignals || isPollDue || chores.isForSweep || !chores.expired.isEmpty else {
+            return
+        }
+        // Jobs that an outdated head has delayed go alone, because reads among them need no further look at it.
+        let jobs: ArraySlice<Job> = queue.prefix(Self.batchJobs)
+        let fresh: ArraySlice<Job> = jobs.prefix { $0.serial <= freshSerial }
+        let batch: GroupBatch = GroupBatch(
+            group: context.group, base: known ?? .absent, jobs: Array(fresh.isEmpty ? jobs : fresh), room: room,
+            chores: chores, seed: context.generator.next(), limits: context.limits, cache: context.cache)
+        commit = Commit(batch, isHeadKnown: known != nil, isFresh: !fresh.isEmpty, &context)
+    }
+
+    /// Queues a job, or returns its refusal.
+    private mutating func admit(
+        _ work: Job.Work, of question: GroupQuestion, _ caller: GroupCaller, at now: Instant
+    ) -> GroupAnswer.Kind? {
+        guard load.jobs < GroupLimits.requests, load.bytes < GroupLimits.requestBytes else { return .declined(.busy) }
+        lastSerial += 1
+        let job: Job = Job(
+            serial: lastSerial, caller: caller, sender: question.sender, call: question.call, arrival: now, work: work)
+        queue.append(job)
+        load = (load.jobs + 1, load.bytes + job.byteCount)
+        return nil
+    }
+
+    /// Answers the jobs that should not run any more. Above all, nobody may take an element that cannot be delivered.
+    private mutating func dismissJobs(_ context: inout GroupContext) {
+        let (now, silence): (Instant, Int) = (context.now, context.limits.silenceTicks)
+        guard hasTicked || !withdrawn.isEmpty || !lostNodes.isEmpty || room.alarm ?? .distantFuture <= now else {
+            return
+        }
+        let reason: (Job) -> GroupFailure? = { [withdrawn, lostNodes, leases] job in
+            if job.request.map(withdrawn.contains) == true { return .withdrawn }
+            return job.end <= now || lostNodes.contains(job.caller.node) || leases.age(of: job.sender) > silence
+                ? .timeout : nil
+        }
+        (withdrawn, lostNodes) = ([], [])
+        for waiter in room.remove(where: { $0.endOfPatience <= now || reason($0) != nil }) {
+            answer(
+                waiter.job, reason(waiter.job).map { .declined($0) } ?? .done(waiter.output, hasReceipt: false),
+                &context)
+        }
+        for job in exchange(&queue, with: []) {
+            if let failure = reason(job) { answer(job, .declined(failure), &context) } else { queue.append(job) }
+        }
+    }
+
+    private mutating func finish(_ outcome: Commit.Outcome, _ context: inout GroupContext) {
+        guard let ended = commit.take() else { return }
+        switch outcome {
+        case .committed(let proposal):
+            return adopt(proposal, of: ended.batch, &context)
+        case .outdated(let current):
+            (known, freshSerial) = (current, ended.batch.jobs.last?.serial ?? 0)
+            if !PlantedBug.foreignWriteWakesNobody.isPlanted { room.signal(nil) }
+            if !ended.batch.chores.expired.isEmpty { hasTicked = true }
+            // Another runner may have ended before it has deleted what it has replaced. A runner without jobs leaves
+            // that to the others, or their sweeps would cause each other for ever.
+            if let head = current.head, !ended.batch.jobs.isEmpty, !head.sessions.all.isEmpty, !head.trees.tops.isEmpty
+            {
+                sweeper.requestFullSweep()
+            }
+        case .failed(let failure, let isCertain):
+            if !isCertain, PlantedBug.failedFlushDeletesPages.isPlanted {
+                for page in ended.writtenPages { _ = context.call(.deletePage(page)) }
+            }
+            queue.removeFirst(ended.batch.jobs.count)
+            for job in room.remove(where: { _ in true }).map(\.job) + ended.batch.jobs {
+                answer(job, isCertain ? .declined(failure) : .interrupted(failure), &context)
+            }
+            room = WaitingRoom()
+            if ended.batch.chores.isForSweep { sweeper.postpone() }
+            if !isCertain { sweeper.requestFullSweep() }
+        }
+        if !ended.writtenPages.isEmpty { sweeper.requestFullSweep() }
+    }
+
+    private mutating func adopt(_ proposal: BatchResult.Proposal, of batch: GroupBatch, _ context: inout GroupContext) {
+        queue.removeFirst(proposal.jobCount)
+        room = proposal.room
+        for (job, kind) in proposal.answers { answer(job, kind, &context) }
+        for id in proposal.usedCopies { leases.use(id) }
+        if let next = proposal.next {
+            known = next
+            acknowledged.subtract(batch.chores.acknowledged)
+            sweeper.collect(proposal.garbage, between: batch.base.head, and: next.head)
+        }
+        if batch.chores.isForSweep { sweeper.mark(from: known?.head) }
+    }
+
+    private mutating func answer(_ job: Job, _ kind: GroupAnswer.Kind, _ context: inout GroupContext) {
+        load = (load.jobs - 1, load.bytes - job.byteCount)
+        context.answer(kind, to: job.call, of: job.caller)
+    }
+}

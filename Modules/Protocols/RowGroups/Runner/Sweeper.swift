@@ -1,0 +1,167 @@
+import PlantedBugs
+import StateMachines
+
+/// Deletes the pages that no head needs.
+///
+/// What the runner's own swaps have replaced goes at once. A *full sweep* finds the rest: it lists the pages, has the
+/// head swapped, and spares what that head names. The swap makes every flush fail that had written a listed page.
+struct Sweeper {
+    private enum FullSweep {
+        case none
+        case listing
+        case awaitingSwap
+        /// The pages of the swapped head whose children are not known yet.
+        case marking([PageReference])
+    }
+
+    private enum Call {
+        case listing
+        case marking(PageReference)
+        /// A read of a page whose children are garbage too.
+        case opening(PageReference, pinned: UInt64)
+        case deleting
+    }
+
+    /// The most names that wait for their deletion, and that one round of a full sweep judges.
+    private static let nameLimit: Int = 1 << 17
+
+    private var sweep: FullSweep = .none
+    /// The ticks since a full sweep was asked for.
+    private var overdueTicks: Int?
+    private var cursor: UInt64 = 0
+    /// Where the current round of a full sweep has begun.
+    private var firstCursor: UInt64 = 0
+    private var listed: [PageName] = []
+    private var named: Set<PageName> = []
+    /// Garbage whose children are not known yet, and the last version that pins shared when it became garbage.
+    private var subtrees: [(top: PageReference, pinned: UInt64)] = []
+    private var doomed: [PageName] = []
+    private var calls: [UInt64: Call] = [:]
+    private var isReading: Bool = false
+
+    var isIdle: Bool { calls.isEmpty && !needsSwap && firstCursor == 0 }
+
+    var needsSwap: Bool {
+        if case .awaitingSwap = sweep { true } else { false }
+    }
+
+    mutating func requestFullSweep() { overdueTicks = overdueTicks ?? 0 }
+
+    mutating func tick() { overdueTicks? += 1 }
+
+    /// Gives up the current round of a full sweep, for a later one.
+    mutating func postpone() {
+        (sweep, cursor, listed, named, overdueTicks) = (.none, firstCursor, [], [], 0)
+    }
+
+    /// Takes the pages that a swap has replaced.
+    mutating func collect(_ garbage: [Garbage], between old: GroupHead?, and new: GroupHead?) {
+        let copies: [GroupTrees.Copy] = new?.trees.copies ?? []
+        let hasCopyEnded: Bool = old?.trees.copies.contains { copy in !copies.contains { $0.id == copy.id } } ?? false
+        if hasCopyEnded { requestFullSweep() }
+        let pinned: UInt64? = PlantedBug.sweepIgnoresPins.isPlanted ? nil : copies.compactMap(\.pinnedVersion).max()
+        add(garbage, pinned: pinned ?? 0)
+    }
+
+    /// Goes on with the head that a batch has left which began after the listing.
+    mutating func mark(from head: GroupHead?) {
+        var trees: GroupTrees = head?.trees ?? GroupTrees()
+        if PlantedBug.sweepIgnoresDrafts.isPlanted { trees.copies.removeAll { $0.pinnedVersion == nil } }
+        // There are later versions only if the register has gone back, and it may still regain them.
+        if let head, !PlantedBug.sweepOnlyReadsHead.isPlanted {
+            listed.removeAll { $0.head == head.id && $0.version > head.version }
+        }
+        sweep = .marking(spare(trees.tops))
+    }
+
+    mutating func handle(_ result: StoreResult, of number: UInt64) {
+        guard let call = calls.removeValue(forKey: number) else { return }
+        switch call {
+        case .deleting:
+            if result != .written { requestFullSweep() }
+            return
+        case .listing:
+            if case .listed(let names, let next) = result { add(listed: names, next: next) } else { postpone() }
+        case .marking(let page):
+            if case .marking(let rest) = sweep, let children = Self.children(of: page, in: result) {
+                sweep = .marking(rest + spare(children))
+            } else {
+                postpone()
+            }
+        case .opening(let page, let pinned):
+            let children: [PageReference]? = Self.children(of: page, in: result)
+            if children == nil { requestFullSweep() }
+            add((children ?? []).map { Garbage(page: $0, isWhole: true) }, pinned: pinned)
+            doomed.append(page.name)
+        }
+        isReading = false
+    }
+
+    mutating func advance(_ context: inout GroupContext) {
+        if !isReading { beginRead(&context) }
+        // The marking needs the pages of its head, which later swaps replace.
+        if case .marking = sweep { return }
+        while calls.count < GroupLimits.pagesInFlight, let name = doomed.popLast() {
+            calls[context.call(.deletePage(name))] = .deleting
+        }
+    }
+
+    private mutating func beginRead(_ context: inout GroupContext) {
+        switch sweep {
+        case .listing:
+            read(.listPages(cursor: cursor), for: .listing, &context)
+        case .awaitingSwap:
+            break
+        case .marking(var rest):
+            if let page = rest.popLast() {
+                sweep = .marking(rest)
+                return read(.readPage(page.name, isFromAll: false), for: .marking(page), &context)
+            }
+            doomed += listed.filter { !named.contains($0) }
+            (sweep, firstCursor, listed, named) = (.none, cursor, [], [])
+            if cursor != 0 { requestFullSweep() }
+            beginRead(&context)
+        case .none:
+            guard doomed.count < Self.nameLimit / 2 else { return }
+            if let (top, pinned) = subtrees.popLast() {
+                read(.readPage(top.name, isFromAll: false), for: .opening(top, pinned: pinned), &context)
+            } else if let ticks = overdueTicks, ticks >= context.limits.sweepTicks {
+                (sweep, overdueTicks) = (.listing, nil)
+                beginRead(&context)
+            }
+        }
+    }
+
+    private mutating func read(_ request: StoreCall, for call: Call, _ context: inout GroupContext) {
+        calls[context.call(request)] = call
+        isReading = true
+    }
+
+    private mutating func add(listed names: [PageName], next: UInt64?) {
+        listed += names
+        cursor = next ?? 0
+        if next == nil || listed.count >= Self.nameLimit { sweep = .awaitingSwap }
+    }
+
+    /// Queues garbage, unless a pin may share it. A page is never older than those below it.
+    private mutating func add(_ garbage: [Garbage], pinned: UInt64) {
+        guard doomed.count + subtrees.count < Self.nameLimit else { return requestFullSweep() }
+        for entry in garbage where entry.page.name.version > pinned {
+            if entry.isWhole, entry.page.height > 0 {
+                subtrees.append((entry.page, pinned))
+            } else {
+                doomed.append(entry.page.name)
+            }
+        }
+    }
+
+    /// Notes that the head names some pages, and returns those of them that have to be read.
+    private mutating func spare(_ pages: [PageReference]) -> [PageReference] {
+        pages.filter { named.insert($0.name).inserted && $0.height > 0 }
+    }
+
+    private static func children(of page: PageReference, in result: StoreResult) -> [PageReference]? {
+        guard case .read(let bytes?) = result else { return nil }
+        return Page(bytes, of: page)?.children.compactMap(\.reference)
+    }
+}

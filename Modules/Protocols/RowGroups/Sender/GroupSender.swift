@@ -1,0 +1,246 @@
+import PlantedBugs
+import StateMachines
+
+/// Brings the requests of a node's clients to a group's runner, and to the next one if that fails.
+///
+/// An attempt whose outcome is unknown is repeated only under a later ticket of the same session. That ticket has
+/// voided the attempt, so the head either has its receipt or never will.
+struct GroupSender {
+    private struct Pending {
+        let client: UInt64
+        var request: GroupRequest
+        let arrival: Instant
+        /// The attempt that waits for its answer.
+        var attempt: (call: UInt64, ticket: Ticket?)?
+        /// The session in which an earlier attempt may have been applied.
+        var doubt: UInt64?
+        /// Since when it has had no attempt. A patient request does not outwait an outage.
+        var heldSince: Instant
+        var isWithdrawn: Bool = false
+
+        var end: Instant { arrival.advanced(by: request.patience + request.timeout) }
+        var deadline: Instant { attempt == nil ? min(end, heldSince.advanced(by: request.timeout)) : end }
+    }
+
+    private let id: UInt64
+    /// By number. Iterated only in their order.
+    private var pending: [UInt64: Pending] = [:]
+    private var byteCount: Int = 0
+    private var lastNumber: UInt64 = 0
+    /// The number of each attempt's request, by call.
+    private var calls: [UInt64: UInt64] = [:]
+    /// The numbers of the requests without an attempt.
+    private var held: [UInt64] = []
+    private var acknowledged: [UInt64] = []
+
+    private var ticket: Ticket?
+    private var epoch: UInt64 = 0
+    /// The call that asks for the next ticket.
+    private var renewal: UInt64?
+    /// Whether an attempt that nobody waits for can still be applied.
+    private var hasStrayAttempt: Bool = false
+
+    private var choice: RunnerChoice = RunnerChoice()
+    private var runner: NodeID?
+    private var silentTicks: Int = 0
+    private var backoff: Backoff = Backoff()
+    private var pausedUntil: Instant?
+    private var lastFailure: GroupFailure = .timeout
+    private var alarm: Instant?
+
+    init(id: UInt64) {
+        self.id = id
+    }
+
+    var isIdle: Bool { pending.isEmpty && !hasStrayAttempt }
+    var nextDeadline: Instant? { pending.isEmpty ? pausedUntil : alarm.orEarlier(pausedUntil) }
+
+    mutating func submit(_ request: GroupRequest, of client: UInt64, _ context: inout GroupContext) {
+        guard pending.count < GroupLimits.requests, byteCount < GroupLimits.requestBytes else {
+            return context.emit(.reply(.notApplied(.busy), client: client))
+        }
+        lastNumber += 1
+        byteCount += request.program.readableBytes
+        pending[lastNumber] = Pending(client: client, request: request, arrival: context.now, heldSince: context.now)
+        hold(lastNumber, &context)
+    }
+
+    /// Ends a client's request as soon as possible. O(requests).
+    mutating func withdraw(client: UInt64, _ context: inout GroupContext) {
+        guard let (number, entry) = pending.first(where: { $0.value.client == client }) else { return }
+        guard entry.attempt != nil else { return giveUp(number, .withdrawn, &context) }
+        pending[number]?.isWithdrawn = true
+        ask(.withdraw(number: number), &context)
+    }
+
+    mutating func adopt(candidates: [NodeID]) { choice.candidates = candidates }
+
+    mutating func lose(_ node: NodeID, _ context: inout GroupContext) {
+        if node == runner { blameRunner(&context) }
+    }
+
+    mutating func handle(_ answer: GroupAnswer, of node: NodeID, _ context: inout GroupContext) {
+        guard node == runner else { return }
+        silentTicks = 0
+        if answer.call == renewal { return finishRenewal(answer.kind, &context) }
+        guard let number = calls[answer.call] else { return }
+        switch answer.kind {
+        case .done(let output, let hasReceipt):
+            if hasReceipt { acknowledged.append(number) }
+            lastFailure = .timeout
+            backoff.reset()
+            finish(number, .done(output), &context)
+        case .outputIsLost:
+            acknowledged.append(number)
+            finish(number, .unknown(Self.outputIsLost), &context)
+        case .failed(let failure):
+            finish(number, .notApplied(failure), &context)
+        case .needsTicket:
+            if pending[number]?.attempt?.ticket == ticket { ticket = nil }
+            pending[number]?.request.isRead = false
+            hold(number, &context)
+        case .declined(let failure):
+            let isFinal: Bool = failure.kind != .unavailable && pending[number]?.doubt == nil
+            guard !isFinal else { return finish(number, .notApplied(failure), &context) }
+            // Without a majority there is no new ticket, so a patient request fails too.
+            if pending[number]?.attempt?.ticket == ticket { ticket = nil }
+            hold(number, &context)
+            note(failure, &context)
+        case .interrupted(let failure):
+            lastFailure = failure
+            blameRunner(&context)
+        case .pong, .renewed:
+            blameRunner(&context)
+        }
+    }
+
+    mutating func tick(_ context: inout GroupContext) {
+        choice.tick()
+        let isWaiting: Bool = !calls.isEmpty || renewal != nil
+        silentTicks = isWaiting ? silentTicks + 1 : 0
+        if silentTicks > context.limits.silenceTicks {
+            blameRunner(&context)
+        } else if isWaiting || !acknowledged.isEmpty {
+            ask(.ping, &context)
+        }
+    }
+
+    /// Does what the time and the events so far allow. Call it after each event.
+    mutating func advance(_ context: inout GroupContext) {
+        if choice.best != runner { leaveRunner(&context) }
+        if let alarm, alarm <= context.now { expire(&context) }
+        if let pausedUntil, context.now < pausedUntil { return }
+        pausedUntil = nil
+        guard runner != nil else { return }
+        for number in exchange(&held, with: []).sorted() { send(number, &context) }
+        guard ticket == nil, renewal == nil, hasStrayAttempt || !held.isEmpty else { return }
+        epoch += 1
+        renewal = ask(.renew(epoch: epoch, keeping: pending.keys.sorted()), &context)
+    }
+
+    private static let outputIsLost: GroupFailure = GroupFailure(
+        .tooLarge, "the request was applied, but its reply was lost with the node that ran it")
+    private static let sessionIsLost: GroupFailure = GroupFailure(
+        .expired, "the group no longer knows whether the request was applied")
+
+    private mutating func send(_ number: UInt64, _ context: inout GroupContext) {
+        guard let entry = pending[number] else { return }
+        let own: Ticket? = entry.request.isRead ? nil : ticket
+        guard entry.request.isRead || own != nil else { return held.append(number) }
+        if let doubt = entry.doubt, doubt != own?.session, !PlantedBug.lostSessionIsIgnored.isPlanted {
+            return finish(number, .unknown(Self.sessionIsLost), &context)
+        }
+        let age: Duration = entry.arrival.duration(to: context.now)
+        let attempt: GroupQuestion.Attempt = GroupQuestion.Attempt(
+            number: number, ticket: own, program: entry.request.program, age: age,
+            patience: max(entry.request.patience - age, .zero), lifetime: context.now.duration(to: entry.end))
+        let call: UInt64 = ask(.run(attempt), &context)
+        pending[number]?.attempt = (call, own)
+        calls[call] = number
+    }
+
+    @discardableResult
+    private mutating func ask(_ kind: GroupQuestion.Kind, _ context: inout GroupContext) -> UInt64 {
+        let question: GroupQuestion = GroupQuestion(
+            group: context.group, sender: id, call: context.nextCall(), acknowledged: exchange(&acknowledged, with: []),
+            kind: kind)
+        if let runner { context.emit(.ask(question, of: runner)) }
+        return question.call
+    }
+
+    private mutating func finishRenewal(_ answer: GroupAnswer.Kind, _ context: inout GroupContext) {
+        renewal = nil
+        switch answer {
+        case .renewed(let next): (ticket, hasStrayAttempt) = (next, false)
+        case .declined(let failure), .interrupted(let failure): note(failure, &context)
+        default: blameRunner(&context)
+        }
+    }
+
+    private mutating func note(_ failure: GroupFailure, _ context: inout GroupContext) {
+        guard failure.kind != .withdrawn else { return }
+        lastFailure = failure
+        if failure.kind == .busy { pause(&context) } else { blameRunner(&context) }
+    }
+
+    private mutating func blameRunner(_ context: inout GroupContext) {
+        if let runner { choice.avoid(runner, ticks: 2 * context.limits.silenceTicks) }
+        leaveRunner(&context)
+        pause(&context)
+    }
+
+    private mutating func pause(_ context: inout GroupContext) {
+        let delay: Duration = backoff.fail(
+            base: .milliseconds(4), limit: context.limits.tick, using: &context.generator)
+        pausedUntil = context.now.advanced(by: delay)
+    }
+
+    private mutating func leaveRunner(_ context: inout GroupContext) {
+        for number in calls.values.sorted() {
+            doubtAttempt(of: number)
+            hold(number, &context)
+        }
+        // The next renewal also drops the receipts whose acknowledgements only that runner has.
+        (runner, renewal, ticket, silentTicks) = (choice.best, nil, nil, 0)
+    }
+
+    /// Notes that an attempt may be applied, without an answer.
+    private mutating func doubtAttempt(of number: UInt64) {
+        guard let used = pending[number]?.attempt?.ticket else { return }
+        pending[number]?.doubt = used.session
+        if used == ticket { ticket = nil }
+        if ticket == nil { hasStrayAttempt = true }
+    }
+
+    /// Lets a request wait for its next attempt.
+    private mutating func hold(_ number: UInt64, _ context: inout GroupContext) {
+        guard var entry = pending[number] else { return }
+        if let attempt = entry.attempt.take() { calls[attempt.call] = nil }
+        entry.heldSince = context.now
+        pending[number] = entry
+        guard !entry.isWithdrawn else { return giveUp(number, .withdrawn, &context) }
+        held.append(number)
+        alarm = alarm.orEarlier(entry.deadline)
+    }
+
+    private mutating func expire(_ context: inout GroupContext) {
+        let now: Instant = context.now
+        for number in pending.filter({ $0.value.deadline <= now }).keys.sorted() {
+            giveUp(number, lastFailure, &context)
+        }
+        held = held.filter { pending[$0] != nil }
+        alarm = pending.values.lazy.map(\.deadline).min()
+    }
+
+    private mutating func giveUp(_ number: UInt64, _ failure: GroupFailure, _ context: inout GroupContext) {
+        doubtAttempt(of: number)
+        finish(number, pending[number]?.doubt == nil ? .notApplied(failure) : .unknown(failure), &context)
+    }
+
+    private mutating func finish(_ number: UInt64, _ outcome: GroupOutcome, _ context: inout GroupContext) {
+        guard let entry = pending.removeValue(forKey: number) else { return }
+        if let attempt = entry.attempt { calls[attempt.call] = nil }
+        byteCount -= entry.request.program.readableBytes
+        context.emit(.reply(outcome, client: entry.client))
+    }
+}

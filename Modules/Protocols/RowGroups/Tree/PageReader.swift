@@ -1,0 +1,121 @@
+import PlantedBugs
+import StateMachines
+
+/// What a runner has learned from other nodes about pages that its own store lacks. Never iterated.
+struct FetchedPages: Sendable {
+    private static let limit: Int = 256
+
+    var found: [PageReference: Page] = [:]
+    /// The pages that a majority of the owners lacks, although the head names them.
+    var lost: [PageReference: GroupFailure] = [:]
+
+    /// Returns why a page will not be fetched. Only the programs that need it fail.
+    func obstacle(to page: PageReference) -> GroupFailure? {
+        lost[page] ?? (found.count + lost.count < Self.limit ? nil : .rowsAreElsewhere)
+    }
+}
+
+/// Reads rows for one batch, from the pages that this node has.
+final class PageReader {
+    /// The entries of one page that a scan has not passed.
+    private typealias Layer = (rows: PackedRows, rest: Range<Int>)
+
+    /// The first page that has to be fetched. What a program has done since then is void.
+    private(set) var missing: PageReference?
+    private let cache: PageCache
+    private let fetched: FetchedPages
+    private let load: (PageName) -> ByteBuffer?
+
+    init(cache: PageCache, fetched: FetchedPages = FetchedPages(), load: @escaping (PageName) -> ByteBuffer?) {
+        self.cache = cache
+        self.fetched = fetched
+        self.load = load
+    }
+
+    func page(of subtree: Subtree) throws(GroupFailure) -> Page {
+        switch subtree.top {
+        case .changed(let page):
+            return page
+        case .stored(let reference):
+            if let page = cache.page(reference) { return page }
+            if let page = fetched.found[reference] ?? load(reference.name).flatMap({ Page($0, of: reference) }) {
+                cache.insert(page, as: reference)
+                return page
+            }
+            if PlantedBug.missingPageIsEmpty.isPlanted, reference.height == 0 { return Page() }
+            if let failure = fetched.obstacle(to: reference) { throw failure }
+            missing = missing ?? reference
+            throw .rowsAreElsewhere
+        }
+    }
+
+    func value(for key: ByteBuffer, in page: Page) throws(GroupFailure) -> ByteBuffer? {
+        let place: (index: Int, isFound: Bool) = page.rows.search(key)
+        return place.isFound ? page.rows.value(at: place.index) : try value(for: key, below: page)
+    }
+
+    func value(for key: ByteBuffer, below parent: Page) throws(GroupFailure) -> ByteBuffer? {
+        guard let index = parent.child(for: key) else { return nil }
+        return try value(for: key, in: page(of: parent.children[index]))
+    }
+
+    /// Passes each key of a range with its newest value, or `nil` if it is removed, until `visit` returns false.
+    func scan(
+        _ range: KeyRange, isReversed: Bool, in root: Page, visit: (ByteBuffer, ByteBuffer?) -> Bool
+    ) throws(GroupFailure) {
+        var path: [PackedRows] = []
+        _ = try scan(range, isReversed: isReversed, in: root, below: &path, visit: visit)
+    }
+
+    private func scan(
+        _ range: KeyRange, isReversed: Bool, in current: Page, below path: inout [PackedRows],
+        visit: (ByteBuffer, ByteBuffer?) -> Bool
+    ) throws(GroupFailure) -> Bool {
+        path.append(current.rows)
+        defer { path.removeLast() }
+        guard !current.children.isEmpty else {
+            return Self.merge(path.map { ($0, $0.indices(in: range)) }, isReversed: isReversed, visit: visit)
+        }
+        for step in current.children.indices {
+            let index: Int = isReversed ? current.children.count - 1 - step : step
+            guard let part = range.overlap(with: current.range(ofChild: index)) else { continue }
+            let child: Page = try page(of: current.children[index])
+            guard try scan(part, isReversed: isReversed, in: child, below: &path, visit: visit) else { return false }
+        }
+        return true
+    }
+
+    /// Visits the entries of some layers, the newest first. Returns whether it has reached their end.
+    private static func merge(
+        _ layers: consuming [Layer], isReversed: Bool, visit: (ByteBuffer, ByteBuffer?) -> Bool
+    ) -> Bool {
+        func take(from layer: inout Layer) -> (key: ByteBuffer, value: ByteBuffer?)? {
+            let index: Int? = isReversed ? layer.rest.popLast() : layer.rest.popFirst()
+            return index.map { (layer.rows.key(at: $0), layer.rows.value(at: $0)) }
+        }
+        var fronts: [(key: ByteBuffer, value: ByteBuffer?)?] = []
+        for index in layers.indices { fronts.append(take(from: &layers[index])) }
+        while true {
+            var next: (key: ByteBuffer, value: ByteBuffer?)?
+            for case let front? in fronts where next.map({ front.key.precedes($0.key, isReversed: isReversed) }) ?? true
+            {
+                next = front
+            }
+            guard let next else { return true }
+            guard visit(next.key, next.value) else { return false }
+            for index in fronts.indices where fronts[index]?.key == next.key {
+                fronts[index] = take(from: &layers[index])
+            }
+        }
+    }
+}
+
+extension KeyRange {
+    static let all: KeyRange = KeyRange(start: ByteBuffer(), end: nil)
+
+    /// Returns the keys that are in both ranges, if there are any.
+    func overlap(with other: KeyRange) -> KeyRange? {
+        let both: KeyRange = (other.end.map(before) ?? self).from(other.start)
+        return both.end.map(both.start.precedes) ?? true ? both : nil
+    }
+}

@@ -1,0 +1,199 @@
+import PlantedBugs
+import StateMachines
+
+/// A stored page that a tree no longer has.
+struct Garbage: Equatable, Sendable {
+    let page: PageReference
+    /// Whether the same holds for all pages below it.
+    let isWhole: Bool
+}
+
+/// Changes trees in memory. It copies each stored page that it touches, so earlier roots stay as they are. After a
+/// failure, the root that it was given must not be used.
+struct TreeEditor {
+    private(set) var garbage: [Garbage] = []
+    /// The size of what it was given and has copied.
+    private(set) var byteCount: Int = 0
+    private let reader: PageReader
+    private let limits: GroupLimits
+
+    init(reader: PageReader, limits: GroupLimits) {
+        self.reader = reader
+        self.limits = limits
+    }
+
+    mutating func set(_ key: ByteBuffer, to value: ByteBuffer, in root: inout Page) throws(GroupFailure) {
+        try add(PackedRows(key: key, value: value), to: &root)
+    }
+
+    /// Removes a row. One that only the root has leaves no trace, so a short queue never reaches a page.
+    mutating func remove(_ key: ByteBuffer, in root: inout Page) throws(GroupFailure) {
+        if let older = try reader.value(for: key, below: root) {
+            try add(PackedRows(removing: key, hiding: older.readableBytes), to: &root)
+        } else if case (let index, true) = root.rows.search(key) {
+            root.rows.remove(index..<index + 1)
+        }
+    }
+
+    /// Removes a range. It reads and copies only the pages at its two ends, and their neighbours.
+    mutating func remove(_ range: KeyRange, in root: inout Page) throws(GroupFailure) {
+        try cut(range, from: &root)
+        try settle(root: &root)
+    }
+
+    private mutating func add(_ change: PackedRows, to root: inout Page) throws(GroupFailure) {
+        try count(change)
+        root.rows.merge(change, keepsRemovals: true)
+        guard root.rows.weight(of: root.rows.indices) > limits.headBytes else { return }
+        if root.children.isEmpty { (root.height, root.children) = (1, [Subtree(Page())]) }
+        try push(toChild: 0, of: &root)
+        try settle(root: &root)
+    }
+
+    /// Moves the changes for one child into it.
+    private mutating func push(toChild index: Int, of parent: inout Page) throws(GroupFailure) {
+        let moved: Range<Int> = parent.rows.indices(in: parent.range(ofChild: index))
+        var child: Page = try open(parent.children[index])
+        child.rows.merge(parent.rows[moved], keepsRemovals: child.height > 0)
+        parent.rows.remove(PlantedBug.flushDropsOtherChanges.isPlanted ? parent.rows.indices : moved)
+        parent.replace(index...index, with: try settle(child))
+    }
+
+    private mutating func cut(_ range: KeyRange, from page: inout Page) throws(GroupFailure) {
+        page.rows.remove(page.rows.indices(in: range))
+        let bounds: [KeyRange] = page.children.indices.map(page.range)
+        for (index, own) in bounds.enumerated().reversed() {
+            guard var part = range.overlap(with: own) else { continue }
+            // A child does not know its own bounds.
+            if part.start == own.start { part.start = ByteBuffer() }
+            if part.end == own.end { part.end = nil }
+            if part == .all {
+                drop(page.children[index])
+                page.replace(index...index, with: [])
+            } else {
+                var child: Page = try open(page.children[index])
+                try cut(part, from: &child)
+                page.replace(index...index, with: try settle(child))
+            }
+        }
+    }
+
+    /// Brings a changed page within its limits, and returns the pages of the same height that take its place.
+    private mutating func settle(_ changed: Page) throws(GroupFailure) -> [Subtree] {
+        var page: Page = changed
+        guard page.height > 0 else { return page.leaves(byteLimit: limits.pageBytes) }
+        repeat {
+            if page.children.isEmpty {
+                page.children = [Subtree(Page(height: page.height - 1))]
+                try push(toChild: 0, of: &page)
+            }
+            while let index = page.overdueChild(byteLimit: limits.pageBytes) { try push(toChild: index, of: &page) }
+            try joinSmallChildren(of: &page)
+        } while page.children.isEmpty && !page.rows.isEmpty
+        return page.branches(fanout: limits.fanout)
+    }
+
+    /// Adds or removes levels until the root has at most one child, which is a leaf or has several.
+    private mutating func settle(root: inout Page) throws(GroupFailure) {
+        while root.children.count > 1 {
+            root.children = Page(height: root.height, children: root.children).branches(fanout: limits.fanout)
+            root.height += 1
+        }
+        if case .changed(var top) = root.children.first?.top, top.children.count == 1 {
+            try push(toChild: 0, of: &top)
+            (root.height, root.children) = (top.height, top.children)
+            return try settle(root: &root)
+        }
+        guard root.children.isEmpty else { return }
+        var leaf: Page = Page()
+        leaf.rows.merge(root.rows, keepsRemovals: false)
+        root = leaf
+    }
+
+    private mutating func joinSmallChildren(of parent: inout Page) throws(GroupFailure) {
+        for index in parent.children.indices.reversed() where parent.children.count > max(index, 1) {
+            guard case .changed(let child) = parent.children[index].top else { continue }
+            let first: Int = min(index, parent.children.count - 2)
+            let (left, right): (Subtree, Subtree) = (parent.children[first], parent.children[first + 1])
+            let isSmall: Bool =
+                child.height == 0
+                ? child.byteCount < limits.pageBytes / 4 && left.byteCount + right.byteCount <= limits.pageBytes
+                : child.children.count < 2
+            guard isSmall else { continue }
+            var (joined, second): (Page, Page) = (try open(left), try open(right))
+            if !second.children.isEmpty { second.children[0].start = right.start }
+            joined.rows.append(second.rows.indices, of: second.rows)
+            joined.children += second.children
+            parent.replace(first...first + 1, with: try settle(joined))
+        }
+    }
+
+    /// Returns a page that is about to be replaced.
+    private mutating func open(_ subtree: Subtree) throws(GroupFailure) -> Page {
+        let page: Page = try reader.page(of: subtree)
+        if let reference = subtree.reference {
+            garbage.append(Garbage(page: reference, isWhole: false))
+            try count(page.rows)
+        }
+        return page
+    }
+
+    private mutating func drop(_ subtree: Subtree) {
+        switch subtree.top {
+        case .stored(let reference): garbage.append(Garbage(page: reference, isWhole: true))
+        case .changed(let page): for child in page.children { drop(child) }
+        }
+    }
+
+    private mutating func count(_ rows: PackedRows) throws(GroupFailure) {
+        byteCount += rows.bytes.readableBytes
+        guard byteCount <= limits.programBytes else { throw .tooLarge("the change", limit: limits.programBytes) }
+    }
+}
+
+extension Page {
+    /// Returns the child with the most changes if the buffer is full, or else one of which a quarter is removed.
+    fileprivate func overdueChild(byteLimit: Int) -> Int? {
+        let changes: [Range<Int>] = children.indices.map { rows.indices(in: range(ofChild: $0)) }
+        let weights: [Int] = changes.map(rows.weight)
+        if weights.reduce(0, +) > byteLimit { return weights.indices.max { weights[$0] < weights[$1] } }
+        return children.indices.first { rows.hiddenBytes(of: changes[$0]) > children[$0].byteCount / 4 }
+    }
+
+    /// Splits a leaf into parts of about the same size.
+    fileprivate func leaves(byteLimit: Int) -> [Subtree] {
+        guard byteCount > byteLimit else { return isEmpty ? [] : [Subtree(self)] }
+        let share: Int = byteCount / (byteCount / byteLimit + 1)
+        var (parts, first): ([Subtree], Int) = ([], 0)
+        for end in 1...rows.indices.count
+        where end == rows.indices.count || rows.byteCount(of: first..<end) > share
+            || rows.byteCount(of: first..<end + 1) > byteLimit
+        {
+            parts.append(
+                Subtree(Page(rows: rows[first..<end]), start: first == 0 ? ByteBuffer() : separator(at: first)))
+            first = end
+        }
+        return parts
+    }
+
+    /// Returns the shortest start of an entry's key that follows the key before it.
+    private func separator(at index: Int) -> ByteBuffer {
+        let (before, key): (ByteBuffer, ByteBuffer) = (rows.key(at: index - 1), rows.key(at: index))
+        let common: Int = zip(before.readableBytesView, key.readableBytesView).prefix { $0 == $1 }.count
+        return ByteBuffer(bytes: key.readableBytesView.prefix(common + 1))
+    }
+
+    /// Splits any other page into parts with about the same number of children.
+    fileprivate func branches(fanout: Int) -> [Subtree] {
+        guard children.count > fanout else { return isEmpty ? [] : [Subtree(self)] }
+        let count: Int = (children.count + fanout - 1) / fanout
+        return (0..<count).map { number in
+            let own: Range<Int> = children.count * number / count..<children.count * (number + 1) / count
+            let keys: KeyRange = KeyRange(
+                start: children[own.lowerBound].start, end: range(ofChild: own.upperBound - 1).end)
+            var part: Page = Page(height: height, rows: rows[rows.indices(in: keys)], children: Array(children[own]))
+            part.children[0].start = ByteBuffer()
+            return Subtree(part, start: keys.start)
+        }
+    }
+}

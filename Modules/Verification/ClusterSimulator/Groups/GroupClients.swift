@@ -1,0 +1,192 @@
+import Histories
+import RowGroups
+import StateMachines
+
+/// The nodes that ``GroupClients`` use: those of a whole simulated cluster, or of a ``GroupDrill``.
+protocol GroupCluster: AnyObject {
+    var now: Int64 { get }
+    /// The running nodes that have groups.
+    var groupNodes: [Int] { get }
+    func life(of node: Int) -> UInt32
+    func send(_ event: GroupEvent, to node: Int)
+    func scheduleGroupTurn(of client: Int, after nanoseconds: Int64)
+}
+
+/// Clients that change, read, wait for, back up and restore two groups. The second is often wiped and left alone, so
+/// that its head is deleted and made again.
+final class GroupClients {
+    struct Request {
+        let client: Int?
+        let group: Int
+        let node: Int
+        let life: UInt32
+        let began: Int64
+        let start: GroupOrder.Start
+        var outcome: GroupOutcome?
+    }
+
+    private struct Client {
+        var request: Int?
+        var group: Int = 0
+        /// The next steps of a backup or a restore.
+        var plan: [GroupProgram] = []
+    }
+
+    static let names: [ByteBuffer] = ["steady", "passing"].map(ByteBuffer.init(string:))
+
+    let oracle: GroupOracle = GroupOracle()
+    let limits: GroupLimits
+    var isStopped: Bool = false
+    var slowdown: Int64 = 1
+    private(set) var requests: [Request] = []
+    private var orders: [GroupOrder] = []
+    private var clients: [Client]
+    private var generator: SeededGenerator
+    /// Until when nobody begins anything in the second group.
+    private var restsUntil: Int64 = 0
+
+    init(seed: UInt64) {
+        generator = SeededGenerator(seed: seed ^ 0x960_0b5)
+        limits = Self.drawLimits(using: &generator)
+        clients = Array(repeating: Client(), count: 3 + Int(generator.below(4)))
+        orders = Self.names.map { _ in GroupOrder(of: oracle) }
+    }
+
+    /// The last requests, for the report of a violation.
+    var story: [String] {
+        requests.indices.suffix(40).map { number in
+            let request: Request = requests[number]
+            let outcome: String =
+                switch request.outcome {
+                case .done(let output): "\(oracle.run(of: output))"
+                case let other?: "\(other)"
+                case nil: "no outcome"
+                }
+            return "\(Instant(nanoseconds: request.began)) request \(number) for group \(request.group) at host "
+                + "\(request.node), \(oracle.programs[number]): \(outcome)"
+        }
+    }
+
+    func start(in cluster: some GroupCluster) {
+        for client in clients.indices { cluster.scheduleGroupTurn(of: client, after: 0) }
+    }
+
+    /// Returns whether a request has no outcome, although its node is still running.
+    func isPending(_ number: Int, in cluster: some GroupCluster) -> Bool {
+        requests[number].outcome == nil && cluster.life(of: requests[number].node) == requests[number].life
+    }
+
+    func takeTurn(of index: Int, in cluster: some GroupCluster) {
+        guard !isStopped else { return }
+        cluster.scheduleGroupTurn(of: index, after: generator.logUniform(2_000_000...1_000_000_000) * slowdown)
+        if let number = clients[index].request {
+            guard !isPending(number, in: cluster) else {
+                let withdrawal: GroupEvent = .withdrawn(
+                    group: Self.names[requests[number].group], client: UInt64(number))
+                if generator.chance(1, in: 40) { cluster.send(withdrawal, to: requests[number].node) }
+                return
+            }
+            clients[index] = Client()
+        }
+        guard let node = cluster.groupNodes.randomElement(using: &generator) else { return }
+        if clients[index].plan.isEmpty {
+            clients[index].group = cluster.now < restsUntil ? 0 : Int(generator.below(2))
+            clients[index].plan = drawPlan(for: clients[index].group, at: cluster.now)
+        }
+        clients[index].request = send(
+            clients[index].plan.removeFirst(), for: clients[index].group, to: node, in: cluster, of: index,
+            patience: .nanoseconds(generator.logUniform(1_000_000...4_000_000_000)))
+    }
+
+    /// Sends a request, and returns its number. Only a take has the patience.
+    func send(
+        _ program: GroupProgram, for group: Int, to node: Int, in cluster: some GroupCluster, of client: Int? = nil,
+        patience: Duration = .zero
+    ) -> Int {
+        let (bytes, isGuessWrong): (ByteBuffer, Bool) = (oracle.add(program), generator.chance(1, in: 10))
+        let request: GroupRequest =
+            switch program {
+            case .read, .readPin: GroupRequest(program: bytes, isRead: !isGuessWrong)
+            case .take: GroupRequest(program: bytes, patience: patience)
+            default: GroupRequest(program: bytes, isRead: isGuessWrong)
+            }
+        requests.append(
+            Request(
+                client: client, group: group, node: node, life: cluster.life(of: node), began: cluster.now,
+                start: orders[group].start))
+        cluster.send(.requested(request, group: Self.names[group], client: UInt64(requests.count - 1)), to: node)
+        return requests.count - 1
+    }
+
+    /// Takes an outcome, and judges it.
+    func receive(_ outcome: GroupOutcome, of number: Int) throws(Violation) {
+        let request: Request = requests[number]
+        guard request.outcome == nil else { throw Violation(.programsRunOnce, "request \(number) has two outcomes") }
+        requests[number].outcome = outcome
+        if let violation = oracle.violation { throw violation }
+        switch outcome {
+        case .done(let output):
+            let run: GroupOracle.Run = oracle.run(of: output)
+            guard run.request == number else {
+                throw Violation(.programsRunOnce, "request \(number) has another's output")
+            }
+            if let client = request.client, clients[client].request == number { goOn(client, after: run) }
+            try orders[request.group].note(run, since: request.start)
+        case .notApplied(let failure) where failure.kind == .damaged:
+            throw Violation(.headsHaveTheirPages, "request \(number), \(oracle.programs[number]), lacks a page")
+        case .notApplied:
+            try orders[request.group].noteUnapplied(number)
+        case .unknown:
+            break
+        }
+    }
+
+    func checkEnds() throws(Violation) {
+        for order in orders { try order.checkEnds() }
+    }
+
+    /// Lets a client keep its plan. After any other outcome, it leaves its pin or draft to run out.
+    private func goOn(_ client: Int, after run: GroupOracle.Run) {
+        clients[client].request = nil
+        guard case .pin(let id) = oracle.programs[run.request] else { return }
+        clients[client].plan =
+            Array(repeating: .readPin(id, expecting: oracle.rows(of: run.seen)), count: 3) + [.release(id)]
+    }
+
+    private func drawPlan(for group: Int, at now: Int64) -> [GroupProgram] {
+        let number: UInt64 = generator.next()
+        switch generator.below(40) {
+        case 0:
+            return [.pin(number)]
+        case 1:
+            let rows: ModelRows = ModelRows(values: ModelRows.numbers.map { _ in UInt32(generator.below(1000)) })
+            return [
+                .beginDraft(number), .fill(number, rows, 0..<32), .fill(number, rows, 32..<64), .install(number, rows),
+            ]
+        case 2..<5 where group == 1:
+            restsUntil = now + Int64(generator.below(UInt64(2 * limits.leaseTicks))) * limits.tick.nanoseconds
+            return [.wipe]
+        case 2..<7: return [.read(seed: nil)]
+        case 7..<14: return [.read(seed: number)]
+        case 14..<18: return [.give]
+        case 18..<22: return [.take]
+        default: return [.change(seed: number)]
+        }
+    }
+
+    /// Draws limits so small that each run flushes, splits, joins and sweeps.
+    private static func drawLimits(using generator: inout SeededGenerator) -> GroupLimits {
+        var limits: GroupLimits = GroupLimits()
+        limits.headBytes = 32 << generator.below(3)
+        limits.pageBytes = 96 << generator.below(3)
+        limits.fanout = 3 + Int(generator.below(3))
+        limits.gapRows = 1 + Int(generator.below(4))
+        limits.cacheBytes = [0, 8 << 10, 1 << 20][Int(generator.below(3))]
+        limits.leaseTicks = 10 << generator.below(3)
+        limits.sweepTicks = 1 << generator.below(5)
+        if generator.chance(1, in: 4) { limits.batchBytes = 1 }
+        if generator.chance(1, in: 4) { limits.receiptBytes = 16 }
+        if generator.chance(1, in: 4) { limits.sessions = 3 }
+        return limits
+    }
+}

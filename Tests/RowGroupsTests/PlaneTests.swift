@@ -1,0 +1,215 @@
+import StateMachines
+import Testing
+
+@testable import RowGroups
+
+@Suite struct PlaneTests {
+    let nodes = Nodes()
+
+    @Test func `the first write gets a ticket, a further one takes one swap, and a read one read`() {
+        nodes.send("set a 1", at: 1)
+        let write = ["1 asks 0 run", "0 runs 1", "0 swapHead", "0 answers done", "1 replies"]
+        #expect(nodes.log == ["1 asks 0 renew", "0 readHead", "0 runs 1", "0 swapHead", "0 answers renewed"] + write)
+        nodes.log = []
+        nodes.send("set a 2", at: 1)
+        #expect(nodes.send("get a").text == "2")
+        #expect(nodes.log == write + ["0 runs 1", "0 readHead", "0 replies"])
+    }
+
+    @Test func `requests that arrive during a swap share the next one, and their receipts go`() throws {
+        nodes.send("set a")
+        (nodes.holding, nodes.log) = (["0 swapHead"], [])
+        for number in 1...4 { nodes.send("add a \(number)") }
+        nodes.holding = []
+        #expect(nodes.send("add a 5").text == "12345")
+        #expect(nodes.log.filter { $0 != "0 replies" } == ["0 runs 1", "0 swapHead", "0 runs 4", "0 swapHead"])
+        nodes.send("add a 6")
+        #expect(try KnownHead(decoding: nodes.head).head?.sessions.receiptCount == 1)
+    }
+
+    @Test(arguments: ["0 answers", "0 swapHead", "1 asks 0"])
+    func `a write is applied once and gets its reply, wherever its runner stalls`(stall: String) {
+        nodes.send("set a", at: 1)
+        nodes.holding = [stall, "0 answers"]
+        #expect(nodes.send("add a x", at: 1).text == "pending")
+        nodes.wait(seconds: 2.5)
+        #expect(nodes.outcomes[1].text == "x")
+        // This drops the receipt, before the first runner goes on.
+        nodes.send("add a y", at: 1)
+        nodes.holding = []
+        nodes.wait(seconds: 1)
+        #expect(nodes.send("get a").text == "xy")
+    }
+
+    @Test func `an output without room in the head is lost only with its runner`() {
+        var limits = GroupLimits.small
+        limits.receiptBytes = 2
+        let nodes = Nodes(limits)
+        #expect(nodes.send("add a xyz", at: 1).text == "xyz")
+        nodes.holding = ["0 answers"]
+        nodes.send("add a !", at: 1)
+        nodes.wait(seconds: 3)
+        #expect(nodes.outcomes[1].text == "unknown: tooLarge")
+        #expect(nodes.send("get a").text == "xyz!")
+    }
+
+    @Test func `a write that has timed out does not overtake a later one`() {
+        nodes.send("set a", at: 1)
+        nodes.holding = ["1 asks", "1 readHead"]
+        nodes.send("set a old", at: 1)
+        nodes.wait(seconds: 6)
+        #expect(nodes.outcomes[1].text == "unknown: unavailable")
+        nodes.holding = ["1 asks 0"]
+        nodes.send("set a new", at: 1)
+        nodes.wait(seconds: 3)
+        nodes.holding = []
+        nodes.wait(seconds: 1)
+        #expect(nodes.send("get a").text == "new")
+    }
+
+    @Test func `waiters keep their order through a failover, and waiting writes nothing`() {
+        for node in [2, 1, 2] {
+            nodes.send("take job", at: node, patience: 600)
+            nodes.wait(seconds: 0.1)
+        }
+        nodes.log = []
+        nodes.wait(seconds: 20)
+        #expect(nodes.send("take job", at: 1).text == "nil")
+        #expect(!nodes.log.contains("0 swapHead"))
+        nodes.holding = ["0 "]
+        for node in [1, 2] { nodes.tell(node, .placementChanged { _ in [Nodes.id(1)] }) }
+        nodes.wait(seconds: 1)
+        nodes.log = []
+        for job in ["a", "b", "c"] { nodes.send("set job \(job)", at: 1) }
+        #expect(nodes.outcomes.prefix(3).map(\.text) == ["a", "b", "c"])
+        #expect(nodes.log.count { $0 == "1 swapHead" } == 3)
+    }
+
+    @Test func `a waiter takes nothing once its patience is over, its client is gone or its node is silent`() {
+        nodes.send("set b 1, take job", patience: 1)
+        nodes.send("take job", at: 1, patience: 60)
+        nodes.send("take job", at: 2, patience: 60)
+        nodes.withdraw(1, at: 1)
+        nodes.holding = ["2 "]
+        nodes.wait(seconds: 0.99)
+        #expect(nodes.outcomes.map(\.text) == ["pending", "not applied: withdrawn", "pending"])
+        nodes.wait(seconds: 0.02)
+        #expect(nodes.outcomes[0].text == "nil")
+        nodes.wait(seconds: 1)
+        nodes.send("set job a")
+        #expect([nodes.send("get job").text, nodes.send("get b").text] == ["a", "nil"])
+    }
+
+    @Test func `without a majority, reads, writes and waiters fail with the reason`() {
+        nodes.send("take job", at: 1, patience: 600)
+        nodes.isStoreDown = true
+        nodes.send("get a")
+        nodes.send("set a 1", at: 2)
+        nodes.wait(seconds: 5.5)
+        #expect(nodes.outcomes == Array(repeating: .notApplied(GroupFailure(.unavailable, "no majority")), count: 3))
+    }
+
+    @Test(arguments: [
+        ("nonsense", "invalid"), ("careless 524289", "tooLarge"), ("fill 1000", "tooLarge"),
+        ("set \(String(repeating: "k", count: 8193))", "tooLarge"), ("pin 1, select 1, set a 3", "invalid"),
+        ("pin 1, install 1", "invalid"), ("pin 1, draft 1", "invalid"), ("select 1", "expired"),
+        ("pin 1, pin 2, pin 3, pin 4, pin 5", "busy"),
+    ])
+    func `a program that fails has no effect`(program: String, failure: String) {
+        var limits = GroupLimits.small
+        if program.hasPrefix("fill") { limits.programBytes = 10_000 }
+        let nodes = Nodes(limits)
+        nodes.send("set a 1")
+        let before = nodes.head
+        #expect(nodes.send("set a 2, \(program)").text == "not applied: \(failure)")
+        #expect(nodes.head == before && nodes.pages.isEmpty)
+    }
+
+    @Test(arguments: [nil, bytes("other")])
+    func `a lost page fails only the programs that need it, and the group can be cleared`(rest: ByteBuffer?) {
+        nodes.send("fill 100, set a 1")
+        for name in nodes.pages.keys { nodes.pages[name] = rest }
+        nodes.log = []
+        #expect(nodes.send("get 0").text == "not applied: damaged")
+        #expect(
+            nodes.log == [
+                "0 runs 1", "0 readPage", "0 readHead", "0 readPage", "0 readHead", "0 runs 1", "0 readHead",
+                "0 replies",
+            ])
+        #expect(nodes.send("get a").text == "1")
+        #expect(nodes.send("clear, get 0").text == "nil")
+        nodes.wait(seconds: 2)
+        #expect(nodes.pages.isEmpty)
+    }
+
+    @Test func `replaced pages are deleted without a listing`() throws {
+        for program in ["fill 200", "fill 100", "clear, fill 30"] {
+            nodes.send(program)
+            nodes.wait(seconds: 1)
+            #expect(try GroupCensus(head: nodes.head) { nodes.pages[$0] }.present == Set(nodes.pages.keys))
+        }
+        #expect(!nodes.pages.isEmpty && !nodes.log.contains("0 listPages"))
+    }
+
+    @Test func `a pin lasts while it is read, and a draft shows only once it is installed`() {
+        nodes.send("fill 100")
+        nodes.send("pin 1, clear, draft 2, select 2, fill 100, set 0 restored")
+        for _ in 0..<4 {
+            nodes.wait(seconds: 4)
+            #expect(nodes.send("get 0").text == "nil")
+            #expect(nodes.send("select 2, select 1, get 0").text == "0123456789")
+        }
+        #expect(nodes.send("install 2, get 0").text == "restored")
+        nodes.wait(seconds: 6)
+        #expect(nodes.send("select 1").text == "not applied: expired")
+    }
+
+    @Test func `a group whose rows were removed leaves neither a head, nor a page, nor a timer`() {
+        nodes.send("fill 200, pin 1", at: 1)
+        nodes.send("drain 200", at: 2)
+        #expect(!nodes.pages.isEmpty)
+        nodes.wait(seconds: 15)
+        #expect(nodes.head == nil && nodes.pages.isEmpty && nodes.isAtRest)
+    }
+
+    @Test func `a sweep spares the pages of later versions, which a head that has gone back may regain`() throws {
+        nodes.send("set a 1")
+        let id = try #require(try KnownHead(decoding: nodes.head).head?.id)
+        let names = [(id, 99), (id, 3), (id + 1, 99)].map { PageName(head: $0, version: $1, number: 0) }
+        for name in names { nodes.pages[name] = bytes("page") }
+        nodes.tell(0, .sweepIsDue(group: bytes("g")))
+        nodes.wait(seconds: 1)
+        #expect(Array(nodes.pages.keys) == [names[0]])
+    }
+
+    @Test func `after a change of the runner and back, the sweeps end and no old receipt stays`() throws {
+        for runner in [0, 1, 0] {
+            nodes.tell(1, .placementChanged { _ in [Nodes.id(runner)] })
+            nodes.send("fill 50", at: 1)
+            nodes.wait(seconds: 0.25)
+        }
+        #expect(try KnownHead(decoding: nodes.head).head?.sessions.receiptCount == 1)
+        for second in 0..<8 {
+            if second == 4 { nodes.log = [] }
+            nodes.send("set a 1", at: 1)
+            nodes.wait(seconds: 1)
+        }
+        #expect(!nodes.log.contains { $0.hasSuffix("listPages") })
+    }
+
+    @Test func `a page that only an absent owner may have is not called lost, and disturbs no waiter`() {
+        nodes.send("take job", patience: 60)
+        nodes.send("fill 100")
+        (nodes.pages, nodes.isOwnerDown) = ([:], true)
+        #expect(nodes.send("get 0").text == "not applied: unavailable")
+        #expect(nodes.outcomes[0] == nil && !nodes.log.contains("0 asks 1 renew"))
+    }
+
+    @Test func `idle groups make room for others`() {
+        for number in 0..<4100 {
+            nodes.group = key(number)
+            nodes.send("get a")
+        }
+        #expect(nodes.outcomes.allSatisfy { $0.text == "nil" })
+    }
+}

@@ -1,0 +1,136 @@
+import StateMachines
+import Testing
+
+@testable import RowGroups
+
+@Suite struct TreeTests {
+    @Test(arguments: 1...6 as ClosedRange<UInt64>)
+    func `random changes give the rows of a dictionary, in pages within their limits`(seed: UInt64) throws {
+        var generator = SeededGenerator(seed: seed)
+        let tree = try StoredTree()
+        (tree.limits.fanout, tree.limits.pageBytes) = (3 + Int(seed % 3), 64 << (seed % 2))
+        var model: [[UInt8]: ByteBuffer] = [:]
+        // Keys are often prefixes of each other, and one is empty.
+        func anyKey() -> [UInt8] { (0..<generator.below(6)).map { _ in [0, 1, 128, 255][Int(generator.below(4))] } }
+        for step in 0..<150 {
+            try tree.run { rows in
+                let range = KeyRange(
+                    start: ByteBuffer(bytes: anyKey()), end: step % 5 == 0 ? nil : ByteBuffer(bytes: anyKey()))
+                let inside = model.keys.filter { range.contains(ByteBuffer(bytes: $0)) }
+                    .sorted { $0.lexicographicallyPrecedes($1) }
+                let (isReversed, limit) = (step % 2 == 0, 1 << generator.below(10))
+                let expected = (isReversed ? inside.reversed() : inside).prefix(limit)
+                let found = try rows.rows(in: range, isReversed: isReversed, limit: limit)
+                try #require(found.map(\.key) == expected.map { ByteBuffer(bytes: $0) })
+                try #require(found.map(\.value) == expected.map { model[$0] })
+                switch generator.below(10) {
+                case 0:
+                    try rows.remove(range)
+                    for key in inside { model[key] = nil }
+                case 1, 2:
+                    for key in expected {
+                        try rows.remove(ByteBuffer(bytes: key))
+                        model[key] = nil
+                    }
+                default:
+                    for _ in 0..<generator.below(40) {
+                        let key = anyKey()
+                        let value = ByteBuffer(
+                            repeating: UInt8(step), count: generator.chance(1, in: 40) ? 300 : step % 9)
+                        try #require(try rows.value(for: ByteBuffer(bytes: key)) == model[key])
+                        try rows.set(ByteBuffer(bytes: key), to: value)
+                        model[key] = value
+                    }
+                }
+            }
+            try #require(try checkPages(below: tree.head.trees.root, within: .all, of: tree) == tree.pages.count)
+        }
+    }
+
+    /// Returns the number of pages.
+    private func checkPages(below parent: Page, within range: KeyRange, of tree: StoredTree) throws -> Int {
+        try parent.children.indices.reduce(0) { count, index in
+            let page = try tree.reader.page(of: parent.children[index])
+            let own = try #require(range.overlap(with: parent.range(ofChild: index)))
+            let isOneRow = page.height == 0 && page.rows.indices.count == 1
+            try #require(
+                !page.isEmpty && page.rows.indices(in: own) == page.rows.indices
+                    && page.children.count <= tree.limits.fanout && page.byteCount == parent.children[index].byteCount
+                    && (isOneRow || page.rows.weight(of: page.rows.indices) <= tree.limits.pageBytes))
+            return count + 1 + (try checkPages(below: page, within: own, of: tree))
+        }
+    }
+
+    @Test func `a random write costs less than a page, although the tree has several levels`() throws {
+        let tree = try StoredTree(rows: 8000)
+        var generator = SeededGenerator(seed: 1)
+        for _ in 0..<4000 { try tree.run { try $0.set(key(Int(generator.below(8000))), to: bytes("9876543210")) } }
+        #expect(tree.head.trees.root.height >= 5)
+        #expect(tree.bytesWritten / 4000 < tree.limits.pageBytes)
+    }
+
+    @Test func `the removal of a range reads only the pages near its ends, and frees the others`() throws {
+        let tree = try StoredTree(rows: 8000)
+        let height = tree.head.trees.root.height
+        #expect(tree.pages.count > 500)
+        try tree.run { try $0.remove(keys(10..<7990)) }
+        #expect(tree.pagesRead <= 6 * height)
+        #expect(tree.pages.count <= 3)
+        try tree.run {
+            let left = try $0.rows(in: .all, limit: 99)
+            #expect(left.map(\.key) == (Array(0..<10) + (7990..<8000)).map(key))
+        }
+    }
+
+    @Test(arguments: [false, true])
+    func `a queue passes few removals to find its next element`(isReversed: Bool) throws {
+        let tree = try StoredTree(rows: 1000)
+        tree.limits.pageBytes = 4096
+        for _ in 0..<900 {
+            var passed = 0
+            try tree.reader.scan(.all, isReversed: isReversed, in: tree.head.trees.root) { _, value in
+                passed += 1
+                return value == nil
+            }
+            try #require(passed <= tree.limits.gapRows + 2)
+            try tree.run { try $0.remove($0.rows(in: .all, isReversed: isReversed, limit: 1)[0].key) }
+        }
+    }
+
+    @Test func `a short queue in a large group writes no page`() throws {
+        let tree = try StoredTree(rows: 1001)
+        for number in 2000..<2200 {
+            if number == 2010 { tree.bytesWritten = 0 }
+            try tree.run { try $0.set(key(number), to: bytes("job")) }
+            try tree.run { try $0.remove(key(number)) }
+        }
+        #expect(tree.bytesWritten == 0)
+    }
+
+    @Test func `the removal of a large row frees its page at once`() throws {
+        let tree = try StoredTree(rows: 100)
+        try tree.run { try $0.set(key(50), to: ByteBuffer(repeating: 1, count: 100_000)) }
+        try tree.run { try $0.remove(key(50)) }
+        #expect(tree.storedBytes < 5000)
+    }
+
+    @Test func `pages are joined when most of their rows are gone`() throws {
+        let tree = try StoredTree(rows: 2000)
+        let before = tree.pages.count
+        try tree.run { for number in 0..<2000 where number % 14 != 0 { try $0.remove(key(number)) } }
+        #expect(tree.pages.count < before / 3)
+    }
+
+    @Test func `the cache keeps what is used, and stays within its limit`() {
+        let cache = PageCache(byteLimit: 16 << 10)
+        let page = Page(rows: PackedRows(key: key(0), value: ByteBuffer(repeating: 0, count: 1000)))
+        let names = (0..<100).map {
+            PageReference(name: PageName(head: 1, version: 1, number: $0), checksum: 0, height: 0)
+        }
+        for name in names {
+            cache.insert(page, as: name)
+            #expect(cache.page(names[0]) == page)
+        }
+        #expect(names[1..<84].allSatisfy { cache.page($0) == nil })
+    }
+}
