@@ -124,7 +124,7 @@ import Testing
     @Test func `a forwarded operation that has found no value has not fallen back`() throws {
         var sender = try Sender.make()
         let take = AtomicOperation(.delete, returning: .oldValue, givesWay: .withoutMajority)
-        let request = Request(.atomic(AtomicCommand(take, on: sender.put.key)))
+        let request = try #require(Request(.atomic(AtomicCommand(take, on: sender.put.key))))
         let sent = try sender.reportTime(sender.receive(.request(request, from: .client(1))))
         guard case .send(.coordinate, _, let call)? = sent.first else {
             Issue.record("\(sent)")
