@@ -20,6 +20,13 @@ import Testing
         }
     }
 
+    @Test(arguments: ["ZADD k -0 a", "ZINCRBY k -0 a"])
+    func `a score of negative zero is zero for the next command of its program`(write: String) throws {
+        var state = ProgramState(nil, wall: 1, valueByteLimit: 99)
+        let score = try run([write, "ZSCORE k a"], on: &state).get()[1]
+        #expect("\(score)" == "\(Reply.double(0))")
+    }
+
     private func reason(for lines: [String], within limit: Duration = .seconds(600), value: ByteBuffer = ByteBuffer())
         -> String
     {

@@ -85,7 +85,8 @@ final class Members: DecodedCollection, RandomAccessCollection {
             difference += new - (old ?? 0)
         }
         try size.add(difference) { reduce(0) { $0 + byteCount(of: $1) } }
-        for member in members { put(member) }
+        // The stored form has no negative zero, and later commands of a program must see what is stored.
+        for member in members { put(member.score == 0 ? Member(name: member.name, value: member.value) : member) }
     }
 
     func remove(ranks: Range<Int>) {
