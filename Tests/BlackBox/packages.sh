@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: building
+# runs: background
 # Other packages can depend on this one: the README's replicated map builds and loses nothing, a package whose targets
 # have the same names as ours builds and runs with `Toystore` and with a single module, the trait ConfigReader works,
 # and a package that requires newer versions of our dependencies resolves.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: release
+# runs: background
 # The simulator finds every planted bug, with a seed that passes without it. Arguments name the only ones.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1

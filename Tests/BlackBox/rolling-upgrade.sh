@@ -10,20 +10,16 @@
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 source "$root/tools/lib/install.sh"
 require_packages python3 curl || exit 1
-declare -A commits=([0.3]=81936e34 [0.4]=5f7d9cbd)
 version=${RELEASE:-0.3}
-release=${commits[$version]}
+release=$(commit_of_release "$version")
 new=$(dirname "$node_program")
-old=${OLD_PROGRAMS:-$folder/release/.build/debug}
+old=${OLD_PROGRAMS:-$root/.build/release-$version/.build/debug}
 
 if [[ -z ${OLD_PROGRAMS-} ]]; then
-    mkdir "$folder/release"
-    git -C "$root" archive "$release" | tar -x -C "$folder/release" ||
+    git -C "$root" cat-file -e "$release" ||
         fail "this clone lacks the commit $release: run git fetch --unshallow, or set OLD_PROGRAMS"
-    for product in toystore-node toystore; do
-        swift build --package-path "$folder/release" "${quick_options[@]}" --product "$product" \
-            >"$folder/build.log" 2>&1 || fail "$product of $release does not build" "$folder/build.log"
-    done
+    (cd "$root" && build_earlier "$version") >"$folder/build.log" 2>&1 ||
+        fail "$release does not build" "$folder/build.log"
 fi
 [[ -x $old/toystore-node && -x $old/toystore ]] || fail "$old lacks toystore-node or toystore"
 cmp -s "$old/toystore-node" "$new/toystore-node" && fail "$old has the programs of this build"

@@ -47,3 +47,19 @@ build_programs() {
 build_simulator() {
     swift build "${simulator_options[@]}" --product toystore-sim
 }
+
+# The commit of each release from which nodes are upgraded.
+declare -A earlier_commits=([0.3]=81936e34 [0.4]=5f7d9cbd)
+commit_of_release() { echo "${earlier_commits[$1]}"; }
+
+# build_earlier VERSION: builds toystore-node and toystore of a release, into .build/release-VERSION/.build/debug.
+build_earlier() (
+    local product folder=.build/release-$1
+    mkdir -p "$folder" && exec 9<"$folder" && flock 9 || exit
+    [[ -e $folder/built ]] && exit
+    git archive "${earlier_commits[$1]}" | tar -x -C "$folder" || exit
+    for product in toystore-node toystore; do
+        swift build --package-path "$folder" "${quick_options[@]}" --product "$product" || exit
+    done
+    touch "$folder/built"
+)
