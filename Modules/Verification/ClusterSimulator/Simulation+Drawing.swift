@@ -33,7 +33,11 @@ extension Simulation {
         cluster.drawReaping(seed: run.seed)
         if !run.isReaping { cluster.reaping.period = nil }
         if run.isAtomic { cluster.drawForAtomicOperations(seed: run.seed) }
-        if run.hasGroups { cluster.durability = .sync }
+        if run.hasGroups {
+            // Pages have to be synced, and leave too many tombstones for rounds of a few.
+            cluster.durability = .sync
+            cluster.reaping.roundLimit = max(cluster.reaping.roundLimit, 256)
+        }
         if run.hasFeeds { cluster.drawFeeds(seed: run.seed) }
         return cluster
     }
