@@ -86,7 +86,10 @@ DIFFERENCES = {
     "EXPIRETIME": about_then(1, exact_from=YEAR_2100),
     "PEXPIRETIME": about_then(1000, exact_from=YEAR_2100),
     # What a server says about itself.
-    "SETRANGE": lambda *replies: all(reply.head.startswith(b"-ERR string exceeds maximum") for reply in replies),
+    "SETRANGE": lambda ours, theirs: (
+        ours.head.startswith(b"-REFUSED string exceeds maximum")
+        and theirs.head.startswith(b"-ERR string exceeds maximum")
+    ),
     **dict.fromkeys(["TIME", "INFO", "HELLO", "COMMAND"], same_shape),
     # Redis still has a size for a key that has expired, until it gets around to removing it.
     "MEMORY": lambda ours, theirs: (
