@@ -189,10 +189,10 @@ import Testing
             nodes.wait(seconds: 0.25)
         }
         #expect(try KnownHead(decoding: nodes.head).head?.sessions.receiptCount == 1)
-        for second in 0..<8 {
-            if second == 4 { nodes.log = [] }
+        for tick in 0..<32 {
+            if tick == 16 { nodes.log = [] }
             nodes.send("set a 1", at: 1)
-            nodes.wait(seconds: 1)
+            nodes.wait(seconds: 0.25)
         }
         #expect(!nodes.log.contains { $0.hasSuffix("listPages") })
     }
