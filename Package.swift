@@ -200,7 +200,7 @@ let package = Package(
                 "KeyQueries", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "ReplicaHandoff", "Storage",
                 "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "StoreFixture", "ClusterSimulator", "Histories",
-                "VirtualTime", "Consensus",
+                "VirtualTime", "Consensus", "RowGroups",
             ], excluding: ["Traces"]),
         .target(
             name: "StoreFixture", dependencies: ["StateMachines", "Causality", "Ring", "Storage", "NodeCore"],

@@ -49,6 +49,27 @@ import VirtualDisk
         #expect(try directory.entries().map(\.object.hasRegister) == [false])
     }
 
+    private func storePage(at member: TestMember) throws -> TransferEntry {
+        let object = try #require(try member.store.reader.read(token: member.token(key), key: key))
+        let page = ClosedKeys.start(of: .page, at: 1)
+        try member.apply([.merge(token: member.token(page), key: page, object: object)])
+        return TransferEntry(key: page, object: object)
+    }
+
+    @Test func `a backup with groups has version 3, and neither its reader nor a member restores a page`() throws {
+        let (directory, member) = (try BackupDirectory(), cluster.members[1])
+        let page = try storePage(at: member)
+        let manifest = try cluster.backUp(into: directory).0
+        #expect(version(of: manifest) == 3)
+        #expect(try directory.manifest() == manifest)
+        #expect(try directory.entries().map(\.key) == [key])
+        for space in [Space.objects, .quarantine] {
+            let screened = RestoreLimits(valueBytes: 100).screen(
+                [page], for: space, of: member.store.reader, in: member.store.tokenSpace)
+            #expect(screened.entries.isEmpty && screened.response == .overLimit([0]))
+        }
+    }
+
     @Test func `a member with registers takes a snapshot only for a sender that reads them`() throws {
         let member = cluster.members[0]
         let desk = BackupDesk(
@@ -76,5 +97,11 @@ import VirtualDisk
         #expect(try serve(earlier) == .failed("it has data of atomic operations, so the backup needs a later toystore"))
         #expect(desk.snapshots.isEmpty)
         #expect(try hasRegisters(session.requests[0]) == true)
+        _ = try storePage(at: member)
+        var withoutGroups = session.requests[0]
+        withoutGroups.knowsGroups = false
+        #expect(try serve(withoutGroups) == .failed("it has data of groups, so the backup needs a later toystore"))
+        let hasGroups = if case .snapshot(let taken) = try serve(session.requests[0]) { taken.hasGroups } else { false }
+        #expect(hasGroups)
     }
 }

@@ -4,7 +4,6 @@ import Logging
 import NIOCore
 import NIOPosix
 import NodeCore
-import NodeGate
 import RPC
 import Ring
 import StateMachines
@@ -13,6 +12,7 @@ import Synchronization
 import Testing
 import WireFormat
 
+@testable import NodeGate
 @testable import NodeRuntime
 
 @Suite("Nodes that cannot read registers", .serialized, .timeLimit(.minutes(2)))
@@ -55,6 +55,25 @@ struct ReleaseGuardTests {
             let finding = try await inquire(at: seed, features: .extensions)
             #expect("\(finding)".contains("the cluster has used atomic operations"))
             #expect(try await inquire(at: seed, features: [.extensions, .registers]).isConfirmed)
+        }
+        await cluster.stop()
+    }
+
+    @Test func `a node without groups can join until any member has a page, even if its seed has none`() async throws {
+        let cluster = try await LocalCluster(2) { $0.replicas = 1 }
+        try await createRegister(in: cluster)
+        let earlier: ProtocolFeatures = [.extensions, .registers]
+        for seed in cluster.nodes { #expect(try await inquire(at: seed, features: earlier).isConfirmed) }
+        let page = PutRequest(key: ClosedKeys.start(of: .page, at: 1), content: .tombstone)
+        let response: Response = await withCheckedContinuation { done in
+            cluster.nodes[0].gate.node.serve(.put(page), via: .embedded) { done.resume(returning: $0) }
+        }
+        try #require(cluster.nodes.count { $0.server.control.storage.reader.hasGroups } == 1, "\(response)")
+        for seed in cluster.nodes {
+            #expect(try await !inquire(at: seed, features: earlier).isConfirmed)
+            let finding = try await inquire(at: seed, features: earlier)
+            #expect("\(finding)".contains("the cluster has used groups"))
+            #expect(try await inquire(at: seed, features: earlier.union(.groups)).isConfirmed)
         }
         await cluster.stop()
     }

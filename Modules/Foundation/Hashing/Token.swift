@@ -15,10 +15,12 @@ public struct Token: Hashable, Sendable {
     /// Creates the token of a key, which is the same in every process and every release.
     @inlinable
     public init(key: ByteBuffer, hash: KeyHash = .murmur3) {
-        switch hash {
-        case .murmur3: self.init(value: Murmur3.hash128(key).0)
-        case .md5: self.init(value: MD5.hash(key).high)
-        }
+        let bits: UInt64 =
+            switch hash {
+            case .murmur3: Murmur3.hash128(key).0
+            case .md5: MD5.hash(key).high
+            }
+        self.init(value: ClosedKeys.contains(key) ? ClosedKeys.token(of: key, hash: bits) : bits)
     }
 }
 

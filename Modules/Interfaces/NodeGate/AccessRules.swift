@@ -1,5 +1,6 @@
 import AccessControl
 import NIOCore
+import StateMachines
 
 extension ClientOperation {
     /// What a caller must have for an operation.
@@ -23,6 +24,15 @@ extension ClientOperation {
         case .events, .plan, .commit, .stop, .repairStatus, .repairAction, .quarantineListing, .quarantineAction,
             .backup, .restore, .connections, .security:
             .administration
+        }
+    }
+
+    /// Whether it asks for the keys of groups, which no grant opens. A channel is not a key.
+    var namesClosedKeys: Bool {
+        switch keys {
+        case .key(let bytes), .prefix(let bytes), .databaseZero(let bytes):
+            ClosedKeys.contains(bytes) && kind != .publish && kind != .subscribe
+        case nil: false
         }
     }
 

@@ -2,6 +2,7 @@ import AsyncNodeService
 import Coordinator
 import NIOCore
 import NodeCore
+import StateMachines
 import Synchronization
 import Tracing
 
@@ -66,7 +67,13 @@ package final class Gate: Sendable {
     }
 
     /// Admits an operation that the caller then performs itself, because `NodeService` does not have it.
-    package func admit(_ operation: @autoclosure () -> ClientOperation, in context: RequestContext) throws(GateRefusal)
+    package func admit(_ operation: ClientOperation, in context: RequestContext) throws(GateRefusal) {
+        try applyPolicy(to: operation, in: context)
+        if operation.namesClosedKeys { throw .unsupported(ClosedKeys.refusal) }
+    }
+
+    private func applyPolicy(to operation: @autoclosure () -> ClientOperation, in context: RequestContext)
+        throws(GateRefusal)
     {
         if isClosed.load(ordering: .relaxed), operation().kind.workClass == .data { throw .stopping }
         if let refusal = policy?(operation(), context) { throw refusal }
@@ -80,7 +87,8 @@ package final class Gate: Sendable {
 
     /// Admits a request for one key that the caller then passes to the node itself.
     package func check(_ request: KeyRequest, in context: RequestContext) throws(GateRefusal) {
-        try admit(ClientOperation(request), in: context)
+        try applyPolicy(to: ClientOperation(request), in: context)
+        if ClosedKeys.contains(request.key) { throw .unsupported(ClosedKeys.refusal) }
         // Clients of the Redis port cannot choose a media type.
         guard context.interface != .redis, let flaw = valueCheck?(request) else { return }
         throw .unsupported(flaw)

@@ -48,6 +48,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let redisPolls: Self = Self(rawValue: 1 << 15)
     /// Reads the grants that are limited to Redis's database 0.
     package static let databaseGrants: Self = Self(rawValue: 1 << 16)
+    /// Places and stores the heads and pages of groups, and runs their programs.
+    package static let groups: Self = Self(rawValue: 1 << 17)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -58,7 +60,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// What this build can do. A new capability is added here, and not to what a release implies.
     package static let own: Self = [
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
-        .databaseGrants,
+        .databaseGrants, .groups,
     ]
 }
 

@@ -44,6 +44,7 @@ package struct GroupFailure: Error, Equatable, Sendable {
         /// A session, a pin or a draft has run out.
         case expired = 5
         case withdrawn = 6
+        case full = 7
     }
 
     package let kind: Kind

@@ -33,6 +33,8 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     package static let congestion: ProtocolFeatures = ProtocolFeatures(rawValue: 16)
     /// This end reads a last reply with the ID ``FrameHeader/farewellID``.
     package static let farewell: ProtocolFeatures = ProtocolFeatures(rawValue: 32)
+    /// This end is a node with the capability `groups`, before any record of the node is known.
+    package static let groups: ProtocolFeatures = ProtocolFeatures(rawValue: 64)
 }
 
 /// The first frame on a connection, in which the initiator introduces itself.

@@ -84,7 +84,9 @@ final class AtomicClients: ClusterUnderTest {
 
     /// Checks a record that a host reaps, if its key is one of theirs.
     func checkReaping(of object: Object, _ key: ByteBuffer, at host: SimulatedHost) -> Violation? {
-        guard checker.end == .max, Self.owns(key), let generation = host.node?.reader.generation else { return nil }
+        guard checker.end == .max, Self.owns(key) || ClosedKeys.contains(key),
+            let generation = host.node?.reader.generation
+        else { return nil }
         let wall = UInt64(World.firstWall + now / 1_000_000 + ClusterClock.tolerance)
         return votes.checkReaping(of: object, key, in: generation, at: checker.tolerance == nil ? .max : wall)
     }

@@ -34,8 +34,7 @@ extension Simulation {
         if !run.isReaping { cluster.reaping.period = nil }
         if run.isAtomic { cluster.drawForAtomicOperations(seed: run.seed) }
         if run.hasGroups {
-            // Pages have to be synced, and leave too many tombstones for rounds of a few.
-            cluster.durability = .sync
+            // Pages leave too many tombstones for rounds of a few.
             cluster.reaping.roundLimit = max(cluster.reaping.roundLimit, 256)
         }
         if run.hasFeeds { cluster.drawFeeds(seed: run.seed) }

@@ -35,6 +35,7 @@ import WireFormat
     @Test(arguments: [
         (KeyFailure.invalid("no"), "00"), (.denied("no"), "01"), (.unsupported(.atomicOperations, "no"), "02"),
         (.unsupported(.keyQueries, "no"), "03"), (.timeIsDisputed, "04"), (.valueIsStructured, "05"),
+        (.full("no", outcome: .unknown), "06"),
     ])
     func `each code keeps its byte, which follows the released form`(failure: KeyFailure, code: String) {
         var expected = encoded { Response.failed(RequestFailure(failure)).encode(into: &$0, isExtended: false) }
@@ -71,6 +72,7 @@ import WireFormat
         (.nonVotingCopy(nil), .read), (.storedButUnseen(object), .write), (.coordinated(.absent, at: nil), .forward),
         (.tooLate(NodeTime(bootID: 1, instant: .zero)), .forward),
         (.farewell(NodeTime(bootID: 1, instant: .zero)), .none),
+        (.lacksRoom, .write), (.coordinated(.failed(.full("no", outcome: .notApplied)), at: nil), .forward),
     ])
     func `a peer's response is read by its question`(response: PeerResponse, question: PeerResponse.Question) throws {
         var bytes = encoded { response.encode(into: &$0, isExtended: true) }

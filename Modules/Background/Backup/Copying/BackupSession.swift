@@ -128,6 +128,7 @@ package struct BackupSession: Sendable {
         members.map { member in
             var request = BackupRequest(.snapshot(id, action), to: member)
             request.readsRegisters = action == .take
+            request.knowsGroups = action == .take
             return request
         }
     }

@@ -17,6 +17,8 @@ public struct BackupManifest: Equatable, Sendable {
         public let files: [BackupFile]
         /// Whether the files may have objects with a register.
         let hasRegisters: Bool
+        /// Whether they may have objects of groups.
+        var hasGroups: Bool = false
 
         /// The size of the files in bytes.
         public var byteCount: Int { files.reduce(0) { $0 + $1.segment.byteCount } }
@@ -73,7 +75,8 @@ extension BackupManifest.MemberCopy {
     public init(of member: NodeID, _ snapshot: StoreSnapshot, files: [BackupFile]) {
         self.init(
             id: member, generation: snapshot.generation, isSound: snapshot.isSound && files.allSatisfy(\.isIntact),
-            files: files.sorted { $0.segment.number < $1.segment.number }, hasRegisters: snapshot.hasRegisters)
+            files: files.sorted { $0.segment.number < $1.segment.number }, hasRegisters: snapshot.hasRegisters,
+            hasGroups: snapshot.hasGroups)
     }
 }
 
@@ -84,10 +87,14 @@ extension BackupManifest {
         case plain = 1
         /// Releases up to 0.3 reject it. They would take the objects with a register for damaged.
         case withRegisters
+        /// Releases without groups reject it. They would restore heads and pages as keys.
+        case withGroups
     }
 
     func encode(into buffer: inout ByteBuffer) {
-        let version = members.contains(where: \.hasRegisters) ? Version.withRegisters : .plain
+        let version: Version =
+            members.contains(where: \.hasGroups)
+            ? .withGroups : members.contains(where: \.hasRegisters) ? .withRegisters : .plain
         buffer.writeInteger(version.rawValue)
         cluster.encode(into: &buffer)
         buffer.writeNodeID(scope ?? .zero)
@@ -95,7 +102,8 @@ extension BackupManifest {
             buffer.writeNodeID(member.id)
             buffer.writeVarint(member.generation.number)
             buffer.writeBool(member.isSound)
-            if version == .withRegisters { buffer.writeBool(member.hasRegisters) }
+            if version != .plain { buffer.writeBool(member.hasRegisters) }
+            if version == .withGroups { buffer.writeBool(member.hasGroups) }
             buffer.writeList(member.files) { file, buffer in
                 file.segment.encode(into: &buffer)
                 buffer.writeInteger(file.checksum)
@@ -123,14 +131,17 @@ extension BackupManifest {
         let id = try buffer.decodeNodeID("member")
         let generation = try buffer.decodeGeneration()
         let isSound = try buffer.decodeBool("soundness")
-        let hasRegisters = version == .withRegisters ? try buffer.decodeBool("presence of registers") : false
+        let hasRegisters = version != .plain ? try buffer.decodeBool("presence of registers") : false
+        let hasGroups: Bool = version == .withGroups ? try buffer.decodeBool("presence of groups") : false
         let files = try buffer.decodeList(limit: SealedSegment.countLimit, "file count") {
             (buffer: inout ByteBuffer) throws(DecodingFailure) in
             BackupFile(
                 member: id, segment: try SealedSegment(decoding: &buffer),
                 checksum: try buffer.decodeInteger("checksum"), isIntact: try buffer.decodeBool("intactness"))
         }
-        return MemberCopy(id: id, generation: generation, isSound: isSound, files: files, hasRegisters: hasRegisters)
+        return MemberCopy(
+            id: id, generation: generation, isSound: isSound, files: files, hasRegisters: hasRegisters,
+            hasGroups: hasGroups)
     }
 }
 

@@ -45,6 +45,8 @@ public struct BackupRequest: Equatable, Sendable {
     /// Whether the sender can read objects with a register. A member that has some takes a snapshot only then, because
     /// an earlier release would label its files as a backup that earlier releases can restore.
     package var readsRegisters = false
+    /// The same for the objects of groups, which an earlier release would restore as keys.
+    package var knowsGroups: Bool = false
 
     /// Creates a request.
     public init(_ operation: Operation, to member: NodeID) {
@@ -76,6 +78,7 @@ extension BackupRequest {
 
     private static let heldCountTag = ExtensionTag(rawValue: 1)
     private static let readsRegistersTag = ExtensionTag(rawValue: 2)
+    private static let knowsGroupsTag: ExtensionTag = ExtensionTag(rawValue: 3)
 
     /// Writes the request. The module's page has the layout.
     public func encode(into buffer: inout ByteBuffer) {
@@ -106,6 +109,7 @@ extension BackupRequest {
         }
         if heldCount > 0 { buffer.writeExtension(Self.heldCountTag) { $0.writeVarint(UInt64(heldCount)) } }
         if readsRegisters { buffer.writeExtension(Self.readsRegistersTag) { _ in } }
+        if knowsGroups { buffer.writeExtension(Self.knowsGroupsTag) { _ in } }
     }
 
     /// Decodes a request that fills the buffer; keys and values are slices of it.
@@ -134,13 +138,14 @@ extension BackupRequest {
         case .quarantine: operation = .quarantine(try Self.decodeEntries(from: &buffer))
         case nil: throw .invalid("backup request")
         }
-        var (count, readsRegisters) = (0, false)
+        var (count, readsRegisters, knowsGroups) = (0, false, false)
         try buffer.decodeExtensions("backup request") { (tag, field) throws(DecodingFailure) in
             if tag == Self.readsRegistersTag { readsRegisters = true }
+            if tag == Self.knowsGroupsTag { knowsGroups = true }
             guard tag == Self.heldCountTag else { return }
             count = try field.decodeCount(limit: HandoffLimits.batchEntries, "count of held entries")
         }
-        (heldCount, self.readsRegisters) = (count, readsRegisters)
+        (heldCount, self.readsRegisters, self.knowsGroups) = (count, readsRegisters, knowsGroups)
     }
 
     private static func encode(_ entries: [TransferEntry], into buffer: inout ByteBuffer) {

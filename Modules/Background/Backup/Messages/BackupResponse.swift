@@ -36,6 +36,7 @@ public enum BackupResponse: Equatable, Sendable {
 extension BackupResponse {
     private static let reasonByteLimit = 16 << 10
     private static let registersTag = ExtensionTag(rawValue: 1)
+    private static let groupsTag: ExtensionTag = ExtensionTag(rawValue: 2)
 
     private enum Tag: UInt8 {
         case cluster = 1
@@ -52,6 +53,7 @@ extension BackupResponse {
             buffer.writeInteger(Tag.snapshot.rawValue)
             snapshot.encode(into: &buffer)
             if snapshot.hasRegisters { buffer.writeExtension(Self.registersTag) { _ in } }
+            if snapshot.hasGroups { buffer.writeExtension(Self.groupsTag) { _ in } }
         case .bytes(let bytes):
             buffer.writeInteger(Tag.bytes.rawValue)
             buffer.writePrefixed(bytes)
@@ -94,8 +96,9 @@ extension BackupResponse {
         case nil: throw .invalid("backup response")
         }
         try buffer.decodeExtensions("backup response") { (tag, _) throws(DecodingFailure) in
-            guard tag == Self.registersTag, case .snapshot(var snapshot) = self else { return }
-            snapshot.hasRegisters = true
+            guard case .snapshot(var snapshot) = self else { return }
+            if tag == Self.registersTag { snapshot.hasRegisters = true }
+            if tag == Self.groupsTag { snapshot.hasGroups = true }
             self = .snapshot(snapshot)
         }
     }

@@ -12,6 +12,8 @@ public struct StoreSnapshot: Equatable, Sendable {
     public var segments: [SealedSegment]
     /// Whether the segments may have objects with a register.
     package var hasRegisters = false
+    /// Whether the segments may have objects of groups.
+    package var hasGroups: Bool = false
 
     /// The size of the segments in bytes.
     public var byteCount: Int { segments.reduce(0) { $0 + $1.byteCount } }

@@ -39,6 +39,7 @@ package struct BackupDesk: Sendable {
         fileprivate let id: UInt64
         fileprivate let action: BackupRequest.SnapshotAction
         fileprivate let readsRegisters: Bool
+        fileprivate let knowsGroups: Bool
 
         /// Whether it reads a chunk, and so is paced together with the node's transfers.
         package var isPaced: Bool { if case .read = action { true } else { false } }
@@ -93,7 +94,9 @@ package struct BackupDesk: Sendable {
         case _ where request.member != member:
             return .respond(.failed("another node answers at its address"))
         case .snapshot(let id, let action):
-            return .useSnapshot(SnapshotUse(id: id, action: action, readsRegisters: request.readsRegisters))
+            return .useSnapshot(
+                SnapshotUse(
+                    id: id, action: action, readsRegisters: request.readsRegisters, knowsGroups: request.knowsGroups))
         case .contexts(let keys):
             return .readContexts(keys, in: tokenSpace)
         case .merge(let entries, let generation):
@@ -107,11 +110,14 @@ package struct BackupDesk: Sendable {
     /// Carries out ``Step/useSnapshot(_:)``.
     package func useSnapshot(_ use: SnapshotUse, at now: Instant) -> Step {
         let response: BackupResponse = snapshots.perform(use.action, on: use.id, at: now)
-        guard case .snapshot(let snapshot) = response, snapshot.hasRegisters, !use.readsRegisters else {
+        guard case .snapshot(let snapshot) = response,
+            snapshot.hasRegisters && !use.readsRegisters || snapshot.hasGroups && !use.knowsGroups
+        else {
             return .respond(response)
         }
         _ = snapshots.perform(.release, on: use.id, at: now)
-        return .respond(.failed("it has data of atomic operations, so the backup needs a later toystore"))
+        let feature: String = snapshot.hasGroups ? "groups" : "atomic operations"
+        return .respond(.failed("it has data of \(feature), so the backup needs a later toystore"))
     }
 
     /// Carries out ``Step/readContexts(_:in:)``.

@@ -43,6 +43,7 @@ extension ObjectReader {
     /// Returns the context of each key. May wait for the disk.
     public func contexts(of keys: [ByteBuffer], in space: TokenSpace) -> BackupResponse {
         guard !isSuspended else { return Self.outOfService }
+        guard !keys.contains(where: { ClosedKeys.contains($0) }) else { return .failed(ClosedKeys.refusal) }
         var contexts: [CausalContext] = []
         for key in keys {
             do throws(StorageFailure) {

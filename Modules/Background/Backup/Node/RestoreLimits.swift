@@ -45,6 +45,7 @@ public struct RestoreLimits: Sendable {
     }
 
     private func allows(_ entry: TransferEntry, on stored: Object) -> Bool {
+        guard !ClosedKeys.contains(entry.key) else { return false }
         var merged = stored
         merged.merge(entry.object)
         guard merged.siblings.count <= max(Self.siblings, stored.siblings.count),

@@ -95,7 +95,8 @@ public final class SnapshotKeeper: Sendable {
                 let hasRegisters = reader.hasRegisters
                 return .snapshot(
                     StoreSnapshot(
-                        generation: generation, isSound: isSound, segments: segments, hasRegisters: hasRegisters))
+                        generation: generation, isSound: isSound, segments: segments, hasRegisters: hasRegisters,
+                        hasGroups: reader.hasGroups))
             } catch {
                 Self.clear(path, on: fileSystem)
                 return .failed(Self.reason(for: error))

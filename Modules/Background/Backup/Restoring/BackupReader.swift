@@ -121,6 +121,8 @@ public struct BackupReader: Sendable {
                 soundHashes.removeAll(keepingCapacity: true)
             }
             bytesRead += entry.byteCount
+            // Members take their snapshots at different instants, so a head may name pages that none of them has.
+            guard !entry.isClosed else { continue }
             let isSound = sources[source].isSound
             guard !soundHashes.contains(entry.hash) else { continue }
             let partition = space.partition(of: entry.token)

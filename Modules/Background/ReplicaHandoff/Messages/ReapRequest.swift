@@ -47,6 +47,8 @@ public struct StoreSurvey: Equatable, Sendable {
     public var used: PartitionSet
     /// Whether the store has ever had an object with a register.
     package var hasRegisters = false
+    /// Whether the store has ever had an object of a group.
+    package var hasGroups: Bool = false
     /// The epoch of the view that all shards of the node use; `nil` from an earlier release.
     package var adoptedEpoch: RingEpoch?
 

@@ -181,7 +181,7 @@ extension Problem {
             self.init(.forbidden, "denied", reason)
         case .invalid, .unsupported, .valueIsStructured:
             self.init(.badRequest, "invalid", detail)
-        case .storage:
+        case .storage, .full:
             self.init(.serviceUnavailable, "storage", detail)
         }
         outcome = isWrite ? failure.outcome : nil

@@ -164,11 +164,15 @@ struct Proposers {
     ) {
         proposer.coordination.abandon()
         guard refusal != .otherGeneration else { return apply(.retry(atOnce: false), proposer, slot, &context) }
-        let failure = RequestShard.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)
+        let failure = RequestShard.failure(
+            for: refusal, of: proposer.key, retryAfter: configuration.retryAfterMilliseconds)
         if refusal == .storage(.full), proposer.runner.lacksRoom(failure) {
             return run(for: .trial, proposer, slot, &context)
         }
-        proposer.fail(into: &context.effects) { $0 == .notApplied ? failure : .storage("\(failure)", outcome: $0) }
+        proposer.fail(into: &context.effects) { outcome in
+            if case .full(let what, _) = failure { return .full(what, outcome: outcome) }
+            return outcome == .notApplied ? failure : .storage("\(failure)", outcome: outcome)
+        }
         beginBatch(proposer, slot, &context)
     }
 

@@ -22,7 +22,7 @@ package struct RegisterTask: Sendable {
 
     /// Adds the step to the store's batch.
     func perform(on store: ObjectStore, time: CommonTime, now: Instant, interpreter: ProgramInterpreter?) -> Result {
-        let (current, limits) = (store.reader.generation, store.limits)
+        let (current, limits) = (store.reader.generation, store.limits(of: key))
         let isRead: Bool = if case .read = step { true } else { false }
         return store.changeRegister(
             token: token, key: key, merging: step.incoming, generation: generation, isOfClient: step.isOfClient,

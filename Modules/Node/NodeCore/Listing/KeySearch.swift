@@ -6,7 +6,7 @@ import Storage
 /// Finds a store's copies of the keys with a prefix, in the order of their tokens.
 ///
 /// If the prefix has few keys, the key tables name their tokens. Otherwise the index offers all tokens, and the key of
-/// each has to be read.
+/// each has to be read. It finds closed keys only if the prefix is closed.
 struct KeySearch {
     /// A copy without the bytes of its values.
     struct Copy {
@@ -20,15 +20,31 @@ struct KeySearch {
     /// The tokens that are left of those from the key tables.
     private var candidates: ArraySlice<UInt64>?
 
+    /// The number of index entries that were passed over unread, because either they or the prefix are closed.
+    private var skippedCount: Int = 0
+
+    /// Whether the search has passed over as many entries as one request may.
+    var isSpent: Bool { skippedCount >= 1 << 18 }
+
     /// Creates a search for a page of keys from a token on. It may leave out what was written up to a sequence number.
     init(in reader: ObjectReader, prefix: ByteBuffer, from token: UInt64, after sequence: UInt64 = 0, limit: Int) {
         (self.reader, self.prefix) = (reader, prefix)
+        // The pages of a group lie side by side in the index.
+        guard !ClosedKeys.isPage(prefix) else { return }
         candidates = reader.tokens(withPrefix: prefix, from: token, after: sequence, forPageOf: limit)?[...]
     }
 
     /// Returns index entries as `ObjectReader.page` does, but only those that may have the prefix. The ranges of the
     /// calls must not go backwards.
     mutating func page(tokens: ClosedRange<UInt64>, limit: Int) -> (entries: [IndexEntry], next: UInt64?) {
+        var (entries, next): ([IndexEntry], UInt64?) = unfilteredPage(tokens: tokens, limit: limit)
+        let (count, isClosed): (Int, Bool) = (entries.count, ClosedKeys.contains(prefix))
+        entries.removeAll { $0.isClosed != isClosed }
+        skippedCount += count - entries.count
+        return (entries, next)
+    }
+
+    private mutating func unfilteredPage(tokens: ClosedRange<UInt64>, limit: Int) -> ([IndexEntry], UInt64?) {
         guard let rest = candidates?.drop(while: { $0 < tokens.lowerBound }) else {
             return reader.page(tokens: tokens, limit: limit)
         }

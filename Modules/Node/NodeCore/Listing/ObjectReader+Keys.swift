@@ -43,10 +43,12 @@ extension ObjectReader {
             guard scan.partitions.contains(where: { summaries[Int($0.index)].records > 0 }) else { return scanned }
             var search = KeySearch(in: self, prefix: scan.prefix, from: scan.from, limit: scan.limit)
             var budget = ScanBudget(keys: max(scan.limit, 1))
-            for partition in scan.partitions where scanned.next == nil {
-                let tokens = space.tokens(of: partition)
+            let possible: ClosedRange<UInt64> = ClosedKeys.tokens(withPrefix: scan.prefix)
+            for partition in scan.partitions where scanned.next == nil && space.tokens(of: partition).overlaps(possible)
+            {
+                let tokens = space.tokens(of: partition).clamped(to: possible)
                 var next = scan.from <= tokens.upperBound ? max(scan.from, tokens.lowerBound) : nil
-                while let first = next, !budget.isSpent {
+                while let first = next, !budget.isSpent, !search.isSpent {
                     let page = search.page(tokens: first...tokens.upperBound, limit: budget.step)
                     let (entries, rest) = page.entries.firstBatch
                     if !entries.isEmpty { try read(entries, of: search, into: &scanned, &budget) }

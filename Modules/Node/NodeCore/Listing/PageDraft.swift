@@ -19,6 +19,8 @@ struct PageDraft: ListingDraft {
     private var tally: ScanTally
     /// The last token that all answers cover.
     private var last: UInt64
+    /// The last token of the whole listing.
+    private let lastPossible: UInt64
     private var entries: [TransferEntry] = []
     private var unreadable: [(token: UInt64, member: MemberIndex)] = []
 
@@ -35,11 +37,15 @@ struct PageDraft: ListingDraft {
     }
 
     init(_ request: ListRequest, read: QuorumSize, view: ClusterView) {
+        let possible: ClosedRange<UInt64> = ClosedKeys.tokens(withPrefix: request.prefix)
+        var request: ListRequest = request
+        request.cursor = max(request.cursor, possible.lowerBound)
+        lastPossible = max(request.cursor, possible.upperBound)
         self.request = request
         self.view = view
         let first = view.ring.tokenSpace.partition(of: request.cursor).index
         let end = min(first + Self.partitionLimit, UInt32(view.ring.configuration.partitions))
-        last = view.ring.tokens(of: PartitionID(index: end - 1)).upperBound
+        last = min(view.ring.tokens(of: PartitionID(index: end - 1)).upperBound, lastPossible)
         tally = ScanTally(view.ring, read: read, primaryRead: request.options.primaryRead)
     }
 
@@ -105,7 +111,7 @@ struct PageDraft: ListingDraft {
         let end = min(live.count > request.limit ? live[request.limit - 1].token | lowBits : .max, tokens.upperBound)
         let damaged = Set(unreadable.filter { (request.cursor...end).contains($0.token) }.map { $0.member })
         return KeyPage(
-            keys: live.prefix { $0.token <= end }.map { $0.key }, next: end == .max ? nil : end + 1,
+            keys: live.prefix { $0.token <= end }.map { $0.key }, next: end == lastPossible ? nil : end + 1,
             missing: tally.missing(damaged: damaged))
     }
 }

@@ -69,7 +69,7 @@ struct LogReading {
         var search: KeySearch = KeySearch(
             in: reader, prefix: read.prefix, from: next ?? 0, after: start, limit: read.limit)
         var left: (entries: Int, records: Int, bytes: Int) = (1 << 18, 8192, 16 << 20)
-        while let first = next, !isFull, left.entries > 0, left.records > 0, left.bytes > 0 {
+        while let first = next, !isFull, !search.isSpent, left.entries > 0, left.records > 0, left.bytes > 0 {
             let partition: PartitionID = space.partition(of: first)
             let last: UInt64 = space.tokens(of: partition).upperBound
             next = last == .max ? nil : last + 1

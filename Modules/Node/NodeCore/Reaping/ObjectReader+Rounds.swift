@@ -18,7 +18,9 @@ extension ObjectReader {
         var found: [OfferRequest.Entry] = []
         for entry in entries where entry.isDeleted || entry.mayHaveEnded || PlantedBug.unexpiredValueIsReaped.isPlanted
         {
-            if entry.sequence <= reapable, try hasNoValue(entry) { found.append(OfferRequest.Entry(entry)) }
+            if entry.sequence <= reapable || entry.isClosed, try hasNoValue(entry) {
+                found.append(OfferRequest.Entry(entry))
+            }
         }
         return .scanned(found, next: next)
     }
@@ -35,6 +37,7 @@ extension ObjectReader {
             generation: generation, condition: isSuspended ? .suspended : isComplete ? .sound : .incomplete,
             incidents: incidents, sequence: summaries.lazy.map(\.newestSequence).max() ?? 0, used: used)
         survey.hasRegisters = hasRegisters
+        survey.hasGroups = hasGroups
         return survey
     }
 
@@ -45,7 +48,7 @@ extension ObjectReader {
         var indices: [Int] = []
         for (index, entry) in wanted.enumerated() {
             let stored = entries(of: entry.token)
-            var isConfirmed = stored.contains { $0.hash == entry.hash && $0.sequence <= reapable }
+            var isConfirmed = stored.contains { $0.hash == entry.hash && ($0.sequence <= reapable || $0.isClosed) }
             // Recovery may have kept an older record of the key, which would be left after the drop.
             for record in stored where isConfirmed { isConfirmed = try hasNoValue(record) }
             if !isConfirmed { indices.append(index) }

@@ -21,6 +21,8 @@ public final class ClusterView: Sendable {
     /// Whether all members have atomic operations.
     let hasAtomicOperations: Bool
     private let hasPrograms: Bool
+    /// Why groups cannot be used, in a sentence that names the members to upgrade; `nil` if all members have them.
+    package let refusalOfGroups: String?
     let standing: Standing
 
     private let reachable: [Bool]
@@ -49,6 +51,7 @@ public final class ClusterView: Sendable {
         self.standing = standing
         hasAtomicOperations = ring.members.allSatisfy { $0.supports(.atomicOperations) }
         hasPrograms = ring.members.allSatisfy { $0.supports(.programs) }
+        refusalOfGroups = Capabilities.groups.refusal(by: ring.members)
         self.generation = generation
         self.gossipAddresses = gossipAddresses
         self.ring = ring

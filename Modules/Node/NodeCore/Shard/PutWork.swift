@@ -84,6 +84,8 @@ struct PutWork {
     var reports = UnseenReports()
     /// Whether a replica had a different view of the partition. The write is sent again with the next view.
     var isStale = false
+    /// Whether a replica has had no room for the page of a group.
+    var lacksRoom: Bool = false
     /// The nodes that rejected the write before, when they were asked to coordinate it.
     let rejectedBy: PositionSet
 
@@ -130,6 +132,8 @@ struct PutWork {
         case .written:
             local.made.map { .written(dot: $0.dot, object: put.returnsObject ? $0.object.visible : nil) }
                 ?? .failed(.storage("the write has no dot", outcome: .unknown))
+        case .unavailable(_, _, let outcome) where lacksRoom:
+            .failed(.full("an owner's disk is full, or its memory is nearly used up", outcome: outcome))
         case .unavailable(let required, let available, let outcome):
             // If one acknowledgement is enough, the cause is this node's disk rather than a missing member.
             if let failure = local.failure, required <= 1 {

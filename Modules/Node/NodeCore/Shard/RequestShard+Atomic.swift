@@ -105,7 +105,7 @@ extension KeyFailure {
     /// Whether nothing was applied, and another coordinator may succeed.
     fileprivate var isOfCoordinator: Bool {
         switch self {
-        case .busy, .storage(_, outcome: .notApplied): true
+        case .busy, .storage(_, outcome: .notApplied), .full(_, outcome: .notApplied): true
         default: false
         }
     }

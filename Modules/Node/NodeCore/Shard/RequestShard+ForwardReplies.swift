@@ -55,6 +55,8 @@ extension RequestShard {
             coordinatorRejected(call, refusal, at: now, into: &effects)
         case .coordinated(.failed(.storage(let what, outcome: .notApplied)), _):
             coordinatorRejected(call, .storage(what, outcome: .notApplied), at: now, into: &effects)
+        case .coordinated(.failed(.full(let what, outcome: .notApplied)), _):
+            coordinatorRejected(call, .full(what, outcome: .notApplied), at: now, into: &effects)
         case .coordinated(let response, _):
             guard let put = forwards.remove(call.slot)?.put else { return }
             busyReporter.countRequest(at: now, into: &effects)
@@ -67,7 +69,7 @@ extension RequestShard {
             effects.emit(.exchangeNeeded(with: node))
             forwards.change(call.slot) { $0.state = .disagreed }
             forwards.setAlarm(retryTime(of: put.began, before: put.deadline, now: now), of: call.slot)
-        case .failed, .damaged, .copy, .nonVotingCopy, .stored, .storedButUnseen, .farewell:
+        case .failed, .damaged, .copy, .nonVotingCopy, .stored, .storedButUnseen, .farewell, .lacksRoom:
             forwardFailed(call.slot, call.position, mayBeApplied: true, at: now, into: &effects)
         }
     }

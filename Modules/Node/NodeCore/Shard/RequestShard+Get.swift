@@ -66,7 +66,7 @@ extension RequestShard {
             writeBackStored(call, at: now, into: &effects)
         case .damaged:
             replicaIsDamaged(call.slot, call.position, at: now, into: &effects)
-        case .busy, .failed, .storedButUnseen, .coordinated, .tooLate, .time, .farewell:
+        case .busy, .failed, .storedButUnseen, .coordinated, .tooLate, .time, .farewell, .lacksRoom:
             replicaFailedGet(call.slot, call.position, at: now, into: &effects)
         }
     }

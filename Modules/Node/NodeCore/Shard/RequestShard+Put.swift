@@ -29,6 +29,9 @@ extension RequestShard {
         if let operation = request.operation, let failure = view.refusal(of: operation) {
             return fail(failure, put, at: now, into: &effects)
         }
+        if let refusal = view.refusalOfGroups, ClosedKeys.contains(put.key) {
+            return fail(.invalid(refusal), put, at: now, into: &effects)
+        }
         guard let chosen = chooseCoordinator(of: &plan, besides: [], isSloppy: options.sloppy, at: now) else {
             if PlantedBug.tooFewNodesAreWaitedFor.isPlanted { return }
             return fail(unavailable(options, plan), put, at: now, into: &effects)
@@ -134,7 +137,7 @@ extension RequestShard {
         switch refusal {
         case _ where work.put.isSecond:
             puts.remove(call.slot)
-            let failure = Self.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)
+            let failure = Self.failure(for: refusal, of: work.put.key, retryAfter: configuration.retryAfterMilliseconds)
             fail(failure, work.put, at: now, into: &effects)
         case .tooLate where work.put.isFromPeer:
             puts.remove(call.slot)
@@ -146,7 +149,7 @@ extension RequestShard {
             beginGet(read, for: .write(call.slot), began: now, deadline: deadline, at: now, into: &effects)
         default:
             puts.remove(call.slot)
-            let failure = Self.failure(for: refusal, retryAfter: configuration.retryAfterMilliseconds)
+            let failure = Self.failure(for: refusal, of: work.put.key, retryAfter: configuration.retryAfterMilliseconds)
             if refusal.isLocal, !work.put.isFromPeer {
                 // The store of this node is out of service, but other nodes may be able to take the write.
                 let forward = ForwardWork(
@@ -217,7 +220,7 @@ extension RequestShard {
         max(requirement(of: options, plan).owners, 1)
     }
 
-    static func failure(for refusal: StoreRefusal, retryAfter: Int) -> KeyFailure {
+    static func failure(for refusal: StoreRefusal, of key: ByteBuffer, retryAfter: Int) -> KeyFailure {
         switch refusal {
         case .preconditionFailed: .preconditionFailed
         case .overLimit(.tooManySiblings(let limit)): .tooManySiblings(limit: limit)
@@ -227,6 +230,8 @@ extension RequestShard {
         case .overLimit(.contextTooLarge(let limit)):
             .invalid("with this context, that of the key would exceed \(limit) entries")
         case .busy, .tooLate, .otherGeneration, .suspended: .busy(retryAfterMilliseconds: retryAfter)
+        case .storage(let failure) where failure.isLackOfRoom && ClosedKeys.contains(key):
+            .full(failure.description, outcome: .notApplied)
         case .storage(let failure): .storage(failure.description, outcome: .notApplied)
         }
     }

@@ -41,6 +41,9 @@ extension RequestShard {
             effects.emit(.exchangeNeeded(with: work.plan.node(at: call.position)))
             puts.change(call.slot) { $0.isStale = true }
             puts.setAlarm(retryTime(of: work.put.began, before: work.put.deadline, now: now), of: call.slot)
+        case .lacksRoom:
+            puts.change(call.slot) { $0.lacksRoom = true }
+            replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         case .busy, .failed, .damaged, .copy, .nonVotingCopy, .coordinated, .tooLate, .time, .farewell:
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         }

@@ -15,6 +15,8 @@ struct ServedWork {
     /// For a read: whether this node is catching up, and whether the reader has its membership, with all boot IDs.
     var isCatchingUp = false
     var hasSameMembership = true
+    /// For a store: whether the object is the head or a page of a group.
+    var isClosed: Bool = false
     /// For a read: the store's count up to which this node has caught up, or is doing so.
     var forgettings: UInt64 = 0
 
@@ -96,6 +98,7 @@ extension RequestShard {
             return effects.emit(.answerPeer(.differentView(view.ring.epoch), to: caller))
         }
         guard let slot = accept(caller, at: now, into: &effects) else { return }
+        if ClosedKeys.contains(key) { served.change(slot) { $0.isClosed = true } }
         let operation: StoreOperation = .storing(
             object, token: token, key: key, generation: generation, asksForUnseen: placement?.asksForUnseen ?? false)
         effects.emit(.store(CallID(.served, slot), operation))
@@ -131,6 +134,7 @@ extension RequestShard {
                 switch refusal {
                 case .busy, .suspended: .busy
                 case .otherGeneration: .differentView(view.ring.epoch)
+                case .storage(let failure) where work.isClosed && failure.isLackOfRoom: .lacksRoom
                 default: .failed
                 }
             effects.emit(.answerPeer(response, to: work.caller))

@@ -47,6 +47,8 @@ extension KeyFailure {
             .unavailable(required: required, available: available, missing: missing, outcome: .unknown)
         case .storage(let what, _):
             .storage(what, outcome: .unknown)
+        case .full(let what, _):
+            .full(what, outcome: .unknown)
         default:
             // The lease has ended, the node is busy, or the key is at a limit: the coordinator's copy is missing.
             .timeout(required: 1, available: 0, outcome: .unknown)

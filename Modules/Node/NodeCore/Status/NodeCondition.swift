@@ -159,7 +159,7 @@ struct NodeCondition {
                 millisecondsLeft: progress.remaining.map { UInt64(max($0.nanoseconds / 1_000_000, 0)) })
         }
         var statistics = NodeStatistics(
-            keys: UInt64(usage.records - usage.deleted), bytes: UInt64(usage.bytes),
+            keys: UInt64(usage.keys), bytes: UInt64(usage.bytes),
             hintsPending: UInt64(reader.hintCount + strays), transfers: Array(transfers))
         statistics.damagedRecords = UInt64(reader.damagedRecords)
         statistics.tombstones = UInt64(usage.deleted)

@@ -71,7 +71,7 @@ extension ObservationLogger {
         logger.notice(
             "the store is open: \(ending)",
             metadata: [
-                "keys": .stringConvertible(store.objects.records - store.objects.deleted),
+                "keys": .stringConvertible(store.objects.keys),
                 "tombstones": .stringConvertible(store.objects.deleted),
                 "records": .stringConvertible(store.statistics.records),
                 "segments": .stringConvertible(store.statistics.segments),

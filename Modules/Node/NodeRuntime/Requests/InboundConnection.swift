@@ -47,8 +47,8 @@ final class InboundConnection: RPCConnectionDelegate {
     /// Whether the remote end is a node.
     let isPeer: Bool
     private let readsExtensions: Bool
-    private let readsRegisters: Bool
     private let readsCongestion: Bool
+    private var features: ProtocolFeatures { connection.remote?.features ?? [] }
     private var readsFarewell: Bool { connection.remote?.features.contains(.farewell) ?? false }
     private let node: NodeID
     /// The login, and whether it has proved to be a member; `nil` if the node has no secret.
@@ -70,7 +70,6 @@ final class InboundConnection: RPCConnectionDelegate {
         self.observers = observers
         isPeer = connection.remote?.role == .peer
         readsExtensions = connection.remote?.readsExtensions ?? false
-        readsRegisters = connection.remote?.features.contains(.registers) ?? false
         readsCongestion = connection.remote?.features.contains(.congestion) ?? false
         node = connection.remote?.nodeID ?? .zero
         login = service.security == nil ? nil : connection.channel.flatMap(NodeGuard.login)
@@ -220,8 +219,8 @@ final class InboundConnection: RPCConnectionDelegate {
             }
             shard.tracing?.begin(event, with: trace)
             shard.handle(event, at: arrival)
-        case .control where frame.kind == .exchange && !readsRegisters:
-            control.handle(exchangeOfEarlierRelease: frame, of: node, over: id)
+        case .control where frame.kind == .exchange && !features.isSuperset(of: [.registers, .groups]):
+            control.handle(exchangeOfEarlierRelease: frame, of: node, with: features, over: id)
         case .control:
             // Of these requests, a client may only send that for statistics.
             guard isPeer || admit(ClientOperation(.status), of: frame) else { return }

@@ -34,7 +34,9 @@ extension LocalNodeService {
     func explain(key: ByteBuffer?, token: UInt64, completion: @escaping @Sendable (KeyExplanation) -> Void) {
         onControlLoop {
             let (view, time) = (self.control.machine.view, self.control.storage.time.milliseconds())
-            let asked = view.ring.members.filter { view.isReachable($0.id) && $0.supports(.explanation) }
+            // The embedding program's question does not pass the gate.
+            let isOpen: Bool = key.map { !ClosedKeys.contains($0) } ?? true
+            let asked = view.ring.members.filter { isOpen && view.isReachable($0.id) && $0.supports(.explanation) }
             let reports = Mutex([NodeID: CopyReport]())
             let countdown = CountdownLatch(asked.count) {
                 completion(

@@ -68,7 +68,7 @@ struct RPCPort {
         do throws(DecodingFailure) {
             return try Hello(
                 role: .peer, nodeID: node, clusterName: configuration.cluster,
-                features: features.union([.extensions, .registers, .congestion, .farewell]))
+                features: features.union([.extensions, .registers, .congestion, .farewell, .groups]))
         } catch {
             throw .configuration("the cluster's name must have 1 to 64 bytes: \(error)")
         }

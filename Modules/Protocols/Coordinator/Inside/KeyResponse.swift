@@ -70,11 +70,14 @@ package enum KeyFailure: Error, Hashable, Sendable {
     case valueIsStructured
     /// Other writes have come between each read of an ``AtomicOrPlain`` and its write.
     case contended
+    /// A full disk or the memory limit has stopped a write of a group. For other keys, that is `storage`.
+    case full(String, outcome: Outcome)
 
     /// What is known about the write's effect.
     package var outcome: Outcome {
         switch self {
         case .unavailable(_, _, _, let outcome), .timeout(_, _, _, let outcome), .storage(_, let outcome): outcome
+        case .full(_, let outcome): outcome
         default: .notApplied
         }
     }

@@ -29,4 +29,6 @@ package enum PeerResponse: Equatable, Sendable {
     case busy
     case damaged
     case failed
+    /// A full disk or the memory limit has kept out the head or a page of a group.
+    case lacksRoom
 }

@@ -5,11 +5,13 @@ extension KeyFailure {
     /// Tells which failure the text of an `invalid` stands for. It travels beside that text.
     package enum Code: UInt8, CaseIterable, Sendable {
         case invalid, denied, lacksAtomicOperations, lacksKeyQueries, timeIsDisputed, valueIsStructured
+        /// The only one whose public form is `storage`.
+        case full
 
         /// The beginning of the text, or all of it.
         fileprivate var text: String {
             switch self {
-            case .invalid: ""
+            case .invalid, .full: ""
             case .denied: "denied: "
             case .lacksAtomicOperations: "atomic operations: "
             case .lacksKeyQueries: "ordered listings and feeds: "
@@ -21,7 +23,7 @@ extension KeyFailure {
         }
     }
 
-    /// The code, if the public form is `invalid`.
+    /// The code, if the public form stands for several failures.
     package var code: Code? {
         switch self {
         case .invalid: .invalid
@@ -30,6 +32,7 @@ extension KeyFailure {
         case .unsupported(.keyQueries, _): .lacksKeyQueries
         case .timeIsDisputed: .timeIsDisputed
         case .valueIsStructured: .valueIsStructured
+        case .full: .full
         default: nil
         }
     }
@@ -48,9 +51,13 @@ extension KeyFailure {
             case .tooLarge(let limit): .tooLarge(limit: limit)
             case .tooManySiblings(let limit): .tooManySiblings(limit: limit)
             case .preconditionFailed: .preconditionFailed
+            case .storage(let text, let outcome) where code == .full: .full(text, outcome: outcome)
             case .storage(let text, let outcome): .storage(text, outcome: outcome)
             case .invalid(let text):
-                KeyFailure(text, code: code ?? Code.allCases.last { text.utf8.starts(with: $0.text.utf8) } ?? .invalid)
+                KeyFailure(
+                    text,
+                    code: code ?? Code.allCases.last { $0 != .full && text.utf8.starts(with: $0.text.utf8) } ?? .invalid
+                )
             }
     }
 
@@ -58,7 +65,7 @@ extension KeyFailure {
         let reason: String = String(decoding: text.utf8.trimmingPrefix(code.text.utf8), as: UTF8.self)
         self =
             switch code {
-            case .invalid: .invalid(text)
+            case .invalid, .full: .invalid(text)
             case .denied: .denied(reason)
             case .lacksAtomicOperations: .unsupported(.atomicOperations, reason)
             case .lacksKeyQueries: .unsupported(.keyQueries, reason)
@@ -83,7 +90,7 @@ extension RequestFailure {
             case .tooLarge(let limit): .tooLarge(limit: limit)
             case .tooManySiblings(let limit): .tooManySiblings(limit: limit)
             case .preconditionFailed: .preconditionFailed
-            case .storage(let text, let outcome): .storage(text, outcome: outcome)
+            case .storage(let text, let outcome), .full(let text, let outcome): .storage(text, outcome: outcome)
             case .invalid(let reason), .denied(let reason), .unsupported(_, let reason):
                 .invalid((failure.code?.text ?? "") + reason)
             case .timeIsDisputed, .valueIsStructured: .invalid(failure.code?.text ?? "")

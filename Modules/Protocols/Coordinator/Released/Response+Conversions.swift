@@ -64,7 +64,7 @@ extension ReplicaResponse {
         case .differentView(let epoch): self = .differentView(epoch)
         case .busy: self = .busy
         case .damaged: self = .damaged
-        case .failed: self = .failed
+        case .failed, .lacksRoom: self = .failed
         }
     }
 }

@@ -1,11 +1,14 @@
 import Causality
 import Coordinator
+import Hashing
 import StateMachines
 
 /// Turns the calls of groups into requests for keys.
 ///
-///     head   prefix · length of the group's name, a varint · the name · 0
-///     page   prefix · length of the group's name, a varint · the name · 1 · the page's name
+///     head   closed prefix 16 · 0 · place 2 · length of the group's name, a varint · the name
+///     page   closed prefix 16 · 1 · place 2 · length of the group's name, a varint · the name · the page's name
+///
+/// The place is the top of the name's Murmur3 hash, so all keys of a group are in one partition (`ClosedKeys`).
 package struct GroupKeys: Sendable {
     package enum Request: Equatable, Sendable {
         case key(KeyRequest)
@@ -15,22 +18,19 @@ package struct GroupKeys: Sendable {
     /// Well below a request's usual timeout, so that its sender has time for another runner.
     private static let timeout: Int64 = Duration.seconds(2).nanoseconds
 
-    private let prefix: ByteBuffer
+    package static let standard: GroupKeys = GroupKeys()
 
-    /// Creates the keys that begin with some bytes. Nothing else may write such keys.
-    package init(prefix: ByteBuffer) {
-        self.prefix = prefix
-    }
-
-    package func head(of group: ByteBuffer) -> ByteBuffer { key(of: group, kind: 0) }
+    package func head(of group: ByteBuffer) -> ByteBuffer { key(of: group, kind: .head) }
 
     package func page(_ name: PageName, of group: ByteBuffer) -> ByteBuffer {
-        var key: ByteBuffer = key(of: group, kind: 1)
+        var key: ByteBuffer = key(of: group, kind: .page)
         name.encode(into: &key)
         return key
     }
 
-    package func request(for call: StoreCall, of group: ByteBuffer) -> Request {
+    /// Returns the request for a call. With `usesReserve`, each replica stores a page or a head as it would a delete.
+    package func request(for call: StoreCall, of group: ByteBuffer, usesReserve: Bool = false) -> Request {
+        let contentType: String = usesReserve ? ClosedKeys.reserveType : ""
         var options: RequestOptions = RequestOptions(
             read: .quorum, write: .quorum, sloppy: false, timeout: Self.timeout)
         func atomic(_ change: AtomicOperation.Change, if condition: AtomicOperation.Condition) -> Request {
@@ -47,17 +47,18 @@ package struct GroupKeys: Sendable {
         case .swapHead(let old, let new):
             // The bytes of a head include its ID and version, so they never return.
             return atomic(
-                new.map { .set($0, contentType: "", .never) } ?? .delete, if: old.map { .equals($0) } ?? .absent)
+                new.map { .set($0, contentType: contentType, .never) } ?? .delete,
+                if: old.map { .equals($0) } ?? .absent)
         case .readPage(let name, let isFromAll):
             if isFromAll { options.read = .all }
             return .key(.get(GetRequest(key: page(name, of: group), options: options)))
         case .writePage(let name, let bytes):
-            options.durableWrite = .quorum
-            return put(.value(bytes, contentType: ""), as: name)
+            // Stores sync a page as they do a vote, whatever their durability is.
+            return put(.value(bytes, contentType: contentType), as: name)
         case .deletePage(let name):
             return put(.tombstone, as: name)
         case .listPages(let cursor):
-            return .listing(ListRequest(prefix: key(of: group, kind: 1), cursor: cursor, options: options))
+            return .listing(ListRequest(prefix: key(of: group, kind: .page), cursor: cursor, options: options))
         }
     }
 
@@ -91,24 +92,25 @@ package struct GroupKeys: Sendable {
         let kind: GroupFailure.Kind =
             switch failure {
             case .tooLarge: .tooLarge
+            case .full: .full
             case .unsupported, .invalid: .invalid
             default: .unavailable
             }
         return .failed(GroupFailure(kind, failure.description), isCertain: failure.outcome == .notApplied)
     }
 
-    private func key(of group: ByteBuffer, kind: UInt8) -> ByteBuffer {
-        var key: ByteBuffer = prefix
+    private func key(of group: ByteBuffer, kind: ClosedKeys.Kind) -> ByteBuffer {
+        var key: ByteBuffer = ClosedKeys.start(of: kind, at: UInt16(Murmur3.hash128(group).0 >> 48))
         key.writePrefixed(group)
-        key.writeInteger(kind)
         return key
     }
 
     package func name(ofPage key: ByteBuffer) throws(DecodingFailure) -> PageName {
         var rest: ByteBuffer = key
-        guard rest.readSlice(length: prefix.readableBytes) == prefix else { throw .invalid("prefix") }
+        guard ClosedKeys.isPage(key), rest.readSlice(length: ClosedKeys.startByteCount) != nil else {
+            throw .invalid("prefix")
+        }
         _ = try rest.decodePrefixed(limit: GroupLimits.nameBytes, "group")
-        _ = try rest.decodeInteger(as: UInt8.self, "kind")
         return try PageName(decoding: &rest)
     }
 }

@@ -53,8 +53,10 @@ extension ExtensionTag {
     static let catchingUp: ExtensionTag = ExtensionTag(rawValue: 25)
     /// In the exchange of an atomic operation, without content: a promise must leave the room for deletes free.
     static let leavesReserve: ExtensionTag = ExtensionTag(rawValue: 26)
-    /// In the answer of a replica that abstains, without content: its disk is too full.
+    /// In the answer of a replica that abstains or has failed, without content: its disk is too full.
     static let lacksRoom: ExtensionTag = ExtensionTag(rawValue: 27)
-    /// In a failure that is `invalid`: which failure its text stands for, 1 byte.
+    /// In a failure that is `invalid` or `storage`: which failure its text stands for, 1 byte.
     static let failureCode: ExtensionTag = ExtensionTag(rawValue: 28)
+    /// In the survey of a store, without content: it has had an object of a group.
+    static let groups: ExtensionTag = ExtensionTag(rawValue: 29)
 }

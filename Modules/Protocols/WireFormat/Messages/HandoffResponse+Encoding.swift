@@ -66,6 +66,7 @@ extension HandoffResponse {
                     field.writeInteger(UInt8(survey.hasRegisters ? 1 : 0))
                     epoch.encode(into: &field)
                 }
+                if survey.hasGroups { buffer.writeExtension(.groups) { _ in } }
             }
         }
     }
@@ -97,9 +98,12 @@ extension HandoffResponse {
             self = .inspected(try CopyReport(decoding: &buffer))
         }
         try buffer.decodeExtensions("handoff response") { (tag, field) throws(DecodingFailure) in
-            guard tag == .registers, case .inspected(.surveyed(var survey)) = self else { return }
-            survey.hasRegisters = try field.decodeFlag("registers")
-            survey.adoptedEpoch = try RingEpoch(decoding: &field)
+            guard case .inspected(.surveyed(var survey)) = self else { return }
+            if tag == .registers {
+                survey.hasRegisters = try field.decodeFlag("registers")
+                survey.adoptedEpoch = try RingEpoch(decoding: &field)
+            }
+            if tag == .groups, survey.adoptedEpoch != nil { survey.hasGroups = true }
             self = .inspected(.surveyed(survey))
         }
     }

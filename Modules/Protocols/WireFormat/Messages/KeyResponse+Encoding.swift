@@ -46,6 +46,7 @@ extension PeerResponse {
     package func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
         ReplicaResponse(self).encode(into: &buffer, isExtended: isExtended)
         if isExtended, case .coordinated(.failed(let failure), _) = self { failure.encodeCode(into: &buffer) }
+        if isExtended, case .lacksRoom = self { buffer.writeExtension(.lacksRoom) { _ in } }
     }
 
     package init(decoding buffer: inout ByteBuffer, to question: Question) throws(DecodingFailure) {
@@ -53,6 +54,8 @@ extension PeerResponse {
         let response: ReplicaResponse = try ReplicaResponse(decoding: &buffer, code: &code)
         if let code, case .coordinated(.failed(let failure), let time) = response {
             self = .coordinated(.failed(KeyFailure(failure, code: code)), at: time)
+        } else if code == .full, case .failed = response {
+            self = .lacksRoom
         } else {
             self.init(response, to: question)
         }

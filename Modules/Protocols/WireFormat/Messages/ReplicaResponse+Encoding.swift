@@ -19,7 +19,7 @@ public import StateMachines
 //
 // Releases before 0.2 do not read 9 to 11.
 //
-// Extension fields: with 8, that the copy is damaged; with 5 and 9, those of the response.
+// Extension fields: with 8, that the copy is damaged or that there is no room; with 5 and 9, those of the response.
 
 extension ReplicaResponse {
     private enum Tag: UInt8 {
@@ -102,6 +102,7 @@ extension ReplicaResponse {
         guard buffer.readableBytes > 0 else { return }
         try buffer.decodeExtensions("replica response") { (tag, _) throws(DecodingFailure) in
             if tag == .damagedCopy, self == .failed { self = .damaged }
+            if tag == .lacksRoom, self == .failed { code = .full }
         }
     }
 

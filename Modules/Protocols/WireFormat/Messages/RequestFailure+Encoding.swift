@@ -122,7 +122,7 @@ extension RequestFailure {
                 }
                 let required = try field.decodeNumber("required replicas")
                 self = .unattainable(parameter, required: required, replicas: try field.decodeNumber("replicas"))
-            case (.failureCode, .invalid):
+            case (.failureCode, .invalid), (.failureCode, .storage):
                 code = KeyFailure.Code(rawValue: try field.decodeInteger("code of a failure")) ?? .invalid
             default: break
             }

@@ -82,6 +82,6 @@ package struct ChangeJournal: Sendable {
 }
 
 extension WriteBatch.Operation {
-    /// Whether it stores an object.
-    var isObject: Bool { space == .objects && !isDrop }
+    /// Whether it stores an object of a client.
+    var isObject: Bool { space == .objects && !isDrop && !isClosed }
 }

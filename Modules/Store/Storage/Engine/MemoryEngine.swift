@@ -44,7 +44,7 @@ public final class MemoryEngine: StorageEngine {
                 Slot(
                     hash: record.hash, sequence: record.sequence, segment: 0, offset: position * 8,
                     byteCount: byteCount,
-                    oldest: 0, state: state))
+                    oldest: 0, state: state, isClosed: space == .objects && ClosedKeys.contains(record.key)))
             guard space == .objects else { return }
             let count: Int = indexes.objects.usage.records
             keys.add(record.key, token: record.token, sequence: record.sequence, among: count)

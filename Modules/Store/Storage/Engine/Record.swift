@@ -50,6 +50,8 @@ public struct IndexEntry: Hashable, Sendable {
     public let isDeleted: Bool
     /// Whether the record has a time to live that is likely to be over. Only the record itself has the time.
     public let mayHaveEnded: Bool
+    /// Whether the record is the head or a page of a group.
+    package var isClosed: Bool = false
 
     /// Creates an entry from its parts.
     public init(

@@ -200,6 +200,11 @@ public struct SpaceUsage: Hashable, Sendable {
     public var deleted: Int
     /// The number of records that are ``ValueState/ending(_:)``, whether or not they have expired.
     public var ending: Int
+    /// The number of heads and pages of groups that are not deleted.
+    package var closedValues: Int = 0
+
+    /// The number of clients' keys that are not deleted.
+    package var keys: Int { records - deleted - closedValues }
 
     /// Creates a usage with these numbers.
     public init(records: Int = 0, bytes: Int = 0, deleted: Int = 0, ending: Int = 0) {
@@ -212,7 +217,7 @@ public struct SpaceUsage: Hashable, Sendable {
     mutating func count(_ slot: Slot, sign: Int = 1) {
         records += sign
         bytes += sign * slot.byteCount
-        if slot.isDeleted { deleted += sign }
+        if slot.isDeleted { deleted += sign } else if slot.isClosed { closedValues += sign }
         if slot.ends { ending += sign }
     }
 }

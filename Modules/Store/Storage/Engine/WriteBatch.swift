@@ -21,6 +21,8 @@ public struct WriteBatch: Sendable {
         var state = ValueState.lasting
         var replacing: UInt64?
         var mayRepeat: Bool
+        /// Whether it stores the head or a page of a group.
+        var isClosed: Bool = false
         /// Whether the writer has just found that this object has no record. The engine can then skip a search.
         var isNew = false
         /// Whether clients may see a difference from the record that it replaces.
@@ -68,7 +70,7 @@ public struct WriteBatch: Sendable {
         operations.append(
             Operation(
                 space: space, token: token, key: key, value: value, hash: hash, state: state, replacing: replacing,
-                mayRepeat: mayRepeat))
+                mayRepeat: mayRepeat, isClosed: space == .objects && ClosedKeys.contains(key)))
     }
 
     /// Adds an operation that removes a key, and does nothing if the key does not exist.

@@ -20,13 +20,15 @@ struct Slot: Equatable, Sendable {
     private static let drop: UInt32 = 0x8000_0000
     private static let deleted: UInt32 = 0x4000_0000
     private static let ending: UInt32 = 0x2000_0000
+    private static let closed: UInt32 = 0x1000_0000
 
     /// The limit of sequence numbers, 2^48: enough for 89 years at 100,000 writes a second.
     static let sequenceLimit: UInt64 = 1 << 48
 
     /// Creates the slot of a record with a value.
     init(
-        hash: UInt64, sequence: UInt64, segment: UInt32, offset: Int, byteCount: Int, oldest: UInt32, state: ValueState
+        hash: UInt64, sequence: UInt64, segment: UInt32, offset: Int, byteCount: Int, oldest: UInt32, state: ValueState,
+        isClosed: Bool = false
     ) {
         self.init(word: hash, sequence: sequence, segment: segment, offset: offset, byteCount: byteCount)
         switch state {
@@ -34,6 +36,7 @@ struct Slot: Equatable, Sendable {
         case .ending: sizeUnits |= Self.ending
         case .deleted: sizeUnits |= Self.deleted
         }
+        if isClosed { sizeUnits |= Self.closed }
         let distance = segment >= oldest ? segment - oldest : 0
         oldestDistance = distance < 0xffff ? UInt16(distance) : 0xffff
     }
@@ -61,12 +64,14 @@ struct Slot: Equatable, Sendable {
     var hash: UInt64 { UInt64(hashHigh) << 32 | UInt64(hashLow) }
     var sequence: UInt64 { UInt64(sequenceHigh) << 32 | UInt64(sequenceLow) }
     var offset: Int { Int(offsetUnits) * 8 }
-    var byteCount: Int { Int(sizeUnits & 0x1fff_ffff) * 8 }
+    var byteCount: Int { Int(sizeUnits & 0x0fff_ffff) * 8 }
     var isDrop: Bool { sizeUnits & Self.drop != 0 }
     /// Whether the record's value is ``ValueState/deleted``.
     var isDeleted: Bool { sizeUnits & Self.deleted != 0 }
     /// Whether the record's value is ``ValueState/ending(_:)``. The time is in the record's head.
     var ends: Bool { sizeUnits & Self.ending != 0 }
+    /// Whether the record is the head or a page of a group.
+    var isClosed: Bool { sizeUnits & Self.closed != 0 }
 
     /// The oldest segment that may hold a record of this key.
     var oldest: UInt32 {
@@ -86,20 +91,22 @@ struct Slot: Equatable, Sendable {
         }
         return Slot(
             hash: hash, sequence: sequence, segment: segment, offset: offset, byteCount: byteCount, oldest: oldest,
-            state: isDeleted ? .deleted : ends ? .ending(0) : .lasting)
+            state: isDeleted ? .deleted : ends ? .ending(0) : .lasting, isClosed: isClosed)
     }
 
     /// Returns the slot of the same record after its value has expired and shrunk to fewer bytes.
     func shrunk(to byteCount: Int) -> Slot {
         var slot = self
-        slot.sizeUnits = UInt32(truncatingIfNeeded: byteCount / 8) | Self.deleted
+        slot.sizeUnits = UInt32(truncatingIfNeeded: byteCount / 8) | Self.deleted | sizeUnits & Self.closed
         return slot
     }
 
     func entry(token: UInt64, mayHaveEnded: Bool) -> IndexEntry {
-        IndexEntry(
+        var entry: IndexEntry = IndexEntry(
             token: token, hash: hash, sequence: sequence, byteCount: byteCount, isDeleted: isDeleted,
             mayHaveEnded: mayHaveEnded)
+        entry.isClosed = isClosed
+        return entry
     }
 }
 

@@ -20,6 +20,7 @@ extension ObjectReader {
     private static let collectionLimit: Int = 1 << 18
 
     /// Returns the first keys of a range whose tokens are wanted: `limit` of them, and the deleted ones in between.
+    /// It leaves out the closed keys.
     ///
     /// It reads no record, and takes O(segments + keys). Throws ``StorageFailure/busy`` while many tables are missing.
     package func keys(
@@ -27,9 +28,17 @@ extension ObjectReader {
     ) throws(StorageFailure) -> OrderedKeys {
         try engine.withKeyTables { (set) throws(StorageFailure) in
             var found: OrderedKeys = OrderedKeys(unknown: set.unknown.map(\.token).filter(isWanted))
+            found.unknown.removeAll { entries(of: $0).map(\.isClosed) == [true] }
             var merge: KeyMerge = try KeyMerge(set.tables, in: range, isReversed: isReversed)
             var (wanted, left): (Int, Int) = (limit, Self.searchLimit)
             while wanted > 0, left > 0, found.keys.count < 4096, let entry = try merge.next() {
+                guard !ClosedKeys.contains(entry.key) else {
+                    let closed: KeyRange = KeyRange(prefix: ClosedKeys.prefix)
+                    let rest: KeyRange? = isReversed ? range.before(closed.start) : closed.end.map(range.from)
+                    let isEmpty: Bool = rest.map { !$0.contains($0.start) } ?? true
+                    merge = try KeyMerge(isEmpty ? [] : set.tables, in: rest ?? range, isReversed: isReversed)
+                    continue
+                }
                 (found.last, left) = (entry.key, left - 1)
                 guard isWanted(entry.token), case let stored = entries(of: entry.token), !stored.isEmpty else {
                     continue

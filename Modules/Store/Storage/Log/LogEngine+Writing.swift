@@ -238,7 +238,7 @@ extension LogEngine {
                     let slot = Slot(
                         hash: batch.operations[index].hash, sequence: sequence, segment: segment,
                         offset: offsets[index], byteCount: byteCount, oldest: oldest,
-                        state: batch.operations[index].state)
+                        state: batch.operations[index].state, isClosed: batch.operations[index].isClosed)
                     catalog.noteEnd(batch.operations[index].state, valueByteCount: valueCount, in: segment)
                     if space == .objects, plans[index].others.isEmpty, let replaced = plans[index].replaced,
                         catalog.supersedeObject(token, sequence: replaced.sequence, by: slot)

@@ -42,7 +42,9 @@ struct Batch {
     var endsSuspension = false
     /// Whether it has an object with a register.
     var hasRegisters = false
-    /// Whether an answer depends on it and on all earlier batches being on disk: a vote, or that to a transfer.
+    /// Whether it has an object of a group.
+    var hasGroups: Bool = false
+    /// Whether an answer depends on it and on all earlier batches being on disk: a vote, a page, or a transfer.
     var needsSync = false
 
     /// It stays the same for the next batch.
@@ -137,6 +139,11 @@ struct Batch {
         records.put(
             .objects, token: token, key: key, value: ByteBuffer(), hash: hash, state: record.state, replacing: sequence)
         records.operations[records.count - 1].isNew = isNew
+        if records.operations[records.count - 1].isClosed {
+            hasGroups = true
+            // Whichever way a page arrives, its write may find it here and count this copy.
+            if record.state != .deleted { needsSync = true }
+        }
         byteCount += key.readableBytes + records.encodeLastValue(byteLimit: record.encodedByteLimit, record.encode)
         lastOperations[Name(token: token, key: key)] = records.count - 1
         if PlantedBug.deleteForgetsTheKey.isPlanted, object.siblings.allSatisfy({ $0.content == .tombstone }) {
@@ -166,7 +173,7 @@ struct Batch {
     /// Begins the next batch, in the memory of this one.
     mutating func removeAll() {
         (byteCount, confirmedRoom) = (0, 0)
-        (generation, endsSuspension, hasRegisters, needsSync) = (nil, false, false, false)
+        (generation, endsSuspension, hasRegisters, hasGroups, needsSync) = (nil, false, false, false, false)
         // Most are empty, and even emptying an empty one takes time.
         if !records.isEmpty { records.removeAll() }
         if !lastOperations.isEmpty { lastOperations.removeAll(keepingCapacity: true) }

@@ -29,6 +29,9 @@ public struct NodeIdentity: Hashable, Sendable {
     /// Whether the store may have objects with a register. Releases up to 0.3 do not open it then, because they would
     /// take these for damaged.
     package var hasRegisters = false
+    /// Whether the store may have objects of groups. Releases without groups do not open it then, because they would
+    /// compute other tokens for these.
+    package var hasGroups: Bool = false
 
     /// Creates the identity of a new data directory.
     public init(
@@ -60,7 +63,7 @@ public struct NodeIdentity: Hashable, Sendable {
         buffer.writeVarint(epochFloor)
         buffer.writeVarint(incarnation)
         // Releases reject the flags that they do not know, and those before 0.2 the byte.
-        let flags: UInt8 = (hash == .md5 ? 1 : 0) | (hasRegisters ? 2 : 0)
+        let flags: UInt8 = (hash == .md5 ? 1 : 0) | (hasRegisters ? 2 : 0) | (hasGroups ? 4 : 0)
         if flags != 0 { buffer.writeInteger(flags) }
     }
 
@@ -77,8 +80,9 @@ public struct NodeIdentity: Hashable, Sendable {
         hash = .murmur3
         if buffer.readableBytes > 0 {
             let flags = try buffer.decodeInteger(as: UInt8.self, "flags")
-            guard (1...3).contains(flags) else { throw .invalid("flags, perhaps of a later release") }
+            guard (1...7).contains(flags) else { throw .invalid("flags, perhaps of a later release") }
             (hash, hasRegisters) = (flags & 1 != 0 ? .md5 : .murmur3, flags & 2 != 0)
+            hasGroups = flags & 4 != 0
         }
         try buffer.decodeEnd("identity")
     }

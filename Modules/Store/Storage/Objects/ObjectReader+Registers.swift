@@ -4,6 +4,9 @@ extension ObjectReader {
     /// Whether the store has ever had an object with a register.
     package var hasRegisters: Bool { shared.hasRegisters.load(ordering: .acquiring) }
 
+    /// Whether the store has ever had the head or a page of a group.
+    package var hasGroups: Bool { shared.hasGroups.load(ordering: .acquiring) }
+
     /// How often the store may have forgotten a vote since it was opened: it has rebuilt a damaged copy, replaced one
     /// in a revalidation, or given up lost records. The count grows before such a copy can be read. It is `nil` while
     /// any vote may be missing.

@@ -74,9 +74,14 @@ struct ObjectRemover {
         for case let record? in records {
             guard let own = ObjectReader.object(in: record) else { continue }
             let other = others.filter { $0.key == record.key }.reduce(into: Object()) { $0.merge($1.object) }
-            let isUnknown = own.siblings.contains {
-                $0.content != .tombstone && !$0.isShrunken && !other.context.contains($0.dot)
-            }
+            // A head may name this page. If none does, nothing reads it, and a sweep deletes it again.
+            if other.isEmpty, ClosedKeys.isPage(record.key) { continue }
+            // An old head cannot be restored, because its pages may be swept.
+            let isUnknown =
+                !ClosedKeys.contains(record.key)
+                && own.siblings.contains {
+                    $0.content != .tombstone && !$0.isShrunken && !other.context.contains($0.dot)
+                }
             // The reserve is for this too, because a suspended store accepts no delete that could free space.
             guard batch.hasRoom(for: other.encodedByteLimit + (isUnknown ? own.encodedByteLimit : 0), .delete) else {
                 return .refused(.storage(.full))

@@ -77,6 +77,7 @@ public final class ObjectStore {
         self.reader = reader
         self.identity = identity
         reader.shared.hasRegisters.store(identity.identity.hasRegisters, ordering: .releasing)
+        reader.shared.hasGroups.store(identity.identity.hasGroups, ordering: .releasing)
         let recovery = engine.recovery
         let isFirstStore = identity.identity.epochBound <= 1
         if recovery.isNew, !isFirstStore { try engine.assumeLoss() }
@@ -194,7 +195,7 @@ public final class ObjectStore {
             if !isRead { batch.needsSync = true }
             return .success(
                 RegisterChange(
-                    outcome: outcome, copy: copy, hash: hash, actor: actor, limits: limits,
+                    outcome: outcome, copy: copy, hash: hash, actor: actor, limits: limits(of: key),
                     forgettings: reader.isComplete ? reader.forgettings : nil))
         } catch {
             return .failure(error)
@@ -209,8 +210,10 @@ public final class ObjectStore {
         return true
     }
 
-    /// The limits that clients' writes must not exceed.
-    package var limits: SiblingLimits { configuration.limits }
+    /// Returns the limits that the writes of a key must not exceed.
+    package func limits(of key: ByteBuffer) -> SiblingLimits {
+        ClosedKeys.contains(key) ? .ofGroups : configuration.limits
+    }
 
     private func perform(_ operation: ReapingOperation, wall: UInt64) throws(StorageFailure) -> PreparedOperation {
         switch operation {
@@ -219,7 +222,7 @@ public final class ObjectStore {
         case .suspend:
             generation.suspend(overriding: &batch)
         case .reap(let token, let hash):
-            for entry in reader.entries(of: token) where entry.hash == hash {
+            for entry in reader.entries(of: token) where entry.hash == hash && !entry.isClosed {
                 reader.changes.noteReaping(of: entry.sequence)
             }
             // One record that cannot be read must not end every round.
@@ -264,6 +267,10 @@ public final class ObjectStore {
         batch.records.use = .maintenance
         batch.records.attachValues()
         do throws(StorageFailure) {
+            if batch.hasGroups, !identity.identity.hasGroups {
+                try identity.update { $0.hasGroups = true }
+                reader.shared.hasGroups.store(true, ordering: .sequentiallyConsistent)
+            }
             if batch.hasRegisters, !identity.identity.hasRegisters {
                 try identity.update { $0.hasRegisters = true }
                 reader.shared.hasRegisters.store(true, ordering: .sequentiallyConsistent)

@@ -31,8 +31,10 @@ struct ObjectWriter {
         if let recovered = write.recovered { object.merge(recovered) }
         let isDelete = write.content == .tombstone
         let byteCount = write.key.readableBytes + write.content.byteCount + (isDelete ? 0 : object.encodedByteLimit)
-        let hasRoom = batch.hasRoom(for: byteCount, isDelete ? .delete : .write)
-        if !isDelete { writeGate.checkedRoom(for: byteCount, found: hasRoom) }
+        let isClosed: Bool = ClosedKeys.contains(write.key)
+        let use: SpaceUse = isDelete || isClosed && write.content.asksForReserve ? .delete : .write
+        let hasRoom = batch.hasRoom(for: byteCount, use)
+        if use == .write { writeGate.checkedRoom(for: byteCount, found: hasRoom) }
         guard hasRoom || hasRoomToShrink(object, by: write, in: &batch) else { return .refused(.storage(.full)) }
         func grownByteCount() -> Int {
             guard case .seen(let seen) = write.seeing, !seen.descends(from: object.context) else {
@@ -40,7 +42,7 @@ struct ObjectWriter {
             }
             return byteCount
         }
-        guard batch.hasMemory(for: grownByteCount(), replacing: copy, isDelete ? .delete : .write) else {
+        guard batch.hasMemory(for: grownByteCount(), replacing: copy, use) else {
             return .refused(.storage(.outOfMemory))
         }
         guard copy.isKnown || write.recovered != nil else { return .refused(.storage(.damaged)) }
@@ -49,7 +51,7 @@ struct ObjectWriter {
             object.removeRepeatedWrites(of: epochs.actor, before: first)
         }
         let certainTime = UInt64(reader.shared.endedBy.load(ordering: .relaxed)) * 1000
-        if let refusal = limits.makeRoom(
+        if let refusal = (isClosed ? .ofGroups : limits).makeRoom(
             for: write.content, in: &object, seeing: write.seeing, at: wall, certainTime: certainTime)
         {
             return .refused(.overLimit(refusal))
@@ -146,7 +148,9 @@ struct ObjectWriter {
         _ incoming: Object, key: ByteBuffer, replacing copy: Batch.LocalCopy, by merged: Object, wall: UInt64,
         in batch: inout Batch
     ) -> StoreRefusal? {
-        let use: SpaceUse = incoming.siblings.allSatisfy { $0.content == .tombstone } ? .delete : .copy
+        let usesReserve: Bool =
+            ClosedKeys.contains(key) && incoming.usesReserve(replacing: copy.object, isOwnWrite: false)
+        let use: SpaceUse = usesReserve || incoming.siblings.allSatisfy { $0.content == .tombstone } ? .delete : .copy
         let byteCount: Int = incoming.encodedByteLimit
         guard
             batch.hasRoom(for: key.readableBytes + byteCount, use)
@@ -177,12 +181,17 @@ struct ObjectWriter {
         let isMerged = object.merge(incoming)
         guard let epoch = epochs.epoch(after: copy, merging: incoming, into: object) else { throw .busy }
         let actor: ActorID = ActorID(node: epochs.actor, epoch: epoch)
+        let contextOfHead: CausalContext? = ClosedKeys.contains(key) ? object.context : nil
         let outcome = change(&object, actor)
         guard isMerged || !object.isSameState(as: before) else {
             return (outcome, object, object.hash(key: key), actor)
         }
         let byteCount = object.encodedByteLimit
-        let use: SpaceUse = SpaceUse(ofRegisterStepFrom: before, to: object, intent: intent, isOfClient: isOfClient)
+        let usesReserve: Bool =
+            contextOfHead.map { object.usesReserve(replacing: before, isOwnWrite: object.context != $0) } ?? false
+        let use: SpaceUse =
+            usesReserve
+            ? .delete : SpaceUse(ofRegisterStepFrom: before, to: object, intent: intent, isOfClient: isOfClient)
         guard batch.hasRoom(for: key.readableBytes + byteCount, use) else {
             if use == .write { writeGate.checkedRoom(for: key.readableBytes + byteCount, found: false) }
             throw .storage(.full)
@@ -190,7 +199,7 @@ struct ObjectWriter {
         // The promise for a new key comes before its value, and already takes its place in the index.
         let addsValue = object.context != before.context && object.siblings.contains { $0.content != .tombstone }
         let memoryUse: SpaceUse = isOfClient && (copy.isNew || addsValue) ? .write : addsValue ? .copy : .delete
-        guard batch.hasMemory(for: byteCount, replacing: copy, memoryUse) else {
+        guard batch.hasMemory(for: byteCount, replacing: copy, usesReserve ? .delete : memoryUse) else {
             throw .storage(.outOfMemory)
         }
         for sibling in object.siblings {

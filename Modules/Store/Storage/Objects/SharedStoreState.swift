@@ -15,6 +15,8 @@ final class SharedStoreState: Sendable {
     let incidents = Atomic<UInt64>(0)
     /// See ``ObjectReader/hasRegisters``.
     let hasRegisters = Atomic(false)
+    /// See ``ObjectReader/hasGroups``.
+    let hasGroups: Atomic<Bool> = Atomic(false)
     /// Whether a step of an atomic operation has begun since the store was opened. It may not be committed yet.
     let hasBegunVote = Atomic(false)
     /// See ``ObjectReader/forgettings``.

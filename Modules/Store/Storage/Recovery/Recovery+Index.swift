@@ -11,7 +11,8 @@ extension Recovery {
             head.kind == .put
             ? Slot(
                 hash: head.hash, sequence: head.sequence, segment: segment.number, offset: item.offset,
-                byteCount: head.recordByteCount, oldest: head.oldest, state: state)
+                byteCount: head.recordByteCount, oldest: head.oldest, state: state,
+                isClosed: head.space == .objects && ClosedKeys.contains(item.key))
             : Slot(
                 dropWritten: head.written, oldest: head.oldest, sequence: head.sequence, segment: segment.number,
                 offset: item.offset, byteCount: head.recordByteCount)

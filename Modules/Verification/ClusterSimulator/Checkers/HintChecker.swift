@@ -104,7 +104,7 @@ struct HintChecker {
         switch event {
         case .hinted(let host, let life, let owner, let key, let token, let dot):
             // The history does not know which of their writes were reaped.
-            guard !AtomicClients.owns(key) else { return }
+            guard !AtomicClients.owns(key), !ClosedKeys.contains(key) else { return }
             expectedHints.append(
                 ExpectedHint(host: host, life: life, owner: owner, key: key, token: token, dot: dot))
         case .ring(let ring):

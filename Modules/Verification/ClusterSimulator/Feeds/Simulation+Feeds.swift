@@ -17,6 +17,8 @@ extension Simulation {
             known.strictCopies = world.ring.replicas - QuorumSize.quorum.resolved(owners: world.ring.replicas) + 1
         }
         switch (answer, open.query) {
+        case (.changes(let page), _) where page.changes.contains(where: { ClosedKeys.contains($0.key) }):
+            return Violation(.listingsAreComplete, "a feed has the key of a group")
         case (.range(let page), .range(let request)):
             if hasFixedOwners { known.sloppyCopies = page.missing.count + 1 }
             return check(page, to: request, knowing: known)

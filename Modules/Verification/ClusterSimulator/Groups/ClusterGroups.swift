@@ -8,7 +8,7 @@ import Storage
 /// The clients of groups in runs with ``RunOptions/hasGroups``, and their way into the world.
 final class ClusterGroups: GroupCluster {
     /// The checkers of plain keys leave these alone, and that of votes judges the heads.
-    private static let keys: GroupKeys = GroupKeys(prefix: ByteBuffer(string: AtomicKey.prefix + "group/"))
+    private static let keys: GroupKeys = .standard
 
     let clients: GroupClients
     private(set) var marks: GroupMarks = GroupMarks()
