@@ -34,7 +34,7 @@ extension FuzzTarget {
                     events.append((0, .answered(answer, by: runner)))
                 case .run(let batch):
                     events.append((1, .ran(batch.perform(interpreter: interpreter) { _ in nil })))
-                case .store(let call, _, let number):
+                case .store(let call, _, let number, _):
                     if case .swapHead(_, let head?) = call { heads.append(head) }
                     events.append((1, .stored(heads.isEmpty ? .read(nil) : .written, call: number)))
                 case .reply:

@@ -38,18 +38,19 @@ import Testing
         var head = GroupHead(id: 9, version: 3)
         let leaf = Page(rows: PackedRows(key: bytes("a"), value: bytes("1")))
         head.trees.root = Page(height: 1, rows: PackedRows(removing: bytes("a"), hiding: 1), children: [Subtree(leaf)])
-        head.trees.root.rows.merge(PackedRows(key: bytes("b"), value: bytes("2")), keepsRemovals: true)
+        head.trees.root.rows.merge(PackedRows(key: bytes("b"), value: bytes("2"), isHiding: true))
         head.trees.copies = [GroupTrees.Copy(id: 4, pinnedVersion: 2, root: Page())]
         _ = head.sessions.renew(Self.ticket, of: 5, keeping: [], limit: 1)
         for number: UInt64 in [1, 2] {
-            head.sessions.record(bytes("o"), of: RequestID(sender: 5, number: number), byteLimit: 1)
+            _ = head.sessions.record(bytes("o"), of: RequestID(sender: 5, number: number), byteLimit: 1)
         }
         var flush = Flush(head: 9, version: 3, firstNumber: 6, cache: PageCache(byteLimit: 0))
         flush.addPages(below: &head.trees.root)
         #expect(flush.pages.map(\.bytes) == [ByteBuffer(bytes: [1, 0, 8, 0, 1, 0, 0, 0, 1, 0x61, 0x31, 0])])
         let golden = """
             01 0000000000000009 03 \
-            01 01 0f 0001 80000001 61 0001 00000001 62 32 01 00 0000000000000009 03 0000000000000006 73ec4f88ecf55186 08 \
+            01 01 0f 0001 80000001 61 0001 40000001 62 32 01 00 0000000000000009 03 0000000000000006 73ec4f88ecf55186 08 \
+            01 01 00 00 00 \
             01 0000000000000004 03 01 00 00 00 \
             01 0000000000000005 0000000000000007 02 02 01 01 01 6f 02 00
             """

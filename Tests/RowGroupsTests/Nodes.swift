@@ -4,7 +4,7 @@ import StateMachines
 
 /// Three planes with one group, in a store that answers at once. Node 0 is the preferred runner.
 ///
-/// A program is a line of commands, such as `set a 1, get a`.
+/// A program is a line of commands, such as `set a 1, get a`. A semicolon begins a further step.
 final class Nodes {
     var head: ByteBuffer?
     var pages: [PageName: ByteBuffer] = [:]
@@ -16,6 +16,7 @@ final class Nodes {
     var isStoreDown = false
 
     var isOwnerDown = false
+    var isFull = false
     var group = bytes("g")
     private var planes: [GroupPlane]
     private var now = Instant.zero
@@ -76,7 +77,9 @@ final class Nodes {
             case .ask(let question, let peer):
                 tell(Int(peer.low), .asked(question, by: GroupCaller(node: Self.id(node))))
             case .answer(let answer, let caller): tell(Int(caller.node.low), .answered(answer, by: Self.id(node)))
-            case .store(let call, _, let number): tell(node, .stored(perform(call), call: number))
+            case .store(.swapHead, _, let number, usesReserve: false) where isFull:
+                tell(node, .stored(.failed(GroupFailure(.full, "no room"), isCertain: true), call: number))
+            case .store(let call, _, let number, _): tell(node, .stored(perform(call), call: number))
             case .run(let batch): tell(node, .ran(batch.perform(interpreter: Self.interpret) { [pages] in pages[$0] }))
             }
         }
@@ -88,7 +91,7 @@ final class Nodes {
         case .reply: "\(node) replies"
         case .ask(let question, let peer): "\(node) asks \(peer.low) \(name(question.kind))"
         case .answer(let answer, _): "\(node) answers \(name(answer.kind))"
-        case .store(let call, _, _): "\(node) \(name(call))"
+        case .store(let call, _, _, _): "\(node) \(name(call))"
         case .run(let batch): "\(node) runs \(batch.jobs.count)"
         }
     }
@@ -110,7 +113,8 @@ final class Nodes {
 
     private static func interpret(_ program: ByteBuffer, _ rows: GroupRows) throws(GroupFailure) -> ProgramEnd {
         var output = ByteBuffer()
-        for command in String(buffer: program).split(separator: ",") {
+        let steps = String(buffer: program).split(separator: ";", maxSplits: 1)
+        for command in (steps.first ?? "").split(separator: ",") {
             let words = command.split(separator: " ").map(String.init) + ["", ""]
             let (name, number) = (bytes(words[1]), Int(words[1]) ?? 0)
             switch words[0] {
@@ -123,6 +127,11 @@ final class Nodes {
                 guard let value = try rows.value(for: name) else { return ProgramEnd(bytes("nil"), awaiting: [name]) }
                 try rows.remove(name)
                 output = value
+            case "outlast":
+                var end = ProgramEnd(
+                    rows.wakingKey ?? bytes("nil"), awaiting: try rows.value(for: name) == nil ? [] : [name])
+                end.wakesAtRemoval = true
+                return end
             case "fill": for row in 0..<number { try rows.set(bytes("\(row)"), to: bytes("0123456789")) }
             case "drain": for row in 0..<number { try rows.remove(bytes("\(row)")) }
             case "careless": try? rows.set(name, to: ByteBuffer(repeating: 0, count: number))
@@ -134,7 +143,9 @@ final class Nodes {
             default: throw GroupFailure(.invalid, words[0])
             }
         }
-        return ProgramEnd(output)
+        var end = ProgramEnd(output)
+        end.rest = steps.dropFirst().first.map { bytes(String($0)) }
+        return end
     }
 }
 

@@ -41,16 +41,47 @@ import Testing
         #expect(nodes.send("get a").text == "xy")
     }
 
-    @Test func `an output without room in the head is lost only with its runner`() {
+    @Test func `an output without room in the head outlasts its runner, and then leaves no page`() {
         var limits = GroupLimits.small
         limits.receiptBytes = 2
-        let nodes = Nodes(limits)
-        #expect(nodes.send("add a xyz", at: 1).text == "xyz")
+        let (nodes, job) = (Nodes(limits), String(repeating: "0123456789", count: 30_000))
+        nodes.send("set a \(job)", at: 1)
         nodes.holding = ["0 answers"]
-        nodes.send("add a !", at: 1)
+        nodes.send("take a", at: 1)
         nodes.wait(seconds: 3)
-        #expect(nodes.outcomes[1].text == "unknown: tooLarge")
-        #expect(nodes.send("get a").text == "xyz!")
+        #expect(nodes.outcomes[1].text == job)
+        nodes.send("set b", at: 1)
+        #expect(nodes.pages.isEmpty)
+    }
+
+    @Test func `waiters run between the steps of a program, which ends before one that fails or waits`() {
+        nodes.send("take a", at: 1, patience: 9)
+        #expect(nodes.send("add a x; get a; add b y; set b z, fail; add b !").text == "xnily")
+        #expect(nodes.outcomes[0].text == "x")
+        #expect(nodes.send("add b z; take c; add b !").text == "yz")
+        // Without a ticket, it also ends before its first write.
+        #expect(nodes.send("get b; add b !").text == "yz")
+        #expect(nodes.send("get b").text == "yz")
+    }
+
+    @Test(arguments: ["take a", "clear"])
+    func `a removal wakes those who ask for it`(removal: String) {
+        nodes.send("set a 1")
+        #expect(nodes.send("outlast a", patience: 9).text == "pending")
+        nodes.send(removal)
+        #expect(nodes.outcomes[1].text == "a")
+    }
+
+    @Test func `on a full disk rows can be removed, and not added until there is room`() {
+        nodes.send("set a 1, set b 2")
+        nodes.isFull = true
+        #expect(nodes.send("take a", at: 1).text == "1")
+        #expect(nodes.send("set c 3").text == "not applied: full")
+        nodes.wait(seconds: 3)
+        #expect(nodes.send("add b 2").text == "not applied: full")
+        nodes.isFull = false
+        nodes.wait(seconds: 3)
+        #expect(nodes.send("add b 2").text == "22")
     }
 
     @Test func `a write that has timed out does not overtake a later one`() {

@@ -23,6 +23,12 @@ import Testing
                 let found = try rows.rows(in: range, isReversed: isReversed, limit: limit)
                 try #require(found.map(\.key) == expected.map { ByteBuffer(bytes: $0) })
                 try #require(found.map(\.value) == expected.map { model[$0] })
+                try #require(try rows.count(in: range) == inside.count)
+                for rank in [0, inside.count / 3, max(inside.count - 1, 0), inside.count] {
+                    try #require(
+                        try rows.key(in: range, atRank: rank)
+                            == inside.dropFirst(rank).first.map { ByteBuffer(bytes: $0) })
+                }
                 switch generator.below(10) {
                 case 0:
                     try rows.remove(range)

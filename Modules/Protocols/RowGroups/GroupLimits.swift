@@ -4,7 +4,7 @@ package struct GroupLimits: Sendable {
     package static let keyBytes: Int = 8 << 10
     package static let valueBytes: Int = 512 << 10
     /// The size of a program, and of its output.
-    package static let messageBytes: Int = 8 << 20
+    package static let messageBytes: Int = 16 << 20
     /// The requests for one group that a sender or a runner has at a time.
     static let requests: Int = 16_384
     /// The size of their programs together.
@@ -26,8 +26,8 @@ package struct GroupLimits: Sendable {
     package var programBytes: Int = 64 << 20
     /// A batch begins no further program once its programs have written and returned this much.
     package var batchBytes: Int = 1 << 20
-    /// The outputs that a head keeps for senders.
-    package var receiptBytes: Int = 256 << 10
+    /// The outputs that a head keeps for senders. Further ones go into pages.
+    package var receiptBytes: Int = 128 << 10
     package var sessions: Int = 256
     package var cacheBytes: Int = 32 << 20
 

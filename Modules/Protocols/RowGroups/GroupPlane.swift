@@ -152,7 +152,7 @@ package struct GroupPlane: StateMachine {
                     handle(.asked(question, by: GroupCaller(node: own)))
                 case .answer(let answer, let caller) where caller.node == own:
                     handle(.answered(answer, by: own))
-                case .store(_, let name, let call):
+                case .store(_, let name, let call, _):
                     calls[call] = slots[name]
                     effects.emit(effect)
                 default:

@@ -103,8 +103,8 @@ package final class HostedGroups {
             node.answer(.group, .reply, caller.requestID, over: caller.connection, into: &effects, answer.encode)
         case .run(let batch):
             node.begin(.runGroup(batch), at: now, into: &effects)
-        case .store(let call, let group, let number):
-            switch configuration.keys.request(for: call, of: group) {
+        case .store(let call, let group, let number, let usesReserve):
+            switch configuration.keys.request(for: call, of: group, usesReserve: usesReserve) {
             case .key(let request): node.begin(request, client: number | Self.callBit, at: now, into: &effects)
             case .listing(let request): node.inbox.emit(.control(.list(request, request: number | Self.callBit)))
             }
@@ -114,7 +114,7 @@ package final class HostedGroups {
 
 extension ClusterView {
     /// Returns the replicas of a head that can be reached, in the order in which they would coordinate its writes.
-    fileprivate func runners(forHead key: ByteBuffer) -> [NodeID] {
+    package func runners(forHead key: ByteBuffer) -> [NodeID] {
         let replicas: ReplicaSet = ring.replicas(of: ring.partition(of: ring.tokenSpace.token(of: key)))
         let reachable: [Int] = replicas.indices.filter { isReachable(replicas[$0]) }
         return (reachable.filter(replicas.holds) + reachable.filter { !replicas.holds(at: $0) }).map {

@@ -12,8 +12,10 @@ struct GroupTrees: Equatable, Sendable {
 
     var root: Page = Page()
     var copies: [Copy] = []
+    /// The outputs for which the receipts have no room.
+    var outputs: Page = Page()
 
-    var tops: [PageReference] { ([root] + copies.map(\.root)).flatMap(\.children).compactMap(\.reference) }
+    var tops: [PageReference] { ([root, outputs] + copies.map(\.root)).flatMap(\.children).compactMap(\.reference) }
 }
 
 /// The value of a group's register.
@@ -42,7 +44,7 @@ extension GroupHead {
         guard try buffer.decodeInteger(as: UInt8.self, "format") == Self.format else { throw .invalid("format") }
         id = try buffer.decodeInteger(as: UInt64.self, "head")
         version = UInt64(try buffer.decodeCount(limit: 1 << 62, "version"))
-        trees.root = try decodeRoot()
+        (trees.root, trees.outputs) = try (decodeRoot(), decodeRoot())
         for _ in 0..<(try buffer.decodeCount(limit: GroupLimits.copies, "copies")) {
             let id: UInt64 = try buffer.decodeInteger(as: UInt64.self, "copy")
             let pinned: UInt64 = try buffer.decodeVarint("pin")
@@ -58,6 +60,7 @@ extension GroupHead {
         buffer.writeMultipleIntegers(Self.format, id)
         buffer.writeVarint(version)
         trees.root.encode(into: &buffer)
+        trees.outputs.encode(into: &buffer)
         buffer.writeVarint(UInt64(trees.copies.count))
         for copy in trees.copies {
             buffer.writeInteger(copy.id)

@@ -33,7 +33,7 @@ struct Sessions: Equatable, Sendable {
     /// The proof that a request was applied.
     struct Receipt: Equatable, Sendable {
         let number: UInt64
-        /// `nil` if there was no room for it.
+        /// `nil` if it is among the ``LargeOutputs``.
         let output: ByteBuffer?
     }
 
@@ -72,7 +72,15 @@ struct Sessions: Equatable, Sendable {
         return session.ticket
     }
 
-    mutating func record(_ output: ByteBuffer, of request: RequestID, byteLimit: Int) {
+    /// The requests whose receipts lack their outputs.
+    var withLargeOutputs: [RequestID] {
+        all.flatMap { session in
+            session.receipts.filter { $0.output == nil }.map { RequestID(sender: session.sender, number: $0.number) }
+        }
+    }
+
+    /// Adds a receipt, and returns whether it has room for the output.
+    mutating func record(_ output: ByteBuffer, of request: RequestID, byteLimit: Int) -> Bool {
         guard let index = all.firstIndex(where: { $0.sender == request.sender }) else {
             preconditionFailure("request \(request) has written without a session")
         }
@@ -80,6 +88,7 @@ struct Sessions: Equatable, Sendable {
         all[index].receipts.append(Receipt(number: request.number, output: kept))
         receiptCount += 1
         outputBytes += kept?.readableBytes ?? 0
+        return kept != nil
     }
 
     mutating func forget(receipts: Set<RequestID>, senders: [UInt64]) {

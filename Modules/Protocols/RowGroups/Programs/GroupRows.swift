@@ -8,6 +8,11 @@ package typealias GroupInterpreter = (_ program: ByteBuffer, GroupRows) throws(G
 package struct ProgramEnd {
     let output: ByteBuffer
     let awaited: [ByteBuffer]
+    /// Whether the removal of an awaited row wakes the program too.
+    package var wakesAtRemoval: Bool = false
+    /// A further step, which runs like another program, after the waiters that this one has woken. Its output is added
+    /// to this one. It is left out if it fails or waits, or if the batch is full.
+    package var rest: ByteBuffer?
 
     /// Creates the end of a program.
     ///
@@ -28,11 +33,17 @@ package final class GroupRows {
     /// A range with at most this many rows is removed row by row, which copies no page.
     private static let smallRange: Int = 32
 
+    /// The awaited row for which the program runs again.
+    package let wakingKey: ByteBuffer?
+    /// A random number for this run.
+    package let seed: UInt64
+    /// By how many bytes the rows have grown. The removal of a large range counts as that of its first rows.
+    private(set) var growth: Int = 0
     private(set) var trees: GroupTrees
     private(set) var editor: TreeEditor
-    private(set) var hasWritten: Bool = false
-    private(set) var failure: GroupFailure?
-    /// The keys that were set in the group's own tree; `nil` if that was replaced.
+    package private(set) var hasWritten: Bool = false
+    package private(set) var failure: GroupFailure?
+    /// The keys that were set or removed in the group's own tree; `nil` if any may have been.
     private(set) var writtenKeys: [ByteBuffer]? = []
     private(set) var usedCopies: [UInt64] = []
 
@@ -44,7 +55,12 @@ package final class GroupRows {
     /// A range in which the last scan has passed many removals, and no row.
     private var gap: KeyRange?
 
-    init(_ trees: GroupTrees, version: UInt64, reader: PageReader, limits: GroupLimits) {
+    init(
+        _ trees: GroupTrees, version: UInt64, reader: PageReader, limits: GroupLimits, wakingKey: ByteBuffer? = nil,
+        seed: UInt64 = 0
+    ) {
+        self.seed = seed
+        self.wakingKey = wakingKey
         self.trees = trees
         self.version = version
         self.reader = reader
@@ -74,39 +90,55 @@ package final class GroupRows {
         return found
     }
 
-    package func set(_ key: ByteBuffer, to value: ByteBuffer) throws(GroupFailure) {
-        try change { root throws(GroupFailure) in
-            guard key.readableBytes <= GroupLimits.keyBytes else {
-                throw .tooLarge("a key", limit: GroupLimits.keyBytes)
-            }
-            guard value.readableBytes <= GroupLimits.valueBytes else {
-                throw .tooLarge("a row", limit: GroupLimits.valueBytes)
-            }
-            try editor.set(key, to: value, in: &root)
+    /// Returns the number of rows in a range, in a time that does not depend on it.
+    package func count(in range: KeyRange) throws(GroupFailure) -> Int {
+        try attempt { () throws(GroupFailure) in
+            try max(reader.rank(of: range.end, in: root) - reader.rank(of: range.start, in: root), 0)
         }
-        if selected == nil { writtenKeys?.append(key) }
     }
 
-    /// Removes a row. If there is none, this is not a write.
-    package func remove(_ key: ByteBuffer) throws(GroupFailure) {
-        guard try value(for: key) != nil else { return }
-        try change { root throws(GroupFailure) in try editor.remove(key, in: &root) }
+    /// Returns the key of the row that follows a number of others in a range, in a time that does not depend on that.
+    package func key(in range: KeyRange, atRank rank: Int) throws(GroupFailure) -> ByteBuffer? {
+        let near: (key: ByteBuffer, distance: Int) = try attempt { () throws(GroupFailure) in
+            try reader.approach(rank: reader.rank(of: range.start, in: root) + rank, in: root)
+        }
+        return try rows(in: KeyRange(start: near.key, end: range.end), limit: near.distance + 1).dropFirst(
+            max(near.distance, 0)
+        ).first?.key
     }
+
+    /// Sets a row, and returns its earlier value.
+    @discardableResult
+    package func set(_ key: ByteBuffer, to value: ByteBuffer) throws(GroupFailure) -> ByteBuffer? {
+        guard key.readableBytes <= GroupLimits.keyBytes else {
+            throw fail(.tooLarge("a key", limit: GroupLimits.keyBytes))
+        }
+        guard value.readableBytes <= GroupLimits.valueBytes else {
+            throw fail(.tooLarge("a row", limit: GroupLimits.valueBytes))
+        }
+        return try replace(key, by: value)
+    }
+
+    /// Removes a row, and returns its value. If there is none, this is not a write.
+    @discardableResult
+    package func remove(_ key: ByteBuffer) throws(GroupFailure) -> ByteBuffer? { try replace(key, by: nil) }
 
     /// Removes the rows of a range, in a time that does not depend on their number.
     package func remove(_ range: KeyRange) throws(GroupFailure) {
         let first: [Row] = try rows(in: range, limit: Self.smallRange + 1)
-        guard !first.isEmpty else { return }
-        try change { root throws(GroupFailure) in
-            guard first.count <= Self.smallRange else { return try editor.remove(range, in: &root) }
-            for row in first { try editor.remove(row.key, in: &root) }
+        guard first.count > Self.smallRange else {
+            for row in first { try remove(row.key) }
+            return
         }
+        try cut(range)
+        growth -= first.reduce(0) { $0 + $1.key.readableBytes + $1.value.readableBytes }
     }
 
     /// Removes all rows. It neither reads nor writes a page, so it works in a damaged group.
     package func clear() throws(GroupFailure) {
         gap = nil
-        try change { root throws(GroupFailure) in try editor.remove(KeyRange.all, in: &root) }
+        growth -= root.byteCount
+        try cut(.all)
     }
 
     // MARK: - Pins and drafts
@@ -134,7 +166,6 @@ package final class GroupRows {
         try select(nil)
         try clear()
         trees.root = trees.copies.remove(at: index).root
-        writtenKeys = nil
     }
 
     /// Ends a pin or a draft, and selects the group's own rows.
@@ -172,14 +203,28 @@ package final class GroupRows {
         set { if let selected { trees.copies[selected].root = newValue } else { trees.root = newValue } }
     }
 
-    private func change(_ body: (inout Page) throws(GroupFailure) -> Void) throws(GroupFailure) {
+    private func replace(_ key: ByteBuffer, by value: ByteBuffer?) throws(GroupFailure) -> ByteBuffer? {
+        let earlier: ByteBuffer? = try change { root throws(GroupFailure) in try editor.set(key, to: value, in: &root) }
+        guard value != nil || earlier != nil else { return nil }
+        func size(_ value: ByteBuffer?) -> Int { value.map { key.readableBytes + $0.readableBytes } ?? 0 }
+        (hasWritten, growth) = (true, growth + size(value) - size(earlier))
+        if selected == nil { writtenKeys?.append(key) }
+        return earlier
+    }
+
+    private func cut(_ range: KeyRange) throws(GroupFailure) {
+        try change { root throws(GroupFailure) in try editor.remove(range, in: &root) }
+        hasWritten = true
+        if selected == nil { writtenKeys = nil }
+    }
+
+    private func change<Value>(_ body: (inout Page) throws(GroupFailure) -> Value) throws(GroupFailure) -> Value {
         try attempt { () throws(GroupFailure) in
             if let selected, trees.copies[selected].pinnedVersion != nil { throw Self.pinIsFixed }
             // Otherwise a queue would pass the removals at its end again for each element.
             if let gap = gap.take() { try editor.remove(gap, in: &root) }
-            try body(&root)
+            return try body(&root)
         }
-        hasWritten = true
     }
 
     private func attempt<Value>(_ body: () throws(GroupFailure) -> Value) throws(GroupFailure) -> Value {

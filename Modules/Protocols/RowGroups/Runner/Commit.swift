@@ -96,7 +96,7 @@ struct Commit {
         let end: Int = min(first + GroupLimits.pagesInFlight - calls.count, proposal.pages.count)
         for page in proposal.pages[first..<end] {
             writtenPages.append(page.name)
-            calls.insert(context.call(.writePage(page.name, page.bytes)))
+            calls.insert(context.call(.writePage(page.name, page.bytes), usesReserve: batch.shortage != nil))
         }
         phase = .writingPages(proposal, next: end)
         guard calls.isEmpty || PlantedBug.headPrecedesItsPages.isPlanted && end == proposal.pages.count else { return }
@@ -109,6 +109,6 @@ struct Commit {
     }
 
     private mutating func enter(_ next: Phase, _ call: StoreCall, _ context: inout GroupContext) {
-        (phase, calls) = (next, [context.call(call)])
+        (phase, calls) = (next, [context.call(call, usesReserve: batch.shortage != nil)])
     }
 }

@@ -27,6 +27,8 @@ struct GroupRunner {
     private var withdrawn: Set<RequestID> = []
     private var lostNodes: Set<NodeID> = []
     private var hasTicked: Bool = false
+    /// Why the owners have had no room lately, and the ticks until a batch tries again to do without the reserve.
+    private var shortage: (failure: GroupFailure, ticks: Int)?
 
     var isIdle: Bool { commit == nil && load.jobs == 0 && sweeper.isIdle }
     var nextDeadline: Instant? { commit == nil ? room.alarm : nil }
@@ -60,6 +62,7 @@ struct GroupRunner {
 
     mutating func tick(_ context: inout GroupContext) {
         hasTicked = true
+        shortage = shortage.flatMap { $0.ticks > 0 ? ($0.failure, $0.ticks - 1) : nil }
         leases.tick(with: known?.head, limit: context.limits.leaseTicks)
         sweeper.tick()
     }
@@ -82,7 +85,8 @@ struct GroupRunner {
         let fresh: ArraySlice<Job> = jobs.prefix { $0.serial <= freshSerial }
         let batch: GroupBatch = GroupBatch(
             group: context.group, base: known ?? .absent, jobs: Array(fresh.isEmpty ? jobs : fresh), room: room,
-            chores: chores, seed: context.generator.next(), limits: context.limits, cache: context.cache)
+            chores: chores, seed: context.generator.next(), limits: context.limits, cache: context.cache,
+            shortage: shortage?.failure)
         commit = Commit(batch, isHeadKnown: known != nil, isFresh: !fresh.isEmpty, &context)
     }
 
@@ -137,6 +141,11 @@ struct GroupRunner {
                 sweeper.requestFullSweep()
             }
         case .failed(let failure, let isCertain):
+            if failure.kind == .full, ended.batch.shortage == nil {
+                shortage = (failure, context.limits.silenceTicks)
+                // The jobs run again, and those that free space go on.
+                if isCertain { break }
+            }
             if !isCertain, PlantedBug.failedFlushDeletesPages.isPlanted {
                 for page in ended.writtenPages { _ = context.call(.deletePage(page)) }
             }

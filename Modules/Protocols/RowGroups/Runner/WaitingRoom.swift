@@ -5,6 +5,7 @@ struct WaitingRoom: Sendable {
     struct Waiter: Sendable {
         let job: Job
         let keys: [ByteBuffer]
+        let wakesAtRemoval: Bool
         /// The output for the end of its patience.
         let output: ByteBuffer
     }
@@ -51,16 +52,17 @@ struct WaitingRoom: Sendable {
         }
     }
 
-    /// Removes the next job that should run again. Once a row is gone, its other waiters are left alone.
-    mutating func wakeNext(rowExists: (ByteBuffer) -> Bool) -> Job? {
+    /// Removes the next job that should run again, and returns it with the key that has woken it. Once a row is gone,
+    /// those who only wait for its presence are left alone.
+    mutating func wakeNext(rowExists: (ByteBuffer) -> Bool) -> (job: Job, key: ByteBuffer)? {
         while hasSignals {
             if let serial = turn.serials.popLast() {
                 guard let waiter = waiters[serial] else { continue }
-                if rowExists(turn.key) {
+                if waiter.wakesAtRemoval || rowExists(turn.key) {
                     remove(waiter)
-                    return waiter.job
+                    return (waiter.job, turn.key)
                 }
-                turn.serials = []
+                turn.serials = turn.serials.filter { waiters[$0]?.wakesAtRemoval == true }
             } else {
                 let key: ByteBuffer = signals.removeFirst()
                 signalled.remove(key)

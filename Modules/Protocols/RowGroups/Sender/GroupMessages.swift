@@ -37,7 +37,7 @@ package struct GroupAnswer: Equatable, Sendable {
         case pong
         case renewed(Ticket)
         case done(ByteBuffer, hasReceipt: Bool)
-        /// An earlier attempt was applied, and its output was too large to keep.
+        /// An earlier attempt was applied, and the pages with its output are lost.
         case outputIsLost
         /// No attempt was applied, and the program has failed.
         case failed(GroupFailure)
@@ -52,6 +52,12 @@ package struct GroupAnswer: Equatable, Sendable {
     let group: ByteBuffer
     let call: UInt64
     let kind: Kind
+
+    /// What can be sent in its place if the connection is full: a large output of a read gives way to a refusal.
+    package var shortened: GroupAnswer {
+        guard case .done(let output, hasReceipt: false) = kind, output.readableBytes > 64 << 10 else { return self }
+        return GroupAnswer(group: group, call: call, kind: .failed(.busy))
+    }
 }
 
 extension GroupQuestion {

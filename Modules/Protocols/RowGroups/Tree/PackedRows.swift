@@ -7,9 +7,11 @@ import func Glibc.memcmp
 ///     entry   length of the key 2 · length of the value 4 · key · value
 ///
 /// A removal has no value. Its second number has the top bit set, and is the size of the value that it hides.
+/// A row that hides an older one has the next bit set. So rows can be counted without looking further down.
 struct PackedRows: Equatable, Sendable {
     private static let headerBytes: Int = 6
     private static let removalBit: UInt32 = 1 << 31
+    private static let hidingBit: UInt32 = 1 << 30
 
     private(set) var bytes: ByteBuffer = ByteBuffer()
     /// The offset of each entry.
@@ -17,8 +19,8 @@ struct PackedRows: Equatable, Sendable {
 
     init() {}
 
-    init(key: ByteBuffer, value: ByteBuffer) {
-        self.init(key: key, field: UInt32(value.readableBytes), value: value)
+    init(key: ByteBuffer, value: ByteBuffer, isHiding: Bool = false) {
+        self.init(key: key, field: UInt32(value.readableBytes) | (isHiding ? Self.hidingBit : 0), value: value)
     }
 
     init(removing key: ByteBuffer, hiding byteCount: Int) {
@@ -40,7 +42,8 @@ struct PackedRows: Equatable, Sendable {
             while offset + Self.headerBytes <= raw.count {
                 let field: UInt32 = Self.field(at: offset, in: raw)
                 let end: Int =
-                    Self.keyRange(at: offset, in: raw).upperBound + (field < Self.removalBit ? Int(field) : 0)
+                    Self.keyRange(at: offset, in: raw).upperBound
+                    + (field < Self.removalBit ? Int(field % Self.hidingBit) : 0)
                 guard end <= raw.count else { return nil }
                 if let last = starts.last, order(Self.key(at: Int(last), in: raw), Self.key(at: offset, in: raw)) >= 0 {
                     return nil
@@ -64,7 +67,8 @@ struct PackedRows: Equatable, Sendable {
     /// Returns the value of an entry, or `nil` if it is a removal.
     func value(at index: Int) -> ByteBuffer? {
         let field: UInt32 = bytes.withUnsafeReadableBytes { Self.field(at: offset(index), in: $0) }
-        return field < Self.removalBit ? slice(offset(index + 1) - Int(field)..<offset(index + 1)) : nil
+        return field < Self.removalBit
+            ? slice(offset(index + 1) - Int(field % Self.hidingBit)..<offset(index + 1)) : nil
     }
 
     /// Returns the index of the first entry that does not precede a key, and whether it has that key.
@@ -104,6 +108,21 @@ struct PackedRows: Equatable, Sendable {
         }
     }
 
+    /// Returns whether an entry hides a row further down.
+    func isHiding(at index: Int) -> Bool {
+        bytes.withUnsafeReadableBytes { Self.field(at: offset(index), in: $0) } >= Self.hidingBit
+    }
+
+    /// Returns by how much some entries change the number of rows further down.
+    func rowCount(of range: Range<Int>) -> Int {
+        bytes.withUnsafeReadableBytes { raw in
+            range.reduce(0) { sum, index in
+                let field: UInt32 = Self.field(at: Int(starts[index]), in: raw)
+                return sum + (field < Self.hidingBit ? 1 : field < Self.removalBit ? 0 : -1)
+            }
+        }
+    }
+
     subscript(range: Range<Int>) -> PackedRows {
         var part: PackedRows = PackedRows()
         part.append(range, of: self)
@@ -111,14 +130,22 @@ struct PackedRows: Equatable, Sendable {
     }
 
     mutating func remove(_ range: Range<Int>) {
-        guard !range.isEmpty else { return }
-        var rest: PackedRows = self[0..<range.lowerBound]
-        rest.append(range.upperBound..<starts.count, of: self)
-        self = rest
+        if !range.isEmpty { replace(range, by: PackedRows()) }
     }
 
-    /// Applies newer entries. Their removals are kept only if there may be older rows elsewhere.
-    mutating func merge(_ newer: PackedRows, keepsRemovals: Bool) {
+    /// Replaces some entries by others, which have to fit into the order.
+    mutating func replace(_ range: Range<Int>, by other: PackedRows) {
+        var all: PackedRows = PackedRows()
+        all.bytes = ByteBuffer(capacity: bytes.readableBytes - byteCount(of: range) + other.bytes.readableBytes)
+        all.starts.reserveCapacity(starts.count + other.starts.count)
+        all.append(0..<range.lowerBound, of: self)
+        all.append(other.indices, of: other)
+        all.append(range.upperBound..<starts.count, of: self)
+        self = all
+    }
+
+    /// Applies the entries of the page above. A removal ends where it meets the oldest row with its key.
+    mutating func merge(_ newer: PackedRows) {
         var merged: PackedRows = PackedRows()
         merged.bytes = ByteBuffer(capacity: bytes.readableBytes + newer.bytes.readableBytes)
         merged.starts.reserveCapacity(starts.count + newer.starts.count)
@@ -127,7 +154,18 @@ struct PackedRows: Equatable, Sendable {
             let place: (index: Int, isFound: Bool) = search(newer.key(at: index))
             merged.append(next..<place.index, of: self)
             next = place.index + (place.isFound ? 1 : 0)
-            if keepsRemovals || newer.value(at: index) != nil { merged.append(index..<index + 1, of: newer) }
+            guard place.isFound else {
+                merged.append(index..<index + 1, of: newer)
+                continue
+            }
+            // The entry now hides what the one that it replaces has hidden.
+            let (value, hides): (ByteBuffer?, Bool) = (newer.value(at: index), isHiding(at: place.index))
+            guard value != nil || hides else { continue }
+            let start: Int = merged.bytes.writerIndex
+            merged.append(index..<index + 1, of: newer)
+            if let value {
+                merged.bytes.setInteger(UInt32(value.readableBytes) | (hides ? Self.hidingBit : 0), at: start + 2)
+            }
         }
         merged.append(next..<starts.count, of: self)
         self = merged
@@ -137,7 +175,8 @@ struct PackedRows: Equatable, Sendable {
     mutating func append(_ range: Range<Int>, of other: PackedRows) {
         guard !range.isEmpty else { return }
         let shift: Int32 = Int32(bytes.readableBytes) - other.starts[range.lowerBound]
-        for start in other.starts[range] { starts.append(start + shift) }
+        starts += other.starts[range]
+        starts.withUnsafeMutableBufferPointer { for index in $0.count - range.count..<$0.count { $0[index] &+= shift } }
         bytes.writeImmutableBuffer(other.slice(other.offset(range.lowerBound)..<other.offset(range.upperBound)))
     }
 

@@ -47,11 +47,14 @@ struct Subtree: Equatable, Sendable {
     var top: Top
     /// The size of the entries in all of its pages.
     let byteCount: Int
+    /// The number of its rows, before the changes of the pages above.
+    let rowCount: Int
 
     init(_ page: Page, start: ByteBuffer = ByteBuffer()) {
         self.start = start
         top = .changed(page)
         byteCount = page.byteCount
+        rowCount = page.children.reduce(page.rows.rowCount(of: page.rows.indices)) { $0 + $1.rowCount }
     }
 
     var reference: PageReference? {
@@ -64,6 +67,7 @@ struct Subtree: Equatable, Sendable {
         top = .stored(
             PageReference(name: name, checksum: try buffer.decodeInteger(as: UInt64.self, "checksum"), height: height))
         byteCount = try buffer.decodeCount(limit: 1 << 48, "size")
+        rowCount = try buffer.decodeCount(limit: 1 << 48, "rows")
     }
 }
 
@@ -133,6 +137,7 @@ extension Page {
             reference.name.encode(into: &buffer)
             buffer.writeInteger(reference.checksum)
             buffer.writeVarint(UInt64(child.byteCount))
+            buffer.writeVarint(UInt64(max(child.rowCount, 0)))
         }
     }
 }

@@ -59,6 +59,51 @@ final class PageReader {
         return try value(for: key, in: page(of: parent.children[index]))
     }
 
+    /// Returns the number of rows before a key, or of all rows.
+    func rank(of key: ByteBuffer?, in current: Page) throws(GroupFailure) -> Int {
+        let own: Int = current.rows.rowCount(of: key.map { 0..<current.rows.search($0).index } ?? current.rows.indices)
+        guard let key, let index = current.child(for: key) else {
+            return current.children.reduce(own) { $0 + $1.rowCount }
+        }
+        return try current.children[..<index].reduce(own) { $0 + $1.rowCount }
+            + rank(of: key, in: page(of: current.children[index]))
+    }
+
+    /// Returns a key near the row with a rank, and the number of rows from that key up to that row.
+    func approach(rank: Int, in root: Page) throws(GroupFailure) -> (key: ByteBuffer, distance: Int) {
+        var (current, path): (Page, [PackedRows]) = (root, [root.rows])
+        var place: (key: ByteBuffer, distance: Int) = (ByteBuffer(), rank)
+        func advance(to key: ByteBuffer, passing lowerRows: Int) -> Bool {
+            let passed: KeyRange = KeyRange(start: place.key, end: key)
+            let count: Int = path.reduce(lowerRows) { $0 + $1.rowCount(of: $1.indices(in: passed)) }
+            guard count <= place.distance else { return false }
+            place = (key, place.distance - count)
+            return true
+        }
+        var end: ByteBuffer?
+        while !current.children.isEmpty {
+            var index: Int = 0
+            while index + 1 < current.children.count,
+                advance(to: current.children[index + 1].start, passing: current.children[index].rowCount)
+            {
+                index += 1
+            }
+            end = current.range(ofChild: index).end ?? end
+            current = try page(of: current.children[index])
+            path.append(current.rows)
+        }
+        for layer in path.reversed() {
+            var rest: Range<Int> = layer.indices(in: KeyRange(start: place.key, end: end))
+            while !rest.isEmpty {
+                let middle: Int = rest.lowerBound + rest.count / 2
+                rest =
+                    advance(to: layer.key(at: middle), passing: 0)
+                    ? middle + 1..<rest.upperBound : rest.lowerBound..<middle
+            }
+        }
+        return place
+    }
+
     /// Passes each key of a range with its newest value, or `nil` if it is removed, until `visit` returns false.
     func scan(
         _ range: KeyRange, isReversed: Bool, in root: Page, visit: (ByteBuffer, ByteBuffer?) -> Bool
@@ -76,8 +121,11 @@ final class PageReader {
         guard !current.children.isEmpty else {
             return Self.merge(path.map { ($0, $0.indices(in: range)) }, isReversed: isReversed, visit: visit)
         }
-        for step in current.children.indices {
-            let index: Int = isReversed ? current.children.count - 1 - step : step
+        let first: Int = current.child(for: range.start) ?? 0
+        let last: Int = range.end.flatMap(current.child) ?? current.children.count - 1
+        for index in stride(
+            from: isReversed ? last : first, through: isReversed ? first : last, by: isReversed ? -1 : 1)
+        {
             guard let part = range.overlap(with: current.range(ofChild: index)) else { continue }
             let child: Page = try page(of: current.children[index])
             guard try scan(part, isReversed: isReversed, in: child, below: &path, visit: visit) else { return false }

@@ -22,17 +22,25 @@ struct TreeEditor {
         self.limits = limits
     }
 
-    mutating func set(_ key: ByteBuffer, to value: ByteBuffer, in root: inout Page) throws(GroupFailure) {
-        try add(PackedRows(key: key, value: value), to: &root)
-    }
-
-    /// Removes a row. One that only the root has leaves no trace, so a short queue never reaches a page.
-    mutating func remove(_ key: ByteBuffer, in root: inout Page) throws(GroupFailure) {
-        if let older = try reader.value(for: key, below: root) {
-            try add(PackedRows(removing: key, hiding: older.readableBytes), to: &root)
-        } else if case (let index, true) = root.rows.search(key) {
-            root.rows.remove(index..<index + 1)
-        }
+    /// Sets a row, or with `nil` removes it, and returns its earlier value. A row that only the root has leaves no
+    /// trace, so a short queue never reaches a page.
+    mutating func set(_ key: ByteBuffer, to value: ByteBuffer?, in root: inout Page) throws(GroupFailure) -> ByteBuffer?
+    {
+        let (index, isFound): (Int, Bool) = root.rows.search(key)
+        let wasHiding: Bool = isFound && root.rows.isHiding(at: index)
+        let older: ByteBuffer? = !isFound || wasHiding && value == nil ? try reader.value(for: key, below: root) : nil
+        let earlier: ByteBuffer? = isFound ? root.rows.value(at: index) : older
+        guard value != nil || earlier != nil else { return nil }
+        let change: PackedRows =
+            value.map { PackedRows(key: key, value: $0, isHiding: wasHiding || older != nil) }
+            ?? older.map { PackedRows(removing: key, hiding: $0.readableBytes) } ?? PackedRows()
+        try count(change)
+        root.rows.replace(index..<index + (isFound ? 1 : 0), by: change)
+        guard root.rows.weight(of: root.rows.indices) > limits.headBytes else { return earlier }
+        if root.children.isEmpty { (root.height, root.children) = (1, [Subtree(Page())]) }
+        try push(toChild: 0, of: &root)
+        try settle(root: &root)
+        return earlier
     }
 
     /// Removes a range. It reads and copies only the pages at its two ends, and their neighbours.
@@ -41,20 +49,11 @@ struct TreeEditor {
         try settle(root: &root)
     }
 
-    private mutating func add(_ change: PackedRows, to root: inout Page) throws(GroupFailure) {
-        try count(change)
-        root.rows.merge(change, keepsRemovals: true)
-        guard root.rows.weight(of: root.rows.indices) > limits.headBytes else { return }
-        if root.children.isEmpty { (root.height, root.children) = (1, [Subtree(Page())]) }
-        try push(toChild: 0, of: &root)
-        try settle(root: &root)
-    }
-
     /// Moves the changes for one child into it.
     private mutating func push(toChild index: Int, of parent: inout Page) throws(GroupFailure) {
         let moved: Range<Int> = parent.rows.indices(in: parent.range(ofChild: index))
         var child: Page = try open(parent.children[index])
-        child.rows.merge(parent.rows[moved], keepsRemovals: child.height > 0)
+        child.rows.merge(parent.rows[moved])
         parent.rows.remove(PlantedBug.flushDropsOtherChanges.isPlanted ? parent.rows.indices : moved)
         parent.replace(index...index, with: try settle(child))
     }
@@ -104,10 +103,7 @@ struct TreeEditor {
             (root.height, root.children) = (top.height, top.children)
             return try settle(root: &root)
         }
-        guard root.children.isEmpty else { return }
-        var leaf: Page = Page()
-        leaf.rows.merge(root.rows, keepsRemovals: false)
-        root = leaf
+        if root.children.isEmpty { root.height = 0 }
     }
 
     private mutating func joinSmallChildren(of parent: inout Page) throws(GroupFailure) {

@@ -41,6 +41,8 @@ final class GroupClients {
     private(set) var requests: [Request] = []
     private var orders: [GroupOrder] = []
     private var clients: [Client]
+    /// The requests whose programs go on with that of the next one. Never iterated.
+    private var withSecondStep: Set<Int> = []
     private var generator: SeededGenerator
     /// Until when nobody begins anything in the second group.
     private var restsUntil: Int64 = 0
@@ -103,7 +105,14 @@ final class GroupClients {
         _ program: GroupProgram, for group: Int, to node: Int, in cluster: some GroupCluster, of client: Int? = nil,
         patience: Duration = .zero
     ) -> Int {
-        let (bytes, isGuessWrong): (ByteBuffer, Bool) = (oracle.add(program), generator.chance(1, in: 10))
+        let (number, isGuessWrong): (Int, Bool) = (requests.count, generator.chance(1, in: 10))
+        var bytes: ByteBuffer = oracle.add(program)
+        // A second step counts as the next request.
+        if client != nil, group == 0, generator.chance(1, in: 4) {
+            let steps: [GroupProgram] = [.give, .take, .read(seed: nil), .change(seed: generator.next())]
+            bytes.writeImmutableBuffer(oracle.add(steps[Int(generator.below(4))]))
+            withSecondStep.insert(number)
+        }
         let request: GroupRequest =
             switch program {
             case .read, .readPin: GroupRequest(program: bytes, isRead: !isGuessWrong)
@@ -114,8 +123,9 @@ final class GroupClients {
             Request(
                 client: client, group: group, node: node, life: cluster.life(of: node), began: cluster.now,
                 start: orders[group].start))
-        cluster.send(.requested(request, group: Self.names[group], client: UInt64(requests.count - 1)), to: node)
-        return requests.count - 1
+        if withSecondStep.contains(number) { requests.append(requests[number]) }
+        cluster.send(.requested(request, group: Self.names[group], client: UInt64(number)), to: node)
+        return number
     }
 
     /// Takes an outcome, and judges it.
@@ -136,9 +146,16 @@ final class GroupClients {
             throw Violation(.headsHaveTheirPages, "request \(number), \(oracle.programs[number]), lacks a page")
         case .notApplied:
             try orders[request.group].noteUnapplied(number)
+        case .unknown(let failure) where failure.kind == .tooLarge:
+            throw Violation(.programsRunOnce, "the output of request \(number) is lost")
         case .unknown:
             break
         }
+        guard withSecondStep.contains(number) else { return }
+        guard case .done(let output) = outcome else { return try receive(outcome, of: number + 1) }
+        try receive(
+            GroupOracle.secondStep(in: output).map { .done($0) } ?? .notApplied(GroupFailure(.busy, "left out")),
+            of: number + 1)
     }
 
     func checkEnds() throws(Violation) {

@@ -180,9 +180,11 @@ final class GroupDrill: GroupCluster {
                 let load: (PageName) -> ByteBuffer? = { self.isFaulty() ? nil : self.store[batch.group]?.pages[$0] }
                 report(.ran(batch.perform(interpreter: clients.oracle.interpret, load: load)))
             }
-        case .store(.deletePage, _, let number) where areDeletesFailing:
+        case .store(.deletePage, _, let number, _) where areDeletesFailing:
             report(.stored(.failed(GroupFailure(.unavailable, "a fault"), isCertain: true), call: number))
-        case .store(let call, let group, let number) where isFaulty():
+        case .store(.writePage, _, let number, usesReserve: false) where isFaulty() && generator.chance(1, in: 8):
+            report(.stored(.failed(GroupFailure(.full, "a full disk"), isCertain: true), call: number))
+        case .store(let call, let group, let number, _) where isFaulty():
             let isApplied: Bool = generator.chance(1, in: 2)
             let isCertain: Bool = !isApplied && generator.chance(1, in: 2)
             report(.stored(.failed(GroupFailure(.unavailable, "a fault"), isCertain: isCertain), call: number))
@@ -190,7 +192,7 @@ final class GroupDrill: GroupCluster {
             after(generator.logUniform(10_000...10_000_000_000)) { () throws(Violation) in
                 _ = try Self.perform(call, on: &self.store[group, default: Stored()])
             }
-        case .store(let call, let group, let number):
+        case .store(let call, let group, let number, _):
             after(delay()) { () throws(Violation) in
                 report(.stored(try Self.perform(call, on: &self.store[group, default: Stored()]), call: number))
             }

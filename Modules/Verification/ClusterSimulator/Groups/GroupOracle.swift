@@ -39,6 +39,9 @@ final class GroupOracle {
         return ByteBuffer(integer: programs.count - 1)
     }
 
+    /// Returns the part of a program, or of its output, that follows the first step.
+    static func secondStep(in bytes: ByteBuffer) -> ByteBuffer? { bytes.getSlice(at: bytes.readerIndex + 8, length: 8) }
+
     func run(of output: ByteBuffer) -> Run { runs[Self.number(in: output)] }
 
     func rows(of state: Int?) -> ModelRows { state.map { states[$0].rows } ?? ModelRows() }
@@ -54,7 +57,10 @@ final class GroupOracle {
         }
         func end(made: Int?, awaiting keys: [ByteBuffer] = []) -> ProgramEnd {
             runs.append(Run(request: request, seen: seen, made: made))
-            return ProgramEnd(ByteBuffer(integer: runs.count - 1), awaiting: keys)
+            var end: ProgramEnd = ProgramEnd(ByteBuffer(integer: runs.count - 1), awaiting: keys)
+            end.rest = Self.secondStep(in: bytes)
+            end.wakesAtRemoval = request.isMultiple(of: 4)
+            return end
         }
         var isWiped: Bool = false
         switch programs[request] {

@@ -73,6 +73,11 @@ struct ModelRows: Equatable, CustomStringConvertible {
         guard try rows.value(for: Self.key(range.lowerBound)) == values[range.lowerBound].map(Self.bytes) else {
             return false
         }
+        let present: [ByteBuffer] = range.filter { values[$0] != nil }.map(Self.key)
+        let rank: Int = Int(generator.below(UInt64(present.count + 1)))
+        guard try rows.count(in: Self.keys(range)) == present.count,
+            try rows.key(in: Self.keys(range), atRank: rank) == present.dropFirst(rank).first
+        else { return false }
         return try matches(rows, in: range, isReversed: generator.chance(1, in: 2), limit: 1 << generator.below(5))
     }
 

@@ -1,0 +1,189 @@
+import PlantedBugs
+import StateMachines
+
+/// A batch while it runs.
+struct Execution {
+    private var byteCount: Int = 0
+    private var head: GroupHead
+    private var hasWritten: Bool
+    private var proposal: BatchResult.Proposal
+    private var generator: SeededGenerator
+    private let batch: GroupBatch
+    private let reader: PageReader
+    private let interpreter: GroupInterpreter
+    private let isOver: () -> Bool
+
+    init(
+        of batch: GroupBatch, reader: PageReader, interpreter: @escaping GroupInterpreter, isOver: @escaping () -> Bool
+    ) {
+        self.isOver = isOver
+        self.batch = batch
+        self.reader = reader
+        self.interpreter = interpreter
+        generator = SeededGenerator(seed: batch.seed)
+        let id: UInt64 = PlantedBug.headIDRepeats.isPlanted ? 0 : generator.next()
+        head = batch.base.head ?? GroupHead(id: id)
+        proposal = BatchResult.Proposal(room: batch.room)
+        hasWritten =
+            !batch.chores.expired.isEmpty || batch.chores.isForSweep && !PlantedBug.sweepOnlyReadsHead.isPlanted
+        head.sessions.forget(receipts: batch.chores.acknowledged, senders: batch.chores.expired)
+        head.trees.copies.removeAll { batch.chores.expired.contains($0.id) }
+        if hasWritten, !head.trees.root.children.isEmpty { dropPagesWithoutRows() }
+    }
+
+    var hasRoom: Bool { reader.missing == nil && byteCount < batch.limits.batchBytes && !isOver() }
+
+    /// Runs a waiter whose row was written, or else the next job. Returns whether there was one.
+    mutating func runNext() -> Bool {
+        if runWaiter() { return true }
+        guard let job = batch.jobs.dropFirst(proposal.jobCount).first else { return false }
+        proposal.jobCount += 1
+        run(job, wokenBy: nil)
+        return true
+    }
+
+    mutating func finish() -> BatchResult.Proposal {
+        guard hasWritten, batch.base.head != nil || !head.isEmpty else { return proposal }
+        if !head.trees.outputs.isEmpty {
+            let (before, after): ([RequestID], [RequestID]) = (
+                batch.base.head?.sessions.withLargeOutputs ?? [], head.sessions.withLargeOutputs
+            )
+            changeLargeOutputs { try $0.remove(before, keeping: Set(after)) }
+        }
+        head.version += 1
+        for replaced in proposal.garbage { batch.cache.remove(replaced.page) }
+        var flush: Flush = Flush(
+            head: head.id, version: head.version, firstNumber: generator.next(), cache: batch.cache)
+        flush.addPages(below: &head.trees.root)
+        flush.addPages(below: &head.trees.outputs)
+        for index in head.trees.copies.indices { flush.addPages(below: &head.trees.copies[index].root) }
+        (proposal.next, proposal.pages) = (KnownHead(head), flush.pages)
+        return proposal
+    }
+
+    private mutating func runWaiter() -> Bool {
+        let woken: (job: Job, key: ByteBuffer)? = proposal.room.wakeNext { [reader, root = head.trees.root] key in
+            // If the row cannot be read, the program finds that out too.
+            do { return try reader.value(for: key, in: root) != nil } catch { return true }
+        }
+        if let woken { run(woken.job, wokenBy: woken.key) }
+        return woken != nil
+    }
+
+    private mutating func run(_ job: Job, wokenBy key: ByteBuffer?) {
+        let answer: GroupAnswer.Kind? =
+            switch job.work {
+            case .renew(let epoch, let keeping): renew(job.sender, epoch: epoch, keeping: keeping)
+            case .run(let attempt): answerWithoutRunning(attempt, of: job.sender) ?? run(attempt, of: job, wokenBy: key)
+            }
+        if let answer { proposal.answers.append((job, answer)) }
+    }
+
+    private mutating func renew(_ sender: UInt64, epoch: UInt64, keeping: [UInt64]) -> GroupAnswer.Kind {
+        let offer: Ticket = Ticket(session: generator.next(), epoch: epoch)
+        guard let ticket = head.sessions.renew(offer, of: sender, keeping: Set(keeping), limit: batch.limits.sessions)
+        else { return .needsTicket }
+        hasWritten = true
+        proposal.answers += proposal.room.remove { $0.sender == sender }.map { ($0.job, .needsTicket) }
+        return .renewed(ticket)
+    }
+
+    private func answerWithoutRunning(_ attempt: GroupQuestion.Attempt, of sender: UInt64) -> GroupAnswer.Kind? {
+        guard let ticket = attempt.ticket else { return nil }
+        guard head.sessions.admits(ticket, of: sender) else { return .needsTicket }
+        let request: RequestID = RequestID(sender: sender, number: attempt.number)
+        if let receipt = head.sessions.receipt(of: request) {
+            if let output = receipt.output { return .done(output, hasReceipt: true) }
+            do {
+                return try openLargeOutputs().output(of: request).map { .done($0, hasReceipt: true) } ?? .outputIsLost
+            } catch {
+                return error.kind == .damaged ? .outputIsLost : .interrupted(error)
+            }
+        }
+        return head.sessions.receiptCount < GroupLimits.requests - 1 ? nil : .declined(.busy)
+    }
+
+    /// Runs a program, and returns its answer; `nil` if it waits.
+    private mutating func run(_ attempt: GroupQuestion.Attempt, of job: Job, wokenBy key: ByteBuffer?) -> GroupAnswer
+        .Kind?
+    {
+        var (end, rows): (ProgramEnd, GroupRows)
+        do { (end, rows) = try step(attempt.program, after: 0, wokenBy: key) } catch { return .failed(error) }
+        guard end.awaited.isEmpty else {
+            guard attempt.patience > .zero else { return .done(end.output, hasReceipt: false) }
+            proposal.room.add(
+                WaitingRoom.Waiter(job: job, keys: end.awaited, wakesAtRemoval: end.wakesAtRemoval, output: end.output))
+            return nil
+        }
+        guard !rows.hasWritten || attempt.ticket != nil else { return .needsTicket }
+        var (output, needsReceipt): (ByteBuffer, Bool) = (end.output, false)
+        while true {
+            if rows.hasWritten {
+                keep(rows)
+                needsReceipt = true
+            }
+            guard key == nil, let rest = end.rest else { break }
+            while hasRoom, runWaiter() {}
+            guard hasRoom, let next = try? step(rest, after: output.readableBytes, wokenBy: nil),
+                next.end.awaited.isEmpty,
+                !next.rows.hasWritten || attempt.ticket != nil
+            else { break }
+            (end, rows) = next
+            output.writeImmutableBuffer(end.output)
+        }
+        let request: RequestID = RequestID(sender: job.sender, number: attempt.number)
+        if needsReceipt, !head.sessions.record(output, of: request, byteLimit: batch.limits.receiptBytes) {
+            changeLargeOutputs { try $0.add(output, of: request) }
+        }
+        return .done(output, hasReceipt: needsReceipt)
+    }
+
+    /// Runs one step of a program, behind some bytes of output.
+    private mutating func step(_ program: ByteBuffer, after outputBytes: Int, wokenBy key: ByteBuffer?)
+        throws(GroupFailure) -> (end: ProgramEnd, rows: GroupRows)
+    {
+        let rows: GroupRows = openRows(wokenBy: key)
+        let end: ProgramEnd
+        do { end = try interpreter(program, rows) } catch { throw rows.failure ?? error }
+        if let failure = rows.failure { throw failure }
+        guard outputBytes + end.output.readableBytes <= GroupLimits.messageBytes else {
+            throw .tooLarge("the reply", limit: GroupLimits.messageBytes)
+        }
+        if let shortage = batch.shortage, rows.growth > 0, end.awaited.isEmpty { throw shortage }
+        byteCount += end.output.readableBytes
+        proposal.usedCopies += rows.usedCopies
+        return (end, rows)
+    }
+
+    private func openLargeOutputs() -> LargeOutputs {
+        LargeOutputs(
+            rows: GroupRows(GroupTrees(root: head.trees.outputs), version: 0, reader: reader, limits: batch.limits))
+    }
+
+    /// Makes a change, unless it needs a page that is lost. The group has to work without these outputs.
+    private mutating func changeLargeOutputs(_ change: (LargeOutputs) throws -> Void) {
+        let outputs: LargeOutputs = openLargeOutputs()
+        guard (try? change(outputs)) != nil else { return }
+        head.trees.outputs = outputs.rows.trees.root
+        proposal.garbage += outputs.rows.editor.garbage
+    }
+
+    /// Clears a tree that has only removals and what they hide, so that an empty group ends without a trace.
+    private mutating func dropPagesWithoutRows() {
+        let rows: GroupRows = openRows()
+        if (try? rows.rows(in: .all, limit: 1))?.isEmpty == true, (try? rows.clear()) != nil { keep(rows) }
+    }
+
+    private mutating func openRows(wokenBy key: ByteBuffer? = nil) -> GroupRows {
+        GroupRows(
+            head.trees, version: head.version, reader: reader, limits: batch.limits, wakingKey: key,
+            seed: generator.next())
+    }
+
+    private mutating func keep(_ rows: GroupRows) {
+        (head.trees, hasWritten) = (rows.trees, true)
+        byteCount += rows.editor.byteCount
+        proposal.garbage += rows.editor.garbage
+        proposal.room.signal(rows.writtenKeys)
+    }
+}
