@@ -239,7 +239,7 @@ let package = Package(
             "NodeGate", in: "Interfaces",
             [
                 "KeyQueries", "StateMachines", "AccessControl", "LoadControl", "Causality", "Coordinator", "NodeCore",
-                "AsyncNodeService", nioCore, tracing,
+                "RowGroups", "AsyncNodeService", nioCore, tracing,
             ]),
         module("ConnectionAdmission", in: "Interfaces", ["StateMachines", nioCore, nioPosix, serviceLifecycle]),
         tests("ConnectionAdmission", ["StateMachines", nioCore, nioEmbedded]),
@@ -302,17 +302,19 @@ let package = Package(
             ]),
         module(
             "RedisCommands", in: "Interfaces",
-            ["StateMachines", "Causality", "Coordinator", "Consensus", "JSONText", deque]),
-        tests("RedisCommands", ["StateMachines", "Causality", "Coordinator"], excluding: ["Cases"]),
+            ["StateMachines", "Causality", "Coordinator", "Consensus", "JSONText", "Hashing", "RowGroups", deque]),
+        tests("RedisCommands", ["StateMachines", "Causality", "Coordinator", "RowGroups"], excluding: ["Cases"]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Foundation/CLua"),
-        module("RedisScripts", in: "Interfaces", ["CLua", "StateMachines", "Coordinator", "RedisCommands", nioPosix]),
+        module(
+            "RedisScripts", in: "Interfaces",
+            ["CLua", "StateMachines", "Causality", "Coordinator", "RowGroups", "RedisCommands", nioPosix]),
         tests("RedisScripts", ["StateMachines", "Coordinator", "RedisCommands"], excluding: ["replies.txt"]),
         module(
             "NodeRedisAPI", in: "Interfaces",
             [
                 "KeyQueries", "StateMachines", "Causality", "Coordinator", "NodeCore", "NodeMetrics", "RedisCommands",
-                "RedisScripts",
+                "RedisScripts", "RowGroups",
                 "ConnectionAdmission", "NodeGate", nioCore, serviceLifecycle, "RequestTracing", tracing, deque,
             ]),
         tests(
@@ -333,7 +335,7 @@ let package = Package(
                 "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore", "Backup",
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
-                "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands",
+                "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands", "RowGroups",
             ]),
         tests(
             "NodeRuntime",

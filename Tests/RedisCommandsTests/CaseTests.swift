@@ -19,12 +19,13 @@ import Testing
 
     @Test(arguments: files)
     func `each command gets the reply of Redis`(file: String) throws {
-        var (key, title) = (TestKey(), "")
+        var (key, database, title) = (TestKey(), TestDatabase(), "")
         for line in try Self.lines(in: file) {
             if line.count == 1 {
-                (key, title) = (TestKey(), line[0])
+                (key, database, title) = (TestKey(), TestDatabase(), line[0])
             } else {
                 let reply = key.run(line[0])
+                #expect(database.run(arguments(line[0])) == reply, "in rows, \(title): \(line)")
                 #expect(reply.text() == line[1] && reply.text(in: .resp3) == line.last, "\(title): \(line): \(reply)")
             }
         }

@@ -14,7 +14,7 @@ import Testing
         var key = TestKey()
         key.valueByteLimit = 8
         #expect(!key.run(fits).isError)
-        #expect(key.run(exceeds).text().hasSuffix("exceeds maximum allowed size (8 bytes, --max-value-size)"))
+        #expect(key.run(exceeds).text().contains("exceeds maximum allowed size (8 bytes, --max-value-size)"))
     }
 
     @Test func `a reply is bounded`() {

@@ -62,6 +62,11 @@ extension ListenFailure: CustomStringConvertible {
             case .http: ("serve HTTP", "--http-port (0 disables HTTP)")
             case .redis: ("serve the Redis protocol", "--resp-port (0 disables the protocol)")
             }
+        return description(of: purpose, flag: flag)
+    }
+
+    /// Returns the message for a listener with another purpose and flag.
+    package func description(of purpose: String, flag: String) -> String {
         let explanation =
             switch reason {
             case .portInUse:

@@ -32,7 +32,7 @@ extension ClientOperation {
         switch keys {
         case .key(let bytes), .prefix(let bytes), .databaseZero(let bytes):
             ClosedKeys.contains(bytes) && kind != .publish && kind != .subscribe
-        case nil: false
+        case .atomicDatabase, nil: false
         }
     }
 
@@ -50,7 +50,14 @@ extension ClientOperation {
         }
     }
 
+    private func lack(in grants: Grants, ofAtomicDatabase number: Int?, writing: Bool) -> String? {
+        guard !grants.allows(atomicDatabase: number, writing: writing) else { return nil }
+        let database: String = number.map { "database \($0)" } ?? "any database"
+        return "may not \(writing ? "write" : "read") \(database) of the atomic port: create one with --atomic-db"
+    }
+
     private func lackOfReading(in grants: Grants) -> String? {
+        if case .atomicDatabase(let number) = keys { return lack(in: grants, ofAtomicDatabase: number, writing: false) }
         if case .key(let key) = keys {
             guard !grants.allowsReading(key) else { return nil }
             return alsoReads
@@ -64,6 +71,7 @@ extension ClientOperation {
     }
 
     private func lackOfWriting(in grants: Grants) -> String? {
+        if case .atomicDatabase(let number) = keys { return lack(in: grants, ofAtomicDatabase: number, writing: true) }
         if case .key(let key) = keys { return grants.allowsWriting(key) ? nil : "may not write this key" }
         return grants.allowsWriting(all: scope) ? nil : "may not write all of these keys"
     }
@@ -75,7 +83,7 @@ extension ClientOperation {
             // A pattern needs no grant for other databases: each channel that it matches is checked by itself.
             KeyScope(prefix: prefix, onlyInDatabaseZero: kind == .subscribe)
         case .databaseZero(let prefix): KeyScope(prefix: prefix, onlyInDatabaseZero: true)
-        case nil: KeyScope(prefix: ByteBuffer())
+        case .atomicDatabase, nil: KeyScope(prefix: ByteBuffer())
         }
     }
 }

@@ -91,6 +91,8 @@ package struct ClientOperation: Hashable, Sendable {
         case prefix(ByteBuffer)
         /// The keys of Redis's database 0 that begin with these bytes, as keys of other databases do too.
         case databaseZero(prefix: ByteBuffer)
+        /// A database of the atomic Redis port; with `nil`, what belongs to all of them, such as a channel.
+        case atomicDatabase(Int?)
 
         /// Describes the keys with a prefix: all of them, or those of database 0.
         package init(prefix: ByteBuffer, onlyInDatabaseZero: Bool) {

@@ -34,6 +34,8 @@ extension Gate {
         case .channels(let prefix): try admit(ClientOperation(.subscribe, of: .prefix(prefix)), in: context)
         case .subscribers(let channels):
             for channel in channels { try admit(ClientOperation(.subscribe, of: .key(channel)), in: context) }
+        case .clients, .atomic(.clients): try admit(ClientOperation(.connections), in: context)
+        case .atomic: try admit(ClientOperation(.subscribe, of: .atomicDatabase(nil)), in: context)
         // Of the patterns, clients only get the number. All that have logged in share the scripts.
         case .patterns, .host, .script, .flushScripts: try admit(ClientOperation(.status), in: context)
         }

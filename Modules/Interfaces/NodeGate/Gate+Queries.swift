@@ -63,11 +63,16 @@ extension Gate {
 
     /// Admits and publishes a message. Unless it throws, it calls `completion` once, on any thread.
     package func publish(
-        _ message: ChannelMessage, in context: RequestContext,
+        _ message: ChannelMessage, as operation: ClientOperation? = nil, in context: RequestContext,
         completion: @escaping @Sendable (Result<Int, KeyFailure>) -> Void
     ) throws(GateRefusal) {
-        try admit(ClientOperation(.publish, of: .key(message.channel)), in: context)
+        try admit(operation ?? ClientOperation(.publish, of: .key(message.channel)), in: context)
         try queries.publish(message, completion: completion)
+    }
+
+    /// Publishes a message that follows from an operation which has been admitted. It calls `completion` once.
+    package func relay(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, KeyFailure>) -> Void) {
+        do { try queries.publish(message, completion: completion) } catch { completion(.failure(error.failure)) }
     }
 
     /// Has a function get the messages that are published at any member. Its subscribers have to pass the gate.

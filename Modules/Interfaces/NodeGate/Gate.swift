@@ -20,6 +20,7 @@ package final class Gate: Sendable {
 
     let node: any NodeService
     private let keys: any KeyService
+    let groups: (any GroupService)?
     /// Returns the node's terms. It is `nil` for a service of another program, which cannot run atomic operations.
     package let writeTerms: (@Sendable () -> WriteTerms)?
     /// What the interfaces give their new connections to; `nil` if the node has no secret.
@@ -35,8 +36,10 @@ package final class Gate: Sendable {
     /// Creates a gate in front of a node. Without a policy, it admits everything until it is closed.
     package init(
         before node: any NodeService, policy: Policy? = nil, reception: (any Reception)? = nil,
-        traffic: Traffic? = nil, writeTerms: (@Sendable () -> WriteTerms)? = nil, valueCheck: ValueCheck? = nil
+        traffic: Traffic? = nil, writeTerms: (@Sendable () -> WriteTerms)? = nil, valueCheck: ValueCheck? = nil,
+        groups: (any GroupService)? = nil
     ) {
+        self.groups = groups
         self.valueCheck = valueCheck
         self.traffic = traffic
         ownLine = traffic.map { WaitingLine(into: $0, on: nil) }

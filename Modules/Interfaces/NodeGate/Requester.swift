@@ -25,6 +25,12 @@ package final class Requester: Sendable {
         if case .token(let token) = principal { !token.record.grants.allowsReading(key) } else { false }
     }
 
+    /// Returns whether its grants allow reading or writing a database of the atomic port, without counting a denial.
+    package func may(write: Bool, atomicDatabase number: Int?) -> Bool {
+        guard case .token(let token) = principal else { return true }
+        return token.record.grants.allows(atomicDatabase: number, writing: write)
+    }
+
     /// Returns `true` for the first operation of each kind.
     package func isFirst(_ kind: ClientOperation.Kind) -> Bool {
         let bit: UInt64 = 1 << (ClientOperation.Kind.allCases.firstIndex(of: kind) ?? 0)

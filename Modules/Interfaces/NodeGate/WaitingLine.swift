@@ -20,8 +20,10 @@ package final class WaitingLine: Sendable {
         fileprivate let traffic: Traffic
 
         package func finish(with response: KeyResponse) {
-            traffic.leave(ticket, valueBytes: response.readByteCount)
+            finish(reading: response.readByteCount)
         }
+
+        func finish(reading byteCount: Int) { traffic.leave(ticket, valueBytes: byteCount) }
     }
 
     /// The size from which a connection asks before it reads the bytes of a write.
@@ -74,6 +76,28 @@ package final class WaitingLine: Sendable {
         case .begin(let ticket): .open(Pass(ticket: ticket, traffic: traffic))
         case .wait: nil
         case .refuse: refuse(.init(of: request), in: context)
+        }
+    }
+
+    /// Tells whether the program of a group may begin, at once or after its wait.
+    func enter(
+        programOf byteCount: Int, isRead: Bool, in context: RequestContext,
+        then goOn: @escaping @Sendable (Passage<Pass>) -> Void
+    ) {
+        let demand: Demand = Demand(
+            isRead ? .read : .write, byteCount: byteCount, principal: context.party, patience: timeout(asked: nil) / 2)
+        let decision: AdmissionQueue.Decision = traffic.enter(demand, in: self) {
+            { [self] effect, waited in
+                guard case .begin(let ticket) = effect else {
+                    return goOn(refuse(isRead ? .get : .put, in: context, after: waited))
+                }
+                goOn(.open(Pass(ticket: ticket, traffic: traffic)))
+            }
+        }
+        switch decision {
+        case .begin(let ticket): goOn(.open(Pass(ticket: ticket, traffic: traffic)))
+        case .wait: break
+        case .refuse: goOn(refuse(isRead ? .get : .put, in: context))
         }
     }
 

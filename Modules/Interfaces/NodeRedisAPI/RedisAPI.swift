@@ -21,6 +21,8 @@ public final class RedisAPI: Sendable {
     let scripts = KnownScripts()
     let refusals: RefusalLog
     let hostNames: HostNames
+    /// `nil` unless this is the atomic port.
+    let atomic: AtomicPort?
     let databaseSizes = DatabaseSizes()
     let replyBudget: ReplyBudget
     let subscriptions: SubscriptionTable
@@ -68,13 +70,28 @@ public final class RedisAPI: Sendable {
         waitingMessages = UnreadAnswers(limit: 2 * mailboxByteLimit)
         subscriptions = SubscriptionTable(byteLimit: configuration.inputByteLimit / 4, within: waitingMessages)
         hostNames = HostNames(advertising: configuration.host)
-        gate.addReceiver { [subscriptions] in subscriptions.deliver($0) }
-        gate.addRespondent { [subscriptions, host = hostNames.own] question in
-            guard question == .host, let host else { return subscriptions.entries(for: question) }
-            return [RedisAnswer.Entry(name: ByteBuffer(string: host), count: 0)]
+        atomic =
+            configuration.isAtomic
+            ? AtomicPort(
+                behind: gate, monitors: SubscriptionTable(byteLimit: 1 << 20, within: waitingMessages),
+                wallClock: wallClock) : nil
+        gate.addReceiver { [subscriptions, audience, weak atomic] message in
+            if message.audience == .atomicPorts { return atomic?.receive(message) ?? 0 }
+            return message.audience == audience ? subscriptions.deliver(message) : 0
         }
-        gate.addRespondent { [scripts] in scripts.answer($0) }
+        gate.addRespondent { [subscriptions, scripts, clients, audience, host = hostNames.own] asked in
+            let (question, port): (RedisQuestion, ChannelMessage.Audience) =
+                if case .atomic(let inner) = asked { (inner, .atomic) } else { (asked, .shared) }
+            guard port == audience else { return [] }
+            let names: [String] =
+                question == .clients ? clients.lines : question == .host ? [host].compactMap(\.self) : []
+            return names.map { RedisAnswer.Entry(name: ByteBuffer(string: $0), count: 0) }
+                + subscriptions.entries(for: question) + scripts.answer(question)
+        }
     }
+
+    /// Who gets the messages of its clients.
+    var audience: ChannelMessage.Audience { atomic == nil ? .shared : .atomic }
 
     /// Creates a server for this interface.
     ///

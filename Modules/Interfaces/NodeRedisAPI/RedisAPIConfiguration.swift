@@ -27,6 +27,8 @@ public struct RedisAPIConfiguration: Sendable {
     public var advertised: Endpoint?
     /// The name or the address at which other nodes reach this one.
     package var host: String?
+    /// Whether this is the atomic port, whose databases are groups.
+    package var isAtomic: Bool = false
     /// Whether every write is an atomic operation that never gives way, and every read is strict.
     package var isStrict = false
     /// Whether any transaction may have several keys, and is then atomic only for each.

@@ -6,12 +6,15 @@ struct Invocation {
     let name: String
     /// The name, the key, and the rest. Their number fits the command's arity.
     let arguments: [ByteBuffer]
-    let value: OpenValue
+    let value: any KeyValue
 
     subscript(index: Int) -> ByteBuffer { arguments[index] }
 
     /// Returns an optional argument.
     func argument(_ index: Int) -> ByteBuffer? { index < arguments.count ? arguments[index] : nil }
+
+    /// Returns the values of the keys in all arguments after the name.
+    func values() throws -> [any KeyValue] { try arguments.dropFirst().map(value.neighbour) }
 
     func meets(_ condition: AtomicOperation.Condition) throws -> Bool {
         switch condition {

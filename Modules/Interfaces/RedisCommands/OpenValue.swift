@@ -5,7 +5,7 @@ import StateMachines
 ///
 /// A collection is decoded by the first command that needs it, and is encoded by ``close(into:)``. So the cost of the
 /// commands in between does not depend on its size.
-package final class OpenValue {
+package final class OpenValue: KeyValue {
     /// The cluster's time, in milliseconds since 1970.
     package let wall: UInt64
     /// The maximum size of a value, in bytes.
@@ -39,6 +39,9 @@ package final class OpenValue {
 
     /// When the value expires, in milliseconds since 1970; 0 if it never does, or if there is none.
     var expiry: UInt64 { value?.expiry ?? 0 }
+
+    /// A command here has only one key.
+    func neighbour(named name: ByteBuffer) -> any KeyValue { self }
 
     func delete() { replace(by: nil) }
 
@@ -86,9 +89,9 @@ package final class OpenValue {
 
     // MARK: Collections. A key without a value is an empty collection, and the reverse.
 
-    func list() throws -> Elements { try decoded(.list) }
+    func list() throws -> any ListView { try decoded(.list) as Elements }
 
-    func members(of kind: ValueKind) throws -> Members { try decoded(kind) }
+    func members(of kind: ValueKind) throws -> any MemberView { try decoded(kind) as Members }
 
     /// Returns a reader for a command that needs few elements, which is faster than decoding all of them. It does so
     /// only once, and not if the collection has been decoded.

@@ -29,6 +29,8 @@ package struct Program: Equatable, Sendable {
         package let value: OpenValue
         package let deadline: ProcessorDeadline
         package var outbox: Outbox
+        /// At the atomic port, this runs all commands, and the value and the outbox stay empty.
+        package internal(set) var database: RowDatabase?
 
         package init(value: OpenValue, deadline: ProcessorDeadline, outbox: Outbox) {
             (self.value, self.deadline, self.outbox) = (value, deadline, outbox)
@@ -134,18 +136,7 @@ extension Program {
         var bytes = ByteBuffer(capacity: 128)
         let steps = channels.map { self.steps + [.command(Self.channelsMark + $0)] } ?? self.steps
         bytes.writeVarint(UInt64(steps.count))
-        for step in steps {
-            switch step {
-            case .command(let arguments):
-                bytes.writeInteger(UInt8(0))
-                bytes.writeStrings(arguments)
-            case .script(let script):
-                bytes.writeInteger(UInt8(script.isReadOnly ? 2 : 1))
-                bytes.writePrefixed(script.source)
-                bytes.writeStrings(script.keys)
-                bytes.writeStrings(script.arguments)
-            }
-        }
+        for step in steps { step.encode(into: &bytes) }
         return bytes
     }
 
@@ -153,17 +144,7 @@ extension Program {
         var rest = bytes
         steps = []
         for _ in 0..<(try rest.decodeCount(limit: rest.readableBytes, "steps")) {
-            switch try rest.decodeInteger(as: UInt8.self, "step") {
-            case 0:
-                steps.append(.command(try rest.decodeStrings("command")))
-            case let kind where kind <= 2:
-                let script = try Script(
-                    source: rest.decodePrefixed(limit: .max, "script"), keys: rest.decodeStrings("keys"),
-                    arguments: rest.decodeStrings("arguments"), isReadOnly: kind == 2)
-                steps.append(.script(script))
-            default:
-                throw .invalid("step")
-            }
+            steps.append(try Step(decoding: &rest))
         }
         try rest.decodeEnd("program")
         if case .command(let last) = steps.last, last.starts(with: Self.channelsMark) {
@@ -173,13 +154,42 @@ extension Program {
     }
 }
 
+extension Program.Step {
+    func encode(into bytes: inout ByteBuffer) {
+        switch self {
+        case .command(let arguments):
+            bytes.writeInteger(UInt8(0))
+            bytes.writeStrings(arguments)
+        case .script(let script):
+            bytes.writeInteger(UInt8(script.isReadOnly ? 2 : 1))
+            bytes.writePrefixed(script.source)
+            bytes.writeStrings(script.keys)
+            bytes.writeStrings(script.arguments)
+        }
+    }
+
+    init(decoding rest: inout ByteBuffer) throws(DecodingFailure) {
+        switch try rest.decodeInteger(as: UInt8.self, "step") {
+        case 0:
+            self = .command(try rest.decodeStrings("command"))
+        case let kind where kind <= 2:
+            let script = try Program.Script(
+                source: rest.decodePrefixed(limit: .max, "script"), keys: rest.decodeStrings("keys"),
+                arguments: rest.decodeStrings("arguments"), isReadOnly: kind == 2)
+            self = .script(script)
+        default:
+            throw .invalid("step")
+        }
+    }
+}
+
 extension ByteBuffer {
-    fileprivate mutating func writeStrings(_ strings: [ByteBuffer]) {
+    package mutating func writeStrings(_ strings: [ByteBuffer]) {
         writeVarint(UInt64(strings.count))
         for string in strings { writePrefixed(string) }
     }
 
-    fileprivate mutating func decodeStrings(_ field: String) throws(DecodingFailure) -> [ByteBuffer] {
+    package mutating func decodeStrings(_ field: String) throws(DecodingFailure) -> [ByteBuffer] {
         let count = try decodeCount(limit: readableBytes, field)
         var strings: [ByteBuffer] = []
         strings.reserveCapacity(Swift.min(count, 16))

@@ -5,7 +5,7 @@ import StateMachines
 package final class ValueCommand: Sendable {
     /// The groups of commands, named as in `COMMAND DOCS`.
     package enum Group: String, Sendable {
-        case generic, string, bitmap, hash, list, set
+        case generic, string, bitmap, hash, list, set, stream, geo, hyperloglog, server
         case sortedSet = "sorted-set"
     }
 
@@ -21,7 +21,7 @@ package final class ValueCommand: Sendable {
     /// The distance between the keys of a command that can name several, such as `DEL`; otherwise 0.
     package let keyStep: Int
     package let group: Group
-    private let function: Function
+    let function: Function
 
     private init(
         name: String, arity: Int, isWrite: Bool, keyStep: Int, group: Group = .generic, function: @escaping Function
@@ -76,8 +76,7 @@ package final class ValueCommand: Sendable {
             guard isWrite || reply.packedByteLimit <= Reply.byteLimit else { throw CommandError.replyTooLarge }
             return reply
         } catch {
-            if case KeyFailure.invalid(let reason) = error { return .error("ERR \(reason)") }
-            return .error((error as? CommandError)?.text ?? "ERR \(error)")
+            return Reply(failure: error)
         }
     }
 
@@ -94,6 +93,17 @@ package final class ValueCommand: Sendable {
         guard (arguments.count - 1).isMultiple(of: keyStep) else { throw .argumentCount(of: name) }
         guard stride(from: 1, to: arguments.count, by: keyStep).allSatisfy({ arguments[$0] == arguments[1] }) else {
             throw .refused("'\(name)' names several keys, and Toystore runs a script or a transaction on only one")
+        }
+    }
+}
+
+extension Reply {
+    /// Creates the reply of a command that has thrown.
+    init(failure error: any Error) {
+        if case KeyFailure.invalid(let reason) = error {
+            self = .error("ERR \(reason)")
+        } else {
+            self = .error((error as? CommandError)?.text ?? "ERR \(error)")
         }
     }
 }

@@ -4,6 +4,8 @@ import Coordinator
 package enum ValueKind: String, CaseIterable, Sendable {
     case string, hash, list, set
     case sortedSet = "zset"
+    /// Only at the atomic port.
+    case stream
     /// A structured value of a later release.
     case unknown
 
@@ -24,7 +26,7 @@ package enum ValueKind: String, CaseIterable, Sendable {
         case .list: "application/vnd.toystore.redis-list.v1+json"
         case .set: "application/vnd.toystore.redis-set.v1+json"
         case .sortedSet: "application/vnd.toystore.redis-zset.v1+json"
-        case .string, .unknown: ""
+        case .string, .stream, .unknown: ""
         }
     }
 

@@ -27,13 +27,17 @@ extension LuaValue {
             case (.map(let elements), .resp2), (.set(let elements), .resp2), (.pairs(let elements), .resp2):
                 .array(values(elements))
 
+            case (.decimal(let text), .resp2): .text(text)
+            case (.decimal(let text), .resp3): .table("double", .number(Double(text) ?? 0))
             case (.null, .resp3), (.nullArray, .resp3): .null
             case (.boolean(let isTrue), .resp3): .boolean(isTrue)
             case (.double(let number), .resp3): .table("double", .number(number))
-            case (.map(let elements), .resp3): .table("map", .table([], pairs(elements)))
+            case (.map(let elements), .resp3), (.keyed(let elements), .resp3):
+                .table("map", .table([], pairs(elements)))
             case (.set(let elements), .resp3):
                 .table("set", .table([], values(elements).map { Field(key: $0, value: .boolean(true)) }))
-            case (.pairs(let elements), .resp3): .array(pairs(elements).map { .array([$0.key, $0.value]) })
+            case (.pairs(let elements), .resp3), (.keyed(let elements), .resp2):
+                .array(pairs(elements).map { .array([$0.key, $0.value]) })
             }
     }
 

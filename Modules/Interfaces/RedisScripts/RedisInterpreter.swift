@@ -1,6 +1,8 @@
+import Causality
 import Coordinator
 import NIOPosix
 import RedisCommands
+import RowGroups
 import StateMachines
 
 /// Runs the programs of the Redis port, on any number of threads. Each has its own Lua, from its first script on.
@@ -23,6 +25,15 @@ package enum RedisInterpreter {
             return try program.output(on: &state, within: timeLimit) { (script, context) throws(KeyFailure) in
                 try engine(sharing: memory).run(script, in: &context)
             }
+        }
+    }
+
+    /// Runs the first `DatabaseStep` of a program on the rows of a database.
+    package static func run(
+        _ program: ByteBuffer, on rows: GroupRows, at time: CommonTime, within limits: DatabaseLimits
+    ) throws(GroupFailure) -> ProgramEnd {
+        try DatabaseRun.perform(program, on: rows, at: time, within: limits) { (script, context) throws(KeyFailure) in
+            try engine().run(script, in: &context)
         }
     }
 

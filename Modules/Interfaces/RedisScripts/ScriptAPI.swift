@@ -1,5 +1,6 @@
 import Coordinator
 import RedisCommands
+import RowGroups
 import StateMachines
 
 /// The functions that Redis gives a script, with the state of one run.
@@ -111,6 +112,7 @@ struct ScriptAPI {
         guard let name = arguments.first?.keyword else {
             return .error("ERR Please specify at least one argument for this redis lib call")
         }
+        if let database = context.database { return try perform(arguments, in: database) }
         if name == "publish" { return try publish(arguments) }
         guard let command = ValueCommand.named(name) else { return try performWithoutKey(name, arguments) }
         guard command.accepts(argumentCount: arguments.count) else { return Self.wrongArgumentCount }
@@ -118,12 +120,24 @@ struct ScriptAPI {
         for index in stride(from: 1, to: command.keyStep > 0 ? arguments.count : 2, by: max(command.keyStep, 1)) {
             guard arguments[index] == key else {
                 throw .refused(
-                    "a script can use only the one key that it is given as KEYS[1], and '\(arguments[index].excerpt)' "
-                        + "is not that key")
+                    "except at the atomic port (--redis-atomic-port), "
+                        + "a script can use only the one key that it is given as KEYS[1], "
+                        + "and '\(arguments[index].excerpt)' is not that key")
             }
         }
         let reply = command.run(arguments, on: context.value)
         if let reason = CommandError.refusal(in: reply) { throw .refused(String(reason)) }
+        guard reply.packedByteLimit <= budget.exchange else { throw budget.lackOfMemory }
+        return reply
+    }
+
+    private func perform(_ arguments: [ByteBuffer], in database: RowDatabase) throws(ScriptFailure) -> Reply {
+        let name: String = arguments[0].keyword
+        guard let command = DatabaseCommand.named(name) else { return try CommandsOutsideScripts.reply(to: name) }
+        guard command.accepts(argumentCount: arguments.count) else { return Self.wrongArgumentCount }
+        if command.isWrite, isReadOnly { return Self.writeInReadOnlyScript }
+        let reply: Reply
+        do { reply = try database.run(command, arguments, isOfScript: true) } catch { throw .refused(error.reason) }
         guard reply.packedByteLimit <= budget.exchange else { throw budget.lackOfMemory }
         return reply
     }

@@ -33,8 +33,11 @@ struct ClientServers {
     }
 
     /// Returns the server for the Redis protocol. `onListening` gets the bound port.
-    func redis(at endpoint: Endpoint, onListening: @escaping @Sendable (Int) -> Void) -> RedisApplication {
+    func redis(at endpoint: Endpoint, isAtomic: Bool = false, onListening: @escaping @Sendable (Int) -> Void)
+        -> RedisApplication
+    {
         var settings = RedisAPIConfiguration()
+        settings.isAtomic = isAtomic
         settings.host = configuration.server.reachableHost
         settings.advertised = configuration.advertisedRedisEndpoint
         settings.inputByteLimit = configuration.server.bufferBytes(atMost: settings.inputByteLimit)

@@ -134,10 +134,12 @@ private struct NodeProcess: Service {
             streams.append(listening)
             services.append(servers.http(at: endpoint) { _ in report.finish() })
         }
-        if let endpoint = configuration.redisEndpoint {
+        for case (let endpoint?, let isAtomic) in [
+            (configuration.redisEndpoint, false), (configuration.atomicRedisEndpoint, true),
+        ] {
             let (listening, report) = AsyncStream.makeStream(of: Never.self)
             streams.append(listening)
-            services.append(servers.redis(at: endpoint) { _ in report.finish() })
+            services.append(servers.redis(at: endpoint, isAtomic: isAtomic) { _ in report.finish() })
         }
         await group.addServiceUnlessShutdown(
             .init(
@@ -175,6 +177,10 @@ extension DaemonConfiguration {
     fileprivate var httpEndpoint: Endpoint? {
         let port = server.httpPort(withPort: server.port)
         return port == 0 ? nil : Endpoint(host: server.host, port: port)
+    }
+
+    fileprivate var atomicRedisEndpoint: Endpoint? {
+        server.atomicRedisPort.flatMap { $0 == 0 ? nil : Endpoint(host: server.host, port: $0) }
     }
 
     /// The endpoint of the Redis protocol, or `nil` if it is disabled.

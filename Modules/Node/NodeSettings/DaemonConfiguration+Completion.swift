@@ -98,7 +98,10 @@ extension DaemonConfiguration {
     }
 
     private func checkPorts(_ given: GivenSettings) throws(ConfigurationFailure) {
-        let ports = [("port", server.port), ("http-port", server.httpPort ?? 0), ("resp-port", server.respPort ?? 0)]
+        let ports = [
+            ("port", server.port), ("http-port", server.httpPort ?? 0), ("resp-port", server.respPort ?? 0),
+            ("redis-atomic-port", server.atomicRedisPort ?? 0),
+        ]
         for (index, (key, port)) in ports.enumerated() where port != 0 {
             if let (other, _) = ports[..<index].first(where: { $0.1 == port }) {
                 throw given.conflict("\(other) and \(key) are both \(port): choose different ports", at: key, other)

@@ -32,6 +32,9 @@ extension DaemonConfiguration: Configurable {
                 "resp-port", \.server.respPort, .port(from: 0), default: "port + 2",
                 "The port of the Redis protocol; 0 disables it."),
             Setting(
+                "redis-atomic-port", \.server.atomicRedisPort, .port(from: 0), default: "none",
+                "The port that behaves as one standalone Redis, for job queues. The usual one is port + 3."),
+            Setting(
                 "resp-advertise", \.advertisedRedisEndpoint, .hostAndPort, default: "none",
                 "The only address that clients of Redis Cluster are given, behind a port mapping or a proxy."),
             Setting(

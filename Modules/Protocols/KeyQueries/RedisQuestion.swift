@@ -15,6 +15,10 @@ package enum RedisQuestion: Equatable, Sendable {
     case script(digest: ByteBuffer)
     /// Makes the member forget all scripts. Its answer is empty.
     case flushScripts
+    /// The lines of `CLIENT LIST`.
+    case clients
+    /// One of the others, for the atomic Redis port.
+    indirect case atomic(RedisQuestion)
 
     /// The maximum number of channels in a question.
     package static let channelLimit: Int = 1 << 16
@@ -33,6 +37,10 @@ package enum RedisQuestion: Equatable, Sendable {
             buffer.writeInteger(UInt8(5))
             buffer.writePrefixed(digest)
         case .flushScripts: buffer.writeInteger(UInt8(6))
+        case .clients: buffer.writeInteger(UInt8(7))
+        case .atomic(let question):
+            buffer.writeInteger(UInt8(8))
+            question.encode(into: &buffer)
         }
     }
 
@@ -49,6 +57,8 @@ package enum RedisQuestion: Equatable, Sendable {
         case 4: self = .host
         case 5: self = .script(digest: try buffer.decodeBound())
         case 6: self = .flushScripts
+        case 7: self = .clients
+        case 8 where buffer.getInteger(at: buffer.readerIndex) != UInt8(8): self = .atomic(try Self(decoding: &buffer))
         default: throw .invalid("question")
         }
         try buffer.decodeExtensions("question")

@@ -36,6 +36,11 @@ package struct Grants: Hashable, Sendable {
     /// Returns whether one grant allows writing all keys of a scope.
     package func allowsWriting(all keys: KeyScope) -> Bool { isAdministrator || write.contains { $0.contains(keys) } }
 
+    /// Returns whether a database of the atomic Redis port may be read or written; with `nil`, whether any may.
+    package func allows(atomicDatabase number: Int?, writing: Bool) -> Bool {
+        isAdministrator || (writing ? write : read).contains { $0.atomicDatabase.map { $0 == number ?? $0 } == true }
+    }
+
     func encode(into buffer: inout ByteBuffer) {
         buffer.writeFlag(isAdministrator)
         for scopes in [read, write] { buffer.writeList(scopes) { $0.writePrefixed($1.stored) } }

@@ -16,6 +16,12 @@ package struct KeyScope: Hashable, Sendable {
     /// part of the prefix, and so allows only some of the scope's keys, and none beyond them.
     private static let markOfDatabaseZero: ByteBuffer = ByteBuffer(string: "\0only-database-0\0")
 
+    /// The prefixes that stand for the databases of the atomic Redis port. An earlier release takes one for the prefix
+    /// of keys that nobody has.
+    private static let atomicPrefixes: [ByteBuffer] = databases.map {
+        ByteBuffer(bytes: [0xFF] + "\0atomic-database-\($0)\0".utf8)
+    }
+
     package let prefix: ByteBuffer
     /// Whether it leaves out keys that begin with the prefix, because they are of other databases than 0.
     package let omitsOtherDatabases: Bool
@@ -35,6 +41,15 @@ package struct KeyScope: Hashable, Sendable {
         guard Self.database(of: prefix) == number else { return nil }
         self.init(prefix: prefix, onlyInDatabaseZero: number == 0)
     }
+
+    /// Creates the scope of a whole database of the atomic Redis port, which has no stored key. No other scope has it.
+    package init?(atomicDatabase number: Int) {
+        guard Self.databases.contains(number) else { return nil }
+        self.init(prefix: Self.atomicPrefixes[number])
+    }
+
+    /// The database of the atomic Redis port that it stands for.
+    package var atomicDatabase: Int? { Self.atomicPrefixes.firstIndex(of: prefix) }
 
     /// Reads what ``stored`` has returned.
     package init(stored: ByteBuffer) {
@@ -70,13 +85,15 @@ package struct KeyScope: Hashable, Sendable {
 
     /// Returns whether it has a stored key.
     package func contains(_ key: ByteBuffer) -> Bool {
-        key.begins(with: prefix) && (!omitsOtherDatabases || Self.database(of: key) == 0)
+        key.begins(with: prefix) && (!omitsOtherDatabases || Self.database(of: key) == 0) && !isAtomic
     }
 
     /// Returns whether it has all keys of another scope.
     package func contains(_ other: KeyScope) -> Bool {
-        other.prefix.begins(with: prefix) && (!omitsOtherDatabases || other.database == 0)
+        other.prefix.begins(with: prefix) && (!omitsOtherDatabases || other.database == 0) && !isAtomic
     }
+
+    private var isAtomic: Bool { prefix.getInteger(at: prefix.readerIndex) == UInt16(0xFF00) && atomicDatabase != nil }
 
     private static func database(of key: ByteBuffer) -> Int {
         guard key.getInteger(at: key.readerIndex, as: UInt8.self) == 0xFF else { return 0 }

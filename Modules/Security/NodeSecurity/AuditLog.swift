@@ -92,6 +92,7 @@ final class AuditLog: Sendable {
         case .key(let key): fields["key"] = "\(text(of: key))"
         case .prefix(let prefix), .databaseZero(let prefix):
             if prefix.readableBytes > 0 { fields["prefix"] = "\(text(of: prefix))" }
+        case .atomicDatabase(let number): fields["atomic-db"] = number.map { "\($0)" } ?? "any"
         case nil: break
         }
         return fields

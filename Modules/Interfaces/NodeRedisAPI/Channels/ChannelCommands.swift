@@ -11,6 +11,8 @@ enum SubscriptionChange {
     case add([Topic])
     /// Without names, it removes all channels, or all patterns.
     case remove([ByteBuffer], arePatterns: Bool)
+    /// Subscribes to the commands of all clients.
+    case monitor
 }
 
 /// Checks the arguments of the commands for channels, and the grants that they need.
@@ -24,7 +26,7 @@ struct ChannelCommands {
         guard size <= limit else {
             throw CommandError(.refused, "the message has \(size) bytes, and the limit is \(limit) (--max-value-size)")
         }
-        return ChannelMessage(channel: try Self.channel(arguments[1]), payload: arguments[2])
+        return ChannelMessage(channel: try Self.channel(arguments[1]), payload: arguments[2], for: api.audience)
     }
 
     /// `SUBSCRIBE channel …`, `PSUBSCRIBE pattern …`. If one of them is invalid or denied, it subscribes to none.
@@ -35,7 +37,7 @@ struct ChannelCommands {
         var topics: [Topic] = []
         for name in arguments.dropFirst().lazy.map(\.detached) {
             let topic: Topic = try arePatterns ? .pattern(ChannelPattern(name)) : .channel(Self.channel(name))
-            try admit(topic.operation)
+            try admit(api.atomic == nil ? topic.operation : api.audience.operation(.subscribe, on: topic.name))
             topics.append(topic)
         }
         return topics
@@ -63,8 +65,20 @@ struct ChannelCommands {
     }
 }
 
+extension ChannelMessage.Audience {
+    /// Returns what the gate has to admit for a channel.
+    func operation(_ kind: ClientOperation.Kind, on channel: ByteBuffer) -> ClientOperation {
+        switch self {
+        case .shared: ClientOperation(kind, of: .key(channel))
+        case .atomic: ClientOperation(kind, of: .atomicDatabase(KeyEvents.database(ofChannel: channel)))
+        case .atomicPorts: ClientOperation(.connections)
+        }
+    }
+}
+
 extension Refusal {
     static let notifications = Refusal(
         "a subscription to keyspace notifications",
-        because: "Toystore does not publish changes or expiries of keys. Read the feed at /v1/changes")
+        because: "this port does not publish changes or expiries of keys. Read the feed at /v1/changes"
+            + Omission.atomicPort)
 }

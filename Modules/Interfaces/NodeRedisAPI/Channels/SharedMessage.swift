@@ -11,7 +11,8 @@ final class SharedMessage: Sendable {
     private let budget: UnreadAnswers
 
     init(copying message: ChannelMessage, within budget: UnreadAnswers) {
-        self.message = ChannelMessage(channel: message.channel.detached, payload: message.payload.detached)
+        self.message = ChannelMessage(
+            channel: message.channel.detached, payload: message.payload.detached, for: message.audience)
         (self.budget, hadRoom) = (budget, budget.haveRoom)
         budget.change(by: message.byteCount)
     }

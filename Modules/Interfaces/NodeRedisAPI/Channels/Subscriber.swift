@@ -10,7 +10,7 @@ final class Subscriber {
     let mailbox: Mailbox
     /// Whether its next message waits for a timer, because too many answers are unread.
     var awaitsRoom: Bool = false
-    private let table: SubscriptionTable
+    let table: SubscriptionTable
     private var channels: [ByteBuffer: Topic] = [:]
     private var patterns: [ByteBuffer: Topic] = [:]
 

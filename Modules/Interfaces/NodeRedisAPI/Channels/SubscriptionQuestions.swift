@@ -12,7 +12,9 @@ enum SubscriptionQuestions {
         .refused, "there are too many channels or patterns for one answer: ask for fewer, or with a longer prefix")
 
     /// `PUBSUB CHANNELS [pattern]`, `PUBSUB NUMSUB [channel …]`, `PUBSUB NUMPAT`
-    static func command(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
+    static func command(_ arguments: [ByteBuffer], showing isVisible: @escaping (ByteBuffer) -> Bool)
+        throws(CommandError) -> Command
+    {
         switch (arguments[1].keyword, arguments.count) {
         case ("channels", 2...3):
             let pattern = try ChannelPattern(arguments.dropFirst(2).first ?? ByteBuffer(string: "*"))
@@ -20,7 +22,7 @@ enum SubscriptionQuestions {
                 guard counts.keys.reduce(0, { $0 + $1.readableBytes }) * pattern.cost <= stepLimit else {
                     return tooMany
                 }
-                return .array(counts.keys.filter(pattern.matches).map(Reply.bulk))
+                return .array(counts.keys.filter(pattern.matches).filter(isVisible).map(Reply.bulk))
             }
         case ("numsub", _):
             let names: ArraySlice<ByteBuffer> = arguments.dropFirst(2)
@@ -29,7 +31,7 @@ enum SubscriptionQuestions {
                 channels.reduce(0, { $0 + $1.readableBytes }) <= RedisAnswer.byteLimit
             else { return .reply(tooMany) }
             return poll(.subscribers(of: Array(channels))) { counts in
-                .array(names.flatMap { [.bulk($0), .integer(counts[$0] ?? 0)] })
+                .array(names.flatMap { [.bulk($0), .integer(isVisible($0) ? counts[$0] ?? 0 : 0)] })
             }
         case ("numpat", 2):
             return poll(.patterns) { .integer($0.count) }

@@ -16,6 +16,8 @@ enum Command {
     case keys([KeyOperation], Combination)
     /// Something that waits for all earlier commands of the connection, and for which later ones wait.
     case query(Query)
+    /// A step in a database of the atomic port.
+    case database(DatabaseOperation)
 
     enum Combination {
         /// The reply is the result of any operation: there is only one, or all have the same.

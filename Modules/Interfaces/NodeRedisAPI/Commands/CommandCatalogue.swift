@@ -6,22 +6,26 @@ enum CommandCatalogue {
     /// The maximum number of commands that one call may name.
     private static let nameLimit = 1024
 
-    static func reply(to arguments: [ByteBuffer]) throws(CommandError) -> Reply {
-        let named = arguments.dropFirst(2).prefix(nameLimit).map { KnownCommand.named($0.keyword) }
-        let chosen = named.isEmpty ? KnownCommand.all : named
+    static func reply(to arguments: [ByteBuffer], isAtomic: Bool) throws(CommandError) -> Reply {
+        let all = isAtomic ? KnownCommand.atomic : KnownCommand.all
+        let named = arguments.dropFirst(2).prefix(nameLimit).map { KnownCommand.named($0.keyword, isAtomic: isAtomic) }
+        let chosen = named.isEmpty ? all : named
         return switch (arguments.dropFirst().first?.keyword, arguments.count - 2) {
         case (nil, _), ("info", ...nameLimit): .array(chosen.map { $0?.entry ?? .null })
         case ("docs", ...nameLimit): .map(chosen.compactMap { $0 }.flatMap { [.string($0.name), $0.documentation] })
-        case ("count", 0): .integer(KnownCommand.all.count)
-        case ("list", 0): .array(KnownCommand.all.map { .string($0.name) })
-        case ("getkeys", 1...): .array(try keys(in: Array(arguments[2...])).map(Reply.bulk))
+        case ("count", 0): .integer(all.count)
+        case ("list", 0): .array(all.map { .string($0.name) })
+        case ("getkeys", 1...): .array(try keys(in: Array(arguments[2...]), isAtomic: isAtomic).map(Reply.bulk))
         default: try CommandName.command.help(arguments)
         }
     }
 
-    private static func keys(in arguments: [ByteBuffer]) throws(CommandError) -> [ByteBuffer] {
-        guard let command = KnownCommand.named(arguments[0].keyword) else {
+    private static func keys(in arguments: [ByteBuffer], isAtomic: Bool) throws(CommandError) -> [ByteBuffer] {
+        guard let command = KnownCommand.named(arguments[0].keyword, isAtomic: isAtomic) else {
             throw CommandError("Invalid command specified")
+        }
+        if case .database(let own) = command, own.hasMovableKeys {
+            throw CommandError(.refused, "COMMAND GETKEYS does not parse the options of '\(own.name)'")
         }
         let (first, last, step) = command.keyPositions
         let isScript = if case .other(let name) = command { name.runsScript } else { false }
@@ -30,7 +34,7 @@ enum CommandCatalogue {
             throw CommandError("Invalid number of arguments specified for command")
         }
         if isScript { return try Scripting.keys(in: arguments) }
-        return stride(from: first, through: last < 0 ? arguments.count - 1 : last, by: step).map { arguments[$0] }
+        return stride(from: first, through: last < 0 ? arguments.count + last : last, by: step).map { arguments[$0] }
     }
 }
 
@@ -40,6 +44,7 @@ extension KnownCommand {
         switch self {
         case .value(let command, _) where command.keyStep > 0: (1, -1, command.keyStep)
         case .value, .other(.siblings): (1, 1, 1)
+        case .database(let command): command.keys
         case .other(.watch): (1, -1, 1)
         case .other(.memory): (2, 2, 1)
         case .other: (0, 0, 0)
@@ -49,6 +54,8 @@ extension KnownCommand {
     private var flags: [String] {
         switch self {
         case .value(let command, _): [command.isWrite ? "write" : "readonly"]
+        case .database(let command):
+            [command.isWrite ? "write" : "readonly"] + (command.hasMovableKeys ? ["movablekeys"] : [])
         case .other(.siblings), .other(.memory), .other(.keys), .other(.randomkey): ["readonly"]
         case .other(.flushdb), .other(.flushall): ["write"]
         case .other(let name) where name.group == "pubsub": ["pubsub"]
@@ -71,6 +78,7 @@ extension KnownCommand {
         let (group, summary) =
             switch self {
             case .value(let command, _): (command.group.rawValue, command.isWrite ? "Changes a key" : "Reads a key")
+            case .database(let command): (command.group.rawValue, command.isWrite ? "Changes keys" : "Reads keys")
             case .other(let name): (name.group, "See the Redis page of Toystore's manual")
             }
         func argument(_ name: String, flags: [String] = []) -> Reply {

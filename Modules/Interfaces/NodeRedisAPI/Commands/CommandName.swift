@@ -10,13 +10,15 @@ enum CommandName: String, CaseIterable {
     case ping, echo, hello, auth, select, quit, reset, client
     case cluster, readonly, readwrite
     case publish, subscribe, unsubscribe, psubscribe, punsubscribe, pubsub
+    /// Only at the atomic port.
+    case wait, monitor
 
     /// The number of arguments, including the name. A negative number stands for at least that many.
     var arity: Int {
         switch self {
-        case .randomkey, .dbsize, .multi, .exec, .discard, .unwatch, .time, .reset, .readonly, .readwrite: 1
+        case .randomkey, .dbsize, .multi, .exec, .discard, .unwatch, .time, .reset, .readonly, .readwrite, .monitor: 1
         case .siblings, .keys, .echo, .select: 2
-        case .publish: 3
+        case .publish, .wait: 3
         case .flushdb, .flushall, .info, .command, .ping, .hello, .quit, .unsubscribe, .punsubscribe: -1
         case .scan, .watch, .script, .config, .memory, .slowlog, .latency, .auth, .client, .cluster: -2
         case .subscribe, .psubscribe, .pubsub: -2
@@ -27,10 +29,11 @@ enum CommandName: String, CaseIterable {
     /// The group, as in `COMMAND DOCS`.
     var group: String {
         switch self {
-        case .siblings, .scan, .keys, .randomkey: "generic"
+        case .siblings, .scan, .keys, .randomkey, .wait: "generic"
         case .multi, .exec, .discard, .watch, .unwatch: "transactions"
         case .eval, .evalsha, .evalReadOnly, .evalshaReadOnly, .script: "scripting"
-        case .dbsize, .flushdb, .flushall, .info, .time, .config, .memory, .slowlog, .latency, .command: "server"
+        case .dbsize, .flushdb, .flushall, .info, .time, .config, .memory, .slowlog, .latency, .command, .monitor:
+            "server"
         case .ping, .echo, .hello, .auth, .select, .quit, .reset, .client: "connection"
         case .cluster, .readonly, .readwrite: "cluster"
         case .publish, .subscribe, .unsubscribe, .psubscribe, .punsubscribe, .pubsub: "pubsub"
@@ -66,4 +69,7 @@ enum CommandName: String, CaseIterable {
 
     /// Whether the reply is known at once and nothing changes, so that a transaction can have it.
     var isImmediate: Bool { [.ping, .echo, .time, .unwatch, .config].contains(self) }
+
+    /// Whether a transaction at the atomic port can have it too, in the forms that need no other node.
+    var isImmediateAtAtomicPort: Bool { [.select, .wait, .info, .command, .client, .script].contains(self) }
 }

@@ -1,18 +1,25 @@
 /// A group of commands that Redis has, and that are left out here for the same reason.
 enum Omission: CaseIterable {
     case severalKeys, blocking, streams, otherTypes, functions, shardChannels, tracking, insides, administration
+    /// Those of ``severalKeys`` that the atomic port lacks too.
+    case acrossDatabases
+
+    /// The end of a reason for what the atomic port has.
+    static let atomicPort: String = ", or use the atomic port (--redis-atomic-port)"
 
     /// Why the commands are left out, and what to do instead.
     var reason: String {
         switch self {
         case .severalKeys:
-            "Toystore reads or changes only one key atomically. Send a command for each key"
+            "this port reads or changes only one key atomically. Send a command for each key"
         case .blocking:
-            "Toystore has no commands that wait for a value. Poll with the one that does not wait, such as LPOP"
+            "this port has no commands that wait for a value. Poll with the one that does not wait, such as LPOP"
         case .streams:
-            "Toystore has no streams, because it rewrites the whole value for each change. Use a message broker"
+            "this port has no streams, because it rewrites the whole value for each change. Keep a short list"
         case .otherTypes:
-            "Toystore has only strings, hashes, lists, sets and sorted sets, and does not sort them on request"
+            "this port has only strings, hashes, lists, sets and sorted sets. Do the rest in the application"
+        case .acrossDatabases:
+            "each database has its own owners, so a command, a script or a transaction has only one"
         case .functions:
             "Toystore neither stores functions nor debugs scripts. Send the script with EVAL"
         case .shardChannels:
@@ -35,6 +42,7 @@ enum Omission: CaseIterable {
             smove sinter sintercard sinterstore sunion sunionstore sdiff sdiffstore \
             zinter zintercard zinterstore zunion zunionstore zdiff zdiffstore zrangestore zmpop
             """
+        case .acrossDatabases: ""
         case .blocking: "blpop brpop blmove brpoplpush blmpop bzpopmin bzpopmax bzmpop"
         case .streams:
             """
@@ -78,10 +86,18 @@ struct Refusal: Error, Equatable {
     }
 
     /// Creates the refusal of a command or a subcommand, or returns `nil` if that is not an ``Omission``.
-    init?(ofOmitted name: String) {
-        guard let omission = Omission.byCommand[name] else { return nil }
+    init?(ofOmitted name: String, isAtomic: Bool = false) {
+        guard var omission = Omission.byCommand[name], !isAtomic || name != "config|set" else { return nil }
+        if isAtomic, omission == .severalKeys { omission = .acrossDatabases }
+        let wayOut: String = KnownCommand.named(name, isAtomic: true) == nil ? "" : Omission.atomicPort
         let subject = name.uppercased().split(separator: "|").joined(separator: " ")
-        self.init(subject, because: omission.reason, code: omission == .severalKeys ? .severalKeys : .refused)
+        self.init(subject, because: omission.reason + wayOut, code: omission == .severalKeys ? .severalKeys : .refused)
+    }
+
+    init(insideTransaction name: String) {
+        self.init(
+            "\(name.uppercased()) inside MULTI",
+            because: "a transaction has only commands for keys, and scripts. Send it before MULTI or after EXEC")
     }
 
     var message: String { "\(subject) is not supported: \(reason)" }

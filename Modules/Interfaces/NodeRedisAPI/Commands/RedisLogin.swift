@@ -58,6 +58,8 @@ struct RedisLogin {
             let step = command.keyStep > 0 ? command.keyStep : arguments.count
             names = stride(from: 1, to: arguments.count, by: step).map { arguments[$0] }
             if !command.isWrite { kind = .get }
+        case .database:
+            break
         case .other(.publish):
             try check(ClientOperation(.publish, of: .key(arguments[1])))
         case .other(let name):
@@ -67,6 +69,13 @@ struct RedisLogin {
         for key in names.compactMap({ try? database.key(named: $0) }) {
             // The writes of a transaction are atomic.
             try check(ClientOperation(kind, of: .key(key), alsoReads: kind == .put))
+        }
+    }
+
+    /// Throws unless the client may use a database of the atomic port, or with `nil` any.
+    func check(writing: Bool, atomicDatabase number: Int?) throws(CommandError) {
+        if isRequired {
+            try check(ClientOperation(writing ? .put : .get, of: .atomicDatabase(number), alsoReads: writing))
         }
     }
 

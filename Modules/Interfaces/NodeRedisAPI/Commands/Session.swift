@@ -46,8 +46,8 @@ struct Session {
     private mutating func command(of arguments: [ByteBuffer], hasFetchedScripts: Bool = false) -> Command {
         router.isWatching = transaction.isWatching
         let keyword = arguments[0].keyword
-        guard let known = KnownCommand.named(keyword) else {
-            if let refusal = Refusal(ofOmitted: keyword) { return refuse(refusal) }
+        guard let known = KnownCommand.named(keyword, isAtomic: isAtomic) else {
+            if let refusal = Refusal(ofOmitted: keyword, isAtomic: isAtomic) { return refuse(refusal) }
             api.refusals.note(unknown: keyword, of: client)
             return reject(.unknownCommand(arguments))
         }
@@ -57,14 +57,20 @@ struct Session {
             return .reply(.error(Transaction.discarded(because: "wrong number of arguments for 'exec' command").text))
         }
         if isOnlySubscriber, let error = known.errorForSubscriber(arguments) { return reject(error) }
+        if let port = api.atomic, port.isMonitored, !hasFetchedScripts, keyword != "monitor" {
+            port.report(arguments, in: client.database.number, from: "\(client.origin)")
+        }
         do throws(CommandError) {
             switch known {
+            case .database(let command):
+                guard !transaction.isOpen, let databases else { return queue(known, arguments) }
+                return try databases.command(command, arguments)
             case .value(let command, let shortcut):
                 if transaction.isOpen { return queue(known, arguments) }
                 return try router.command(command, shortcut, arguments)
             case .other(let name):
                 if !name.subcommands.isEmpty, arguments.count > 1,
-                    let refusal = Refusal(ofOmitted: "\(keyword)|\(arguments[1].keyword)")
+                    let refusal = Refusal(ofOmitted: "\(keyword)|\(arguments[1].keyword)", isAtomic: isAtomic)
                 {
                     return refuse(refusal)
                 }
@@ -82,7 +88,13 @@ struct Session {
     }
 
     private mutating func command(_ name: CommandName, _ arguments: [ByteBuffer]) throws(CommandError) -> Command {
-        switch name {
+        if let databases,
+            let own = try AtomicServerCommands(api: api, router: databases, client: client).command(name, arguments)
+        {
+            return own
+        }
+        return switch name {
+        case .wait, .monitor: throw .unknownCommand(arguments)
         case .siblings: try router.read(.siblings, of: arguments[1])
         case .memory: try memory(arguments)
 
@@ -105,13 +117,16 @@ struct Session {
         case .subscribe, .psubscribe: try subscribe(arguments, toPatterns: name == .psubscribe)
         case .unsubscribe, .punsubscribe:
             .query(.change(.remove(Array(arguments.dropFirst()), arePatterns: name == .punsubscribe)))
-        case .pubsub: try SubscriptionQuestions.command(arguments)
+        case .pubsub:
+            try SubscriptionQuestions.command(arguments) { [caller = isAtomic ? login.caller : nil] in
+                caller?.may(write: false, atomicDatabase: KeyEvents.database(ofChannel: $0)) != false
+            }
 
         case .info: ServerInfo.command(arguments, at: api, port: client.endpoint.port, for: login.caller)
-        case .time: .reply(ServerFacts.time(api.wallClock()))
+        case .time: .reply(Reply(time: api.wallClock()))
         case .config: .reply(try ServerFacts.parameters(arguments, of: api))
         case .slowlog, .latency: .reply(try ServerFacts.emptyLog(name, arguments))
-        case .command: .reply(try CommandCatalogue.reply(to: arguments))
+        case .command: .reply(try CommandCatalogue.reply(to: arguments, isAtomic: isAtomic))
         case .cluster: try ClusterTopology.command(arguments, of: client, isEncrypted: login.isEncrypted, at: api)
         case .readonly, .readwrite: .reply(.ok)
 
@@ -124,6 +139,13 @@ struct Session {
         case .quit: .reply(quit())
         case .reset: .reply(reset())
         }
+    }
+
+    private var isAtomic: Bool { api.atomic != nil }
+
+    /// `nil` unless this is the atomic port.
+    private var databases: DatabaseRouter? {
+        api.atomic.map { DatabaseRouter(port: $0, login: login, database: client.database.number) }
     }
 
     // MARK: Errors
@@ -149,23 +171,35 @@ struct Session {
 
     private mutating func queue(_ command: KnownCommand, _ arguments: [ByteBuffer]) -> Command {
         do {
-            try login.check(queued: command, arguments, in: client.database)
+            if !isAtomic {
+                try login.check(queued: command, arguments, in: client.database)
+            } else if login.isRequired {
+                try login.check(
+                    writing: DatabaseCommand.named(command.name)?.isWrite == true,
+                    atomicDatabase: client.database.number)
+            }
         } catch {
             return reject(error)
         }
-        transaction.queue(command, arguments, byteLimit: api.configuration.commandByteLimit)
+        transaction.queue(command, arguments, byteLimit: api.configuration.commandByteLimit, isAtomic: isAtomic)
         return .reply(Transaction.queued)
     }
 
     private mutating func watch(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
         guard !transaction.isOpen else { throw CommandError("WATCH inside MULTI is not allowed") }
+        if let databases { return try databases.watch(arguments.dropFirst(), for: &transaction) }
         return Watching.command(for: try transaction.watch(arguments.dropFirst(), in: client.database))
     }
 
     private mutating func execute() throws(CommandError) -> Command {
         let ended = try transaction.end()
-        try checkMessages(of: ended)
+        if !isAtomic { try checkMessages(of: ended) }
         do throws(Refusal) {
+            if let databases {
+                return try databases.command(executing: ended, scripting: Scripting(cache: api.scripts)) {
+                    (name, arguments) throws(CommandError) in try command(name, arguments)
+                }
+            }
             var plan = TransactionPlan(watching: ended.watches, router: router)
             if let refusal = ended.refusal { throw refusal }
             for (command, arguments) in ended.commands {
@@ -195,6 +229,8 @@ struct Session {
             switch known {
             case .value(let command, _):
                 try plan.add(command, arguments)
+            case .database:
+                preconditionFailure("\(known.name) was queued at a port that does not have it")
             case .other(.publish):
                 plan.add(try channels.message(arguments))
             case .other(let name) where name.runsScript:
@@ -212,6 +248,7 @@ struct Session {
 
     private mutating func evaluate(_ name: CommandName, _ arguments: [ByteBuffer]) throws(CommandError) -> Command {
         let script = try Scripting(cache: api.scripts).script(name, arguments)
+        if let databases { return databases.command(running: script, arguments) }
         guard !script.hasSeveralKeys else { return refuse(.scriptWithSeveralKeys, script: script.source) }
         return try router.command(running: script, publishingTo: script.channels(for: login.caller))
     }
@@ -225,7 +262,8 @@ struct Session {
 
     private mutating func subscribe(_ arguments: [ByteBuffer], toPatterns: Bool) throws(CommandError) -> Command {
         let topics = try channels.topics(arguments, arePatterns: toPatterns)
-        return topics.contains(where: \.isOfNotifications) ? refuse(.notifications) : .query(.change(.add(topics)))
+        return !isAtomic && topics.contains(where: \.isOfNotifications)
+            ? refuse(.notifications) : .query(.change(.add(topics)))
     }
 
     /// Notes that the connection's subscriptions have changed.

@@ -15,15 +15,17 @@ final class PendingCommand {
     private(set) var replyBytes = 0
     private(set) var reply: Reply?
     /// Whether the connection has to end instead of sending the reply.
-    private(set) var endsConnection = false
+    var endsConnection = false
     /// The query of this round, until it is asked.
     var query: Command.Query?
+    /// The round at the atomic port, until it has its reply.
+    var databaseOperation: DatabaseOperation?
     /// Whether later commands have to wait, because this one may take further rounds.
     private(set) var isBarrier = false
     /// Whether this is a `PUBLISH` that the node has got.
     private(set) var isPublishing: Bool = false
     /// Whether a request or a message has had an effect, or may have.
-    private(set) var mayHaveWritten = false
+    var mayHaveWritten = false
     /// Whether a write has failed, and may still take effect.
     var hasUnsettledWrite = false
     /// The span, if the command is traced and has not been answered.
@@ -45,6 +47,7 @@ final class PendingCommand {
         self.position = position
         requestBytes = byteCount
         begin(command)
+        requestBytes += databaseOperation?.program.capacity ?? 0
         for index in operations.indices { requestBytes += operations[index].byteCount }
     }
 
@@ -55,6 +58,8 @@ final class PendingCommand {
             begin(.reply(Self.partialFailure(text)))
         case .reply(let reply):
             (self.reply, replyBytes, query, results) = (reply, reply.heldByteCount, nil, [])
+        case .database(let operation):
+            (databaseOperation, isBarrier) = (operation, isBarrier || operation.isBarrier)
         case .query(let query):
             (self.query, isBarrier) = (query, true)
             if case .list(let listing, _) = query { replyBytes = listing.keptByteCount }

@@ -216,7 +216,33 @@ struct Pipeline {
 
     /// Goes on with the command whose query has been answered.
     mutating func finishQuery(with next: Command) {
-        guard let command = commands.first else { return }
+        if let command = commands.first { finish(command, with: next) }
+    }
+
+    /// Returns the next commands of the atomic port that can share a request.
+    func nextDatabaseOperations() -> [(pending: PendingCommand, operation: DatabaseOperation)] {
+        var (found, byteCount): ([(pending: PendingCommand, operation: DatabaseOperation)], Int) = ([], 0)
+        for command in commands {
+            guard !command.endsConnection else { break }
+            guard let operation = command.databaseOperation else { continue }
+            byteCount += operation.program.readableBytes
+            if let first = found.first {
+                guard !operation.isBarrier, byteCount <= Self.byteTarget / 4, first.pending.caller === command.caller,
+                    first.operation.step.database == operation.step.database
+                else { break }
+            }
+            found.append((command, operation))
+        }
+        return found
+    }
+
+    /// Returns the error for a command that must not overtake a failed write.
+    func cancellation(of command: PendingCommand) -> Reply? { order.cancellation(at: command.position) }
+
+    /// Goes on with a command whose round is over.
+    mutating func finish(_ command: PendingCommand, with next: Command) {
+        // The output of one request is bounded, however many commands share it.
+        if command.databaseOperation.take() != nil { expectedValueBytes = 0 }
         let earlierBytes = command.replyBytes
         change(command) { $0.begin(next) }
         checkReply(of: command, grownFrom: earlierBytes)

@@ -30,7 +30,10 @@ extension RedisConnection {
                 self.advanceSoon()
             }, eventLoop: eventLoop)
         do {
-            try api.gate.publish(message, in: RequestContext(via: .redis, by: caller)) { result in
+            try api.gate.publish(
+                message, as: message.audience.operation(.publish, on: message.channel),
+                in: RequestContext(via: .redis, by: caller)
+            ) { result in
                 let reply: Reply =
                     switch result {
                     case .success(let count): .integer(count)
@@ -45,9 +48,16 @@ extension RedisConnection {
 
     /// Changes the subscriptions, and writes a confirmation for each. All earlier replies have been written.
     func apply(_ change: SubscriptionChange, on eventLoop: any EventLoop) {
-        let subscriber: Subscriber = session.subscriber ?? makeSubscriber(on: eventLoop)
+        let table: SubscriptionTable =
+            if case .monitor = change, let port = api.atomic { port.monitors } else { api.subscriptions }
+        let subscriber: Subscriber = session.subscriber ?? makeSubscriber(in: table, on: eventLoop)
+        guard subscriber.table === table else {
+            return pipeline.finishQuery(with: .reply(Reply(.refused, "a connection either monitors or subscribes")))
+        }
         defer { session.update(subscriber) }
         switch change {
+        case .monitor:
+            return pipeline.finishQuery(with: .reply(monitor(as: subscriber, on: eventLoop)))
         case .add(let topics):
             for topic in topics {
                 do {
@@ -74,6 +84,16 @@ extension RedisConnection {
             if names.isEmpty { push([kind, .null, .integer(subscriber.count)]) }
         }
         pipeline.finishQueryWithoutReply()
+    }
+
+    private func monitor(as subscriber: Subscriber, on eventLoop: any EventLoop) -> Reply {
+        guard subscriber.count == 0 else { return .ok }
+        do { try subscriber.add(.channel(AtomicPort.Notice.line.channel)) } catch { return .error(error.text) }
+        eventLoop.scheduleRepeatedTask(initialDelay: AtomicPort.monitorInterval, delay: AtomicPort.monitorInterval) {
+            [gate = api.gate, mailbox = subscriber.mailbox] task in
+            if mailbox.isClosed { task.cancel() } else { gate.relay(AtomicPort.Notice.monitor.message()) { _ in } }
+        }
+        return .ok
     }
 
     /// Writes some of the messages that wait, if the client reads. Closes the connection if it has lost any.
@@ -104,7 +124,12 @@ extension RedisConnection {
             burst += delivery.byteCount / 64
             let message: ChannelMessage = delivery.shared.message
             // Since the subscription, its token may have been revoked, or the client may have logged in with another.
-            guard (try? api.gate.admit(Topic.channel(message.channel).operation, in: client)) != nil else { continue }
+            guard (try? api.gate.admit(message.audience.operation(.subscribe, on: message.channel), in: client)) != nil
+            else { continue }
+            guard message.audience != .atomicPorts else {
+                Reply.status(String(buffer: message.payload)).encode(as: pipeline.writtenVersion, into: &output)
+                continue
+            }
             let head: [Reply] = delivery.pattern.map { [Self.patternMessage, .bulk($0)] } ?? [Self.channelMessage]
             push(head + [.bulk(message.channel), .bulk(message.payload)])
         }
@@ -121,12 +146,12 @@ extension RedisConnection {
         if version == .resp3 { output.setInteger(UInt8(ascii: ">"), at: start) }
     }
 
-    private func makeSubscriber(on eventLoop: any EventLoop) -> Subscriber {
+    private func makeSubscriber(in table: SubscriptionTable, on eventLoop: any EventLoop) -> Subscriber {
         let bound: NIOLoopBound<RedisConnection> = NIOLoopBound(self, eventLoop: eventLoop)
         let mailbox: Mailbox = Mailbox(byteLimit: api.mailboxByteLimit, within: api.waitingMessages) {
             eventLoop.execute { bound.value.advanceSoon() }
         }
-        return Subscriber(with: mailbox, in: api.subscriptions)
+        return Subscriber(with: mailbox, in: table)
     }
 
     private func dropSubscriber() {

@@ -67,7 +67,9 @@ extension RedisConnection {
             }
         case .poll(let question, let next):
             do {
-                try api.gate.poll(question, in: client, completion: resumption(on: eventLoop, next))
+                try api.gate.poll(
+                    api.atomic == nil ? question : .atomic(question), in: client,
+                    completion: resumption(on: eventLoop, next))
             } catch {
                 pipeline.finishQuery(with: next(PollResult(failure: error.failure)))
             }

@@ -55,6 +55,7 @@ extension RedisConnection {
 
     /// Charges what has grown much within a turn, before other connections take more of the same budget.
     func chargeLargeAmounts() {
+        guard context != nil else { return }
         if pipeline.requestBytes > Self.inputAllowance { chargeInput() }
         if pipeline.replyBytes > ReplyBudget.smallValueBytes, let now = context?.eventLoop.now {
             chargeReplies(at: now)

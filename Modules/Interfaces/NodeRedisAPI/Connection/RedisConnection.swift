@@ -48,6 +48,8 @@ final class RedisConnection: ChannelDuplexHandler {
     var session: Session
     var pipeline: Pipeline
     var usage = Usage()
+    /// `nil` unless this is the atomic port.
+    let databaseLine: DatabaseLine?
     private let turns: ConnectionTurns
     var output = ByteBuffer()
     /// The memory of the large buffers that the channel has not finished writing, in bytes.
@@ -59,6 +61,7 @@ final class RedisConnection: ChannelDuplexHandler {
     /// That of the channel, which takes long to ask.
     private(set) var isWritable: Bool = true
     private var inputIsClosed = false
+    private var isQuiescing: Bool = false
     private var isReadPending = false
     private var isAdvanceScheduled = false
     private var hasAcceptedCommand: Bool = false
@@ -74,13 +77,17 @@ final class RedisConnection: ChannelDuplexHandler {
         parser = CommandParser(
             argumentLimit: api.configuration.argumentLimit, byteLimit: api.configuration.commandByteLimit)
         pipeline = Pipeline(within: api.replyBudget, allowsBulkLoads: !api.configuration.isStrict)
-        let id = api.acceptedConnections.add(1, ordering: .relaxed).newValue
+        databaseLine = api.atomic.map(DatabaseLine.init)
+        let id = api.acceptedConnections.add(1, ordering: .relaxed).newValue + (api.atomic?.firstClientID ?? 0)
         let client = Client(id: id, from: Endpoint(channel.remoteAddress), to: Endpoint(channel.localAddress))
         session = Session(of: client, at: api, visitor: visitor)
     }
 
     /// The size of the large replies that the socket has not taken, in bytes. There is a turn when it gets less.
     var unsentBytes: Int { writingBytes + (output.readableBytes > Self.largeOutputBytes ? output.readableBytes : 0) }
+
+    /// Whether the connection is about to end, so that no command may wait for a value.
+    var isLeaving: Bool { inputIsClosed || isQuiescing || finalError != nil }
 
     /// Gives the connection a turn, after the other work of this turn of the event loop.
     func advanceSoon() {
@@ -122,6 +129,8 @@ final class RedisConnection: ChannelDuplexHandler {
                 accepted += 1
             }
         }
+        // After the loop, so that all commands that have arrived share a request.
+        if self.context != nil { databaseLine?.advance(self, on: context.eventLoop) }
         if accepted > 0 {
             api.commandCount.add(accepted, ordering: .relaxed)
             hasAcceptedCommand = true
@@ -183,7 +192,10 @@ final class RedisConnection: ChannelDuplexHandler {
             let pending = PendingCommand(command, version: session.client.version, byteCount: size, position: position)
             pending.caller = session.login.caller
             if let error = refusal(ofOperationsOf: pending.requestBytes - size, forCommandOf: size) {
-                refuse(with: error, at: position, isWrite: pending.operations.contains { $0.kind != .read })
+                refuse(
+                    with: error, at: position,
+                    isWrite: pending.operations.contains { $0.kind != .read }
+                        || pending.databaseOperation?.isWrite == true)
             } else {
                 if let tracer = api.tracer { pending.span = CommandSpan(of: command, named: arguments[0], by: tracer) }
                 pipeline.append(pending)
@@ -309,6 +321,7 @@ extension RedisConnection {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
+        if databaseLine != nil { inputIsClosed = true }
         // A client may send its last commands together with the end of the connection.
         if isAdvanceScheduled { advance() }
         ended()
@@ -338,7 +351,7 @@ extension RedisConnection {
         if case ChannelEvent.inputClosed = event {
             inputIsClosed = true
         } else if event is ChannelShouldQuiesceEvent, phase == .open {
-            phase = .draining
+            (phase, isQuiescing) = (.draining, true)
         }
         advanceSoon()
     }
@@ -359,6 +372,7 @@ extension RedisConnection {
         guard context.take() != nil else { return }
         api.clients.remove(session.client)
         session.endSubscriptions()
+        databaseLine?.interrupt(.disconnected)
         pipeline.abandonSpans()
         line?.close()
         endUsage()

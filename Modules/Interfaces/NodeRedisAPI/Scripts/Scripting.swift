@@ -107,6 +107,7 @@ extension Program.Script {
 extension Refusal {
     static let scriptWithSeveralKeys = Refusal(
         "a script with several keys",
-        because: "Toystore changes only one key atomically. Keep the data in one key, such as a hash",
+        because: "this port changes only one key atomically. Keep the data in one key, such as a hash"
+            + Omission.atomicPort,
         code: .severalKeys)
 }

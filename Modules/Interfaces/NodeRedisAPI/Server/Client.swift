@@ -11,12 +11,12 @@ struct Client: Sendable {
     let id: Int
     /// The address and port that the client has connected to.
     let endpoint: Endpoint
-    private let origin: Endpoint
+    let origin: Endpoint
     private let connected = NIODeadline.now()
     private(set) var version = ProtocolVersion.resp2
     private(set) var database = Database.zero
     var subscriptions: (channels: Int, patterns: Int) = (0, 0)
-    private var name: String?
+    private(set) var name: String?
     private var library: (name: String?, version: String?)
 
     init(id: Int, from origin: Endpoint, to endpoint: Endpoint) {

@@ -8,6 +8,8 @@ final class ClientList: Sendable {
 
     var count: Int { clients.withLock { $0.count } }
 
+    var lines: [String] { clients.withLock { $0.values.map(\.line) } }
+
     func insert(_ client: Client) {
         clients.withLock { $0[client.id] = client }
     }

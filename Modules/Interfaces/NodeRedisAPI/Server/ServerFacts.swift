@@ -4,13 +4,10 @@ import RedisCommands
 
 /// The answers to what tools ask about a server, as far as the terms of Redis fit a node.
 enum ServerFacts {
-    /// `TIME`, given the cluster's time in milliseconds since 1970.
-    static func time(_ now: UInt64) -> Reply {
-        .array([.string("\(now / 1000)"), .string("\(now % 1000 * 1000)")])
-    }
-
     /// `CONFIG GET pattern [pattern …]`
-    static func parameters(_ arguments: [ByteBuffer], of api: RedisAPI) throws(CommandError) -> Reply {
+    static func parameters(_ arguments: [ByteBuffer], of api: RedisAPI, overriding own: [String: String] = [:])
+        throws(CommandError) -> Reply
+    {
         guard arguments[1].keyword == "get", arguments.count > 2 else { return try CommandName.config.help(arguments) }
         let parameters: KeyValuePairs = [
             "databases": "\(Database.count)", "maxclients": "\(api.connections.limit)",
@@ -22,7 +19,8 @@ enum ServerFacts {
             "slowlog-log-slower-than": "-1", "latency-monitor-threshold": "0", "latency-tracking": "no",
         ]
         let patterns = arguments[2...].prefix(256).compactMap { GlobPattern(Array($0.excerpt.lowercased().utf8)) }
-        let chosen = parameters.filter { name, _ in patterns.contains { $0.matches(ByteBuffer(string: name)) } }
+        let all = parameters.filter { own[$0.key] == nil } + own.sorted { $0.key < $1.key }
+        let chosen = all.filter { name, _ in patterns.contains { $0.matches(ByteBuffer(string: name)) } }
         return .map(chosen.flatMap { [.string($0.key), .string($0.value)] })
     }
 

@@ -9,25 +9,32 @@ import Synchronization
 
 /// `INFO`
 struct ServerInfo {
-    private enum Section: String, CaseIterable {
+    typealias Size = (database: Int, keys: Int, expiring: Int)
+
+    enum Section: String, CaseIterable {
         case server, clients, memory, persistence, stats, replication, cluster, keyspace
     }
 
     /// The release of Redis whose replies these are. Clients choose their commands by it.
     static let redisVersion = "7.0.0"
 
-    private let api: RedisAPI
-    private let port: Int
-    /// The number of keys in each database.
-    private let keys: [Int]
+    let api: RedisAPI
+    let port: Int
+    let sizes: [Size]
+
+    /// Returns the sections that the arguments of `INFO` name.
+    static func sections(in arguments: [ByteBuffer]) -> [Section] {
+        let names = arguments.dropFirst().map(\.keyword)
+        let wantsAll = names.isEmpty || names.contains { ["all", "default", "everything"].contains($0) }
+        return Section.allCases.filter { wantsAll || names.contains($0.rawValue) }
+    }
 
     /// `INFO [section …]`
     static func command(_ arguments: [ByteBuffer], at api: RedisAPI, port: Int, for caller: Requester?) -> Command {
-        let names = arguments.dropFirst().map(\.keyword)
-        let wantsAll = names.isEmpty || names.contains { ["all", "default", "everything"].contains($0) }
-        let sections = Section.allCases.filter { wantsAll || names.contains($0.rawValue) }
+        let sections = sections(in: arguments)
         func reply(keys: [Int]) -> Command {
-            .reply(ServerInfo(api: api, port: port, keys: keys).reply(with: sections))
+            // Members do not count the keys that expire.
+            .reply(ServerInfo(api: api, port: port, sizes: keys.enumerated().map { ($0, $1, 0) }).reply(with: sections))
         }
         // As a query, it also waits for the earlier reads of its connection, which count as hits or misses.
         guard sections.contains(.keyspace) || sections.contains(.stats) else { return reply(keys: []) }
@@ -40,7 +47,7 @@ struct ServerInfo {
         return .query(query)
     }
 
-    private func reply(with sections: [Section]) -> Reply {
+    func reply(with sections: [Section]) -> Reply {
         let paragraphs = sections.map { section in
             let title = "# " + section.rawValue.prefix(1).uppercased() + String(section.rawValue.dropFirst())
             return ([title] + lines(of: section)).map { $0 + "\r\n" }.joined()
@@ -57,14 +64,15 @@ struct ServerInfo {
             ]
         case .clients:
             return [
-                "connected_clients:\(api.clients.count)", "maxclients:\(api.connections.limit)", "blocked_clients:0",
+                "connected_clients:\(api.clients.count)", "maxclients:\(api.connections.limit)",
+                "blocked_clients:\(api.atomic?.blockedCount ?? 0)",
             ]
         case .memory:
             let bytes = ProcessReadings.readResidentBytes() ?? 0
             return [
                 "used_memory:\(bytes)", "used_memory_rss:\(bytes)", "number_of_cached_scripts:\(api.scripts.count)",
                 "maxmemory:0", "maxmemory_policy:noeviction",
-            ]
+            ] + (api.atomic == nil ? [] : ["used_memory_human:\(bytes >> 20)M"])
         case .persistence:
             return ["loading:0", "rdb_bgsave_in_progress:0", "aof_rewrite_in_progress:0"]
         case .stats:
@@ -80,10 +88,12 @@ struct ServerInfo {
             return ["role:master", "connected_slaves:0"]
         case .cluster:
             // The cluster client of redis-py 4 insists on it.
-            return ["cluster_enabled:1"]
+            return ["cluster_enabled:\(api.atomic == nil ? 1 : 0)"]
         case .keyspace:
-            // Some parsers of this line need all three fields. Members do not count the keys that expire.
-            return keys.indices.filter { keys[$0] > 0 }.map { "db\($0):keys=\(keys[$0]),expires=0,avg_ttl=0" }
+            // Some parsers of this line need all three fields.
+            return sizes.filter { $0.keys > 0 }.map {
+                "db\($0.database):keys=\($0.keys),expires=\($0.expiring),avg_ttl=0"
+            }
         }
     }
 }

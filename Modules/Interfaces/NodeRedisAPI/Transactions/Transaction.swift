@@ -16,6 +16,8 @@ struct Transaction {
     private(set) var isOpen = false
     private(set) var commands: [(KnownCommand, [ByteBuffer])] = []
     private(set) var watches: [Watch] = []
+    /// The watched keys at the atomic port, and their stamps once these are known.
+    private(set) var stamps: [(database: Int, key: ByteBuffer, stamp: Int?)] = []
     /// The first reason why this node does not run the transaction, although Redis would.
     private(set) var refusal: Refusal?
     /// Whether a command has got an error instead of being queued.
@@ -35,11 +37,12 @@ struct Transaction {
     }
 
     /// Adds a command, unless the transaction would then take more than `byteLimit` bytes.
-    mutating func queue(_ command: KnownCommand, _ arguments: [ByteBuffer], byteLimit: Int) {
+    mutating func queue(_ command: KnownCommand, _ arguments: [ByteBuffer], byteLimit: Int, isAtomic: Bool = false) {
         guard refusal == nil, !hasError else { return }
-        if case .other(let name) = command, !name.isImmediate, !name.runsScript, name != .publish {
-            let reason = "a transaction has only commands for keys, and scripts. Send it before MULTI or after EXEC"
-            return note(Refusal("\(name.rawValue.uppercased()) inside MULTI", because: reason))
+        if case .other(let name) = command, !name.isImmediate, !name.runsScript, name != .publish,
+            !isAtomic || !name.isImmediateAtAtomicPort
+        {
+            return note(Refusal(insideTransaction: name.rawValue))
         }
         let size = arguments.reduce(128) { $0 + $1.readableBytes + MemoryLayout<ByteBuffer>.stride }
         guard byteCount + size <= byteLimit else {
@@ -102,6 +105,27 @@ struct Transaction {
     mutating func note(_ version: Watch.Version, of key: ByteBuffer) {
         guard let index = watches.firstIndex(where: { $0.key == key && $0.version == nil }) else { return }
         watches[index].version = version
+    }
+
+    /// `WATCH` at the atomic port. Returns the keys whose stamps have to be found.
+    mutating func watch(_ names: ArraySlice<ByteBuffer>, inAtomicDatabase database: Int) throws(CommandError)
+        -> [ByteBuffer]
+    {
+        for name in names where !stamps.contains(where: { $0.database == database && $0.key == name }) {
+            guard max(stamps.count + 1, names.count) <= Self.watchLimit else {
+                hasInvalidWatch = true
+                throw Self.tooManyWatches
+            }
+            stamps.append((database, ByteBuffer(bytes: name.readableBytesView), nil))
+            byteCount += 128 + name.readableBytes
+        }
+        return stamps.filter { $0.database == database && $0.stamp == nil && names.contains($0.key) }.map(\.key)
+    }
+
+    mutating func note(_ stamp: Int, of key: ByteBuffer, inAtomicDatabase database: Int) {
+        if let index = stamps.firstIndex(where: { $0.database == database && $0.key == key }) {
+            stamps[index].stamp = stamp
+        }
     }
 
     /// `UNWATCH`

@@ -116,8 +116,9 @@ struct TransactionPlan {
         if groups.count > 1, !allowsAnyKeys, let cause = watches.isEmpty ? dependentCommand : "watch" {
             throw Refusal(
                 "MULTI with several keys and \(cause.uppercased())",
-                because: "Toystore changes only one key atomically. If it is enough that each key is, start the nodes "
-                    + "with --redis-multi per-key, or send a pipeline without MULTI (in redis-py: transaction=False)")
+                because: "this port changes only one key atomically. If it is enough that each key is, start the nodes "
+                    + "with --redis-multi per-key, or send a pipeline without MULTI (in redis-py: transaction=False)"
+                    + Omission.atomicPort)
         }
         let conditions = watches.compactMap { $0.condition(at: router.wallClock()) }
         guard conditions.count == watches.count else { return .reply(.nullArray) }

@@ -1,3 +1,4 @@
+import Consensus
 import StateMachines
 
 extension ByteBuffer {
@@ -50,9 +51,22 @@ extension ByteBuffer {
         return true
     }
 
-    /// Returns whether the bytes come before others in the order of `memcmp`.
-    func precedes(_ other: ByteBuffer) -> Bool {
-        withUnsafeReadableBytes { bytes in other.withUnsafeReadableBytes { bytes.lexicographicallyPrecedes($0) } }
+    /// Returns the argument as a number above 0, or throws an error with a message.
+    func positive(orFail message: String) throws(CommandError) -> Int {
+        guard let decimal, decimal > 0 else { throw CommandError(message) }
+        return decimal
+    }
+
+    /// Returns the argument as a number, or throws an error with a message.
+    func integer(orFail message: String) throws(CommandError) -> Int {
+        guard let decimal else { throw CommandError(message) }
+        return decimal
+    }
+
+    /// Returns the argument as a real number, or throws an error with a message.
+    func real(orFail message: String = "value is not a valid float") throws(CommandError) -> Double {
+        guard let number = try? NumberText.real(in: self, as: Double.self) else { throw CommandError(message) }
+        return number
     }
 }
 

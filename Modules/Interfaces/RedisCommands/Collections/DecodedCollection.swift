@@ -42,6 +42,8 @@ struct StoredSize {
 
 extension CommandError {
     static func tooLarge(_ kind: ValueKind, limit: Int) -> CommandError {
-        .refused("\(kind.rawValue) exceeds maximum allowed size (\(limit) bytes, --max-value-size)")
+        .refused(
+            "\(kind.rawValue) exceeds maximum allowed size (\(limit) bytes, --max-value-size)"
+                + (kind == .string ? "" : ". Collections have any size at the atomic port (--redis-atomic-port)"))
     }
 }

@@ -2,7 +2,7 @@ import DequeModule
 import StateMachines
 
 /// The elements of a list.
-final class Elements: DecodedCollection, RandomAccessCollection {
+final class Elements: DecodedCollection, ListView {
     var isChanged = false
     private var all: Deque<ByteBuffer>
     private var size: StoredSize
@@ -14,18 +14,29 @@ final class Elements: DecodedCollection, RandomAccessCollection {
     }
 
     var kind: ValueKind { .list }
-    var startIndex: Int { 0 }
-    var endIndex: Int { all.count }
+    var count: Int { all.count }
+    var isEmpty: Bool { all.isEmpty }
 
-    subscript(position: Int) -> ByteBuffer { all[position] }
+    func elements(_ range: Range<Int>) -> [ByteBuffer] { Array(all[range]) }
 
-    func replace(_ range: Range<Int>, by new: some Collection<ByteBuffer>) throws {
+    func search(fromEnd: Bool, while goesOn: (Int, ByteBuffer) -> Bool) {
+        for step in all.indices {
+            let position: Int = fromEnd ? all.count - 1 - step : step
+            guard goesOn(position, all[position]) else { return }
+        }
+    }
+
+    func replace(at position: Int, by element: ByteBuffer) throws {
+        try replace(position..<position + 1, by: [element])
+    }
+
+    private func replace(_ range: Range<Int>, by new: some Collection<ByteBuffer>) throws {
         try size.add(Self.byteCount(of: new) - Self.byteCount(of: all[range])) { Self.byteCount(of: all) }
         all.replaceSubrange(range, with: new)
         isChanged = true
     }
 
-    func insert(_ new: some Collection<ByteBuffer>, at position: Int) throws {
+    func insert(_ new: ArraySlice<ByteBuffer>, at position: Int) throws {
         try replace(position..<position, by: new)
     }
 

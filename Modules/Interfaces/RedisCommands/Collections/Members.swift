@@ -16,7 +16,7 @@ struct Member {
 /// name, and the others in the order of their insertion.
 ///
 /// A member is found by hashing, and its rank by bisection. A change moves 4 bytes for each member of a higher rank.
-final class Members: DecodedCollection, RandomAccessCollection {
+final class Members: DecodedCollection, MemberView, RandomAccessCollection {
     let kind: ValueKind
     var isChanged = false
     /// The members in the order of their insertion, including those that were removed.
@@ -52,23 +52,24 @@ final class Members: DecodedCollection, RandomAccessCollection {
 
     subscript(rank: Int) -> Member { slots[Int(slotsByRank[rank])] }
 
-    subscript(name name: ByteBuffer) -> Member? { slotsByName[name].map { slots[Int($0)] } }
+    func members(_ ranks: Range<Int>) -> [Member] { Array(self[ranks]) }
+
+    func member(named name: ByteBuffer) -> Member? { slotsByName[name].map { slots[Int($0)] } }
 
     func rank(of name: ByteBuffer) -> Int? { slotsByName[name].map(rank(ofSlot:)) }
 
-    /// Returns the first rank for which a condition holds, or the end. It has to hold for all higher ranks too.
-    func firstRank(where holds: (Int) -> Bool) -> Int {
-        var (low, high) = (0, endIndex)
-        while low < high {
-            let middle = (low + high) / 2
-            if holds(middle) { high = middle } else { low = middle + 1 }
-        }
-        return low
+    func rank(ofScore score: Double, isAfter: Bool) -> Int {
+        indices.bisect { isAfter ? self[$0].score > score : self[$0].score >= score }
     }
+
+    func all() -> [Member] { Array(ordered) }
+
+    /// All members are on one page.
+    func page(from cursor: UInt64, count: Int) -> (members: [Member], next: UInt64) { (all(), 0) }
 
     /// The members in the order of replies and of the stored form, which is that of Redis for small collections: by
     /// rank, except for a set of integers, which is by value.
-    var ordered: some RandomAccessCollection<Member> {
+    private var ordered: some RandomAccessCollection<Member> {
         var order = slotsByRank
         if kind == .set, allSatisfy({ $0.name.decimal != nil }) {
             order.sort { slots[Int($0)].name.decimal ?? 0 < slots[Int($1)].name.decimal ?? 0 }
@@ -81,7 +82,7 @@ final class Members: DecodedCollection, RandomAccessCollection {
         var (sizes, difference) = ([ByteBuffer: Int](), 0)
         for member in members {
             let new = byteCount(of: member)
-            let old = sizes.updateValue(new, forKey: member.name) ?? self[name: member.name].map(byteCount)
+            let old = sizes.updateValue(new, forKey: member.name) ?? self.member(named: member.name).map(byteCount)
             difference += new - (old ?? 0)
         }
         try size.add(difference) { reduce(0) { $0 + byteCount(of: $1) } }
@@ -128,7 +129,7 @@ final class Members: DecodedCollection, RandomAccessCollection {
         slotsByRank.insert(slot, at: rank(ofSlot: slot))
     }
 
-    private func rank(ofSlot slot: Int32) -> Int { firstRank { !precedes(slotsByRank[$0], slot) } }
+    private func rank(ofSlot slot: Int32) -> Int { indices.bisect { !precedes(slotsByRank[$0], slot) } }
 
     private func precedes(_ first: Int32, _ second: Int32) -> Bool {
         guard kind == .sortedSet else { return first < second }

@@ -28,7 +28,7 @@ extension ValueKind {
     fileprivate func flaw(of json: ByteBuffer) -> String? {
         let form: String
         switch self {
-        case .string, .unknown: return nil
+        case .string, .stream, .unknown: return nil
         case .hash: form = #"an object of strings, such as {"name":"Ada"}"#
         case .list, .set: form = #"an array of strings, such as ["a","b"]"#
         case .sortedSet: form = #"an object of scores, such as {"a":1.5}"#

@@ -2,9 +2,9 @@ import StateMachines
 
 // The output of a program, which travels from the key's proposer to the node that has the client's connection.
 //
-//     reply   1 byte: 0 status, 1 error, 2 bulk string, 3 text, each with a varint length and the bytes;
+//     reply   1 byte: 0 status, 1 error, 2 bulk string, 3 text, 15 decimal, each with a varint length and the bytes;
 //             4 integer, 5 double, each with 8 bytes; 6 false, 7 true, 8 null, 9 null array;
-//             10 array, 11 map, 12 set, 13 pairs, each with a varint count and that many replies
+//             10 array, 11 map, 12 set, 13 pairs, 14 keyed, each with a varint count and that many replies
 extension Reply {
     /// The maximum ``packedByteLimit`` of a command's reply, and of the replies of a program together.
     package static let byteLimit = 32 << 20
@@ -14,10 +14,10 @@ extension Reply {
     /// An upper bound for the size of ``packed``, in bytes.
     package var packedByteLimit: Int {
         switch self {
-        case .status(let text), .error(let text), .text(let text): 9 + text.utf8.count
+        case .status(let text), .error(let text), .text(let text), .decimal(let text): 9 + text.utf8.count
         case .bulk(let bytes): 9 + bytes.readableBytes
         case .integer, .double, .boolean, .null, .nullArray: 9
-        case .array(let elements), .map(let elements), .set(let elements), .pairs(let elements):
+        case .array(let elements), .map(let elements), .set(let elements), .pairs(let elements), .keyed(let elements):
             elements.reduce(9) { $0 + $1.packedByteLimit }
         }
     }
@@ -26,8 +26,8 @@ extension Reply {
     package var heldByteCount: Int {
         switch self {
         case .bulk(let bytes): bytes.readableBytes
-        case .status(let text), .error(let text), .text(let text): text.utf8.count
-        case .array(let elements), .map(let elements), .set(let elements), .pairs(let elements):
+        case .status(let text), .error(let text), .text(let text), .decimal(let text): text.utf8.count
+        case .array(let elements), .map(let elements), .set(let elements), .pairs(let elements), .keyed(let elements):
             elements.reduce(0) { $0 + MemoryLayout<Reply>.stride + $1.heldByteCount }
         case .integer, .double, .boolean, .null, .nullArray: 0
         }
@@ -69,24 +69,26 @@ extension Reply {
         case .map: 11
         case .set: 12
         case .pairs: 13
+        case .keyed: 14
+        case .decimal: 15
         }
     }
 
     func pack(into bytes: inout ByteBuffer) {
         bytes.writeInteger(tag)
         switch self {
-        case .status(let text), .error(let text), .text(let text): bytes.writePrefixed(text)
+        case .status(let text), .error(let text), .text(let text), .decimal(let text): bytes.writePrefixed(text)
         case .bulk(let string): bytes.writePrefixed(string)
         case .integer(let number): bytes.writeInteger(Int64(number))
         case .double(let number): bytes.writeInteger(number.bitPattern)
         case .boolean, .null, .nullArray: break
-        case .array(let elements), .map(let elements), .set(let elements), .pairs(let elements):
+        case .array(let elements), .map(let elements), .set(let elements), .pairs(let elements), .keyed(let elements):
             bytes.writeVarint(UInt64(elements.count))
             for element in elements { element.pack(into: &bytes) }
         }
     }
 
-    private static func unpack(from bytes: inout ByteBuffer, depth: Int) throws(DecodingFailure) -> Reply {
+    static func unpack(from bytes: inout ByteBuffer, depth: Int) throws(DecodingFailure) -> Reply {
         func text() throws(DecodingFailure) -> String { try bytes.decodePrefixedString(limit: .max, "text") }
         func elements(inGroupsOf size: Int) throws(DecodingFailure) -> [Reply] {
             let count = try bytes.decodeCount(limit: bytes.readableBytes, "elements")
@@ -111,6 +113,8 @@ extension Reply {
         case 11: .map(try elements(inGroupsOf: 2))
         case 12: .set(try elements(inGroupsOf: 1))
         case 13: .pairs(try elements(inGroupsOf: 2))
+        case 14: .keyed(try elements(inGroupsOf: 2))
+        case 15: .decimal(try text())
         default: throw .invalid("reply")
         }
     }

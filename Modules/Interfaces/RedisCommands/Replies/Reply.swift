@@ -30,6 +30,10 @@ package enum Reply: Equatable, Sendable {
     case set([Reply])
     /// Names and values in turn: an array of arrays of two in RESP3, and one array in RESP2.
     case pairs([Reply])
+    /// Names and values in turn: a map in RESP3, and an array of arrays of two in RESP2.
+    case keyed([Reply])
+    /// A double that is written with these digits.
+    case decimal(String)
 
     package static let ok = Reply.status("OK")
 
@@ -49,9 +53,9 @@ package enum Reply: Equatable, Sendable {
     package var valueByteCount: Int {
         switch self {
         case .bulk(let bytes): bytes.readableBytes
-        case .array(let elements), .map(let elements), .set(let elements), .pairs(let elements):
+        case .array(let elements), .map(let elements), .set(let elements), .pairs(let elements), .keyed(let elements):
             elements.reduce(0) { $0 + $1.valueByteCount }
-        case .status, .error, .integer, .double, .boolean, .text, .null, .nullArray: 0
+        case .status, .error, .integer, .double, .decimal, .boolean, .text, .null, .nullArray: 0
         }
     }
 
@@ -74,7 +78,8 @@ package enum Reply: Equatable, Sendable {
         case .integer(let number):
             buffer.writeLine(":", number)
         case .double(let number):
-            let text = number.replyText
+            Reply.decimal(number.replyText).encode(as: version, into: &buffer)
+        case .decimal(let text):
             if version == .resp3 { buffer.writeStaticString(",") } else { buffer.writeLine("$", text.utf8.count) }
             buffer.writeString(text)
             buffer.endLine()
@@ -97,13 +102,13 @@ package enum Reply: Equatable, Sendable {
             buffer.writeStaticString(version == .resp3 ? "_\r\n" : "$-1\r\n")
         case .nullArray:
             buffer.writeStaticString(version == .resp3 ? "_\r\n" : "*-1\r\n")
-        case .pairs(let elements) where version == .resp3:
+        case .pairs(let elements) where version == .resp3, .keyed(let elements) where version == .resp2:
             buffer.writeLine("*", elements.count / 2)
             for (index, element) in elements.enumerated() {
                 if index.isMultiple(of: 2) { buffer.writeLine("*", 2) }
                 element.encode(as: version, into: &buffer)
             }
-        case .map(let elements) where version == .resp3:
+        case .map(let elements) where version == .resp3, .keyed(let elements):
             buffer.writeLine("%", elements.count / 2)
             for element in elements { element.encode(as: version, into: &buffer) }
         case .set(let elements) where version == .resp3:
@@ -118,10 +123,13 @@ package enum Reply: Equatable, Sendable {
 
 extension Double {
     /// The number as Redis 7.0 writes it in a reply: with 17 significant digits, so that 0.1 is 0.10000000000000001.
-    package var replyText: String {
-        String(unsafeUninitializedCapacity: 32) { text in
+    package var replyText: String { text(format: "%.17g") }
+
+    /// Returns the number in a format of `printf`, with at most 39 characters.
+    func text(format: String) -> String {
+        String(unsafeUninitializedCapacity: 40) { text in
             text.withMemoryRebound(to: CChar.self) { text in
-                Int(withVaList([self]) { vsnprintf(text.baseAddress, text.count, "%.17g", $0) })
+                min(Int(withVaList([self]) { vsnprintf(text.baseAddress, text.count, format, $0) }), text.count - 1)
             }
         }
     }

@@ -9,9 +9,9 @@ enum HashCommands {
         .read("hstrlen", 3) { .integer(try value($0)?.readableBytes ?? 0) },
         .read("hmget", -3) { try MemberCommands.describeEach($0, .hash) { .optional($0?.value) } },
         .read("hlen", 2) { try MemberCommands.count($0, .hash) },
-        .read("hkeys", 2) { .array(try $0.value.members(of: .hash).map { .bulk($0.name) }) },
-        .read("hvals", 2) { .array(try $0.value.members(of: .hash).map(\.valueOrScore)) },
-        .read("hgetall", 2) { .map(MemberCommands.pairs(try $0.value.members(of: .hash))) },
+        .read("hkeys", 2) { .array(try $0.value.members(of: .hash).all().map { .bulk($0.name) }) },
+        .read("hvals", 2) { .array(try $0.value.members(of: .hash).all().map(\.valueOrScore)) },
+        .read("hgetall", 2) { .map(MemberCommands.pairs(try $0.value.members(of: .hash).all())) },
         .read("hrandfield", -2) { try MemberCommands.random($0, .hash, pairedBy: "withvalues") },
         .read("hscan", -3) { try MemberCommands.scan($0, .hash) { [.bulk($0.name), $0.valueOrScore] } },
         .write("hset", -4) { .integer(try set($0)) },
@@ -28,7 +28,7 @@ enum HashCommands {
     /// Returns the value of the field that the command names.
     private static func value(_ call: Invocation) throws -> ByteBuffer? {
         guard let reader = try call.value.scan(.hash) else {
-            return try call.value.members(of: .hash)[name: call[2]]?.value
+            return try call.value.members(of: .hash).member(named: call[2])?.value
         }
         let names = stride(from: reader.count - 2, through: 0, by: -2)
         return try names.first { try reader.string(at: $0) == call[2] }.map { try reader.string(at: $0 + 1) }
@@ -72,7 +72,7 @@ enum HashCommands {
     /// Replaces the value of the field that the command names, and returns the new one.
     private static func change(_ call: Invocation, to next: (ByteBuffer?) throws -> String) throws -> ByteBuffer {
         let fields = try call.value.members(of: .hash)
-        let value = ByteBuffer(string: try next(fields[name: call[2]]?.value))
+        let value = ByteBuffer(string: try next(fields.member(named: call[2])?.value))
         try fields.update([Member(name: call[2], value: value)])
         return value
     }

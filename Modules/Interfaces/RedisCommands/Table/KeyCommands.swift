@@ -21,8 +21,8 @@ enum KeyCommands {
         .write("persist", 2, persist),
     ]
 
-    private static func count(_ call: Invocation) -> Reply {
-        .integer(call.value.exists ? call.arguments.count - 1 : 0)
+    private static func count(_ call: Invocation) throws -> Reply {
+        .integer(try call.values().count { $0.exists })
     }
 
     private static func expiry(_ call: Invocation, since origin: UInt64, in unit: TimeUnit) -> Reply {
@@ -30,10 +30,14 @@ enum KeyCommands {
         return .integer(unit.count(rounding: call.value.expiry - min(origin, call.value.expiry)))
     }
 
-    private static func delete(_ call: Invocation) -> Reply {
-        // Even without a value, because other clients may see a sibling that a later delete hides from this command.
-        defer { call.value.delete() }
-        return .flag(call.value.exists)
+    private static func delete(_ call: Invocation) throws -> Reply {
+        var count: Int = 0
+        for value in try call.values() {
+            if value.exists { count += 1 }
+            // Even without a value, because other clients may see a sibling that a later delete hides from this one.
+            value.delete()
+        }
+        return .integer(count)
     }
 
     /// `EXPIRE key seconds [NX | XX] [GT | LT]`, and its variants

@@ -32,7 +32,7 @@ enum ListCommands {
             return .optional(try position(call[2], among: reader.count).map(reader.string))
         }
         let list = try call.value.list()
-        return .optional(try position(call[2], among: list.count).map { list[$0] })
+        return .optional(try position(call[2], among: list.count).flatMap { try list.elements($0..<$0 + 1).first })
     }
 
     /// `LRANGE key first last`
@@ -43,7 +43,7 @@ enum ListCommands {
             return .array(try range.map { .bulk(try reader.string(at: $0)) })
         }
         let list = try call.value.list()
-        return .array(list[Range(elements: first, through: last, of: list.count)].map(Reply.bulk))
+        return .array(try list.elements(Range(elements: first, through: last, of: list.count)).map(Reply.bulk))
     }
 
     /// `LPOS key element [RANK rank] [COUNT count] [MAXLEN length]`. For the last two, 0 stands for no limit.
@@ -62,17 +62,18 @@ enum ListCommands {
                         + "or use negative to start from the end of the list")
             }
         }
-        let list = try call.value.list()
-        let searched = (rank < 0 ? list.indices.reversed() : Array(list.indices)).prefix(length == 0 ? .max : length)
-        let found = searched.filter { list[$0] == call[2] }.dropFirst(Int(rank.magnitude - 1)).map(Reply.integer)
-        guard let count else { return found.first ?? .null }
-        return .array(count == 0 ? found : Array(found.prefix(count)))
+        let (skipped, wanted) = (min(Int(rank.magnitude - 1), .max / 2), min(count ?? 1, .max / 2))
+        let found = try call.value.list().positions(
+            of: call[2], fromEnd: rank < 0, limit: wanted == 0 ? .max : skipped + wanted,
+            within: length == 0 ? .max : length
+        ).dropFirst(skipped).map(Reply.integer)
+        return count == nil ? found.first ?? .null : .array(found)
     }
 
     /// `LPUSH key element [element …]`, `RPUSH`
     private static func push(_ call: Invocation, atEnd: Bool) throws -> Reply {
         let (list, elements) = (try call.value.list(), call.arguments.dropFirst(2))
-        if atEnd { try list.insert(elements, at: list.count) } else { try list.insert(elements.reversed(), at: 0) }
+        try list.push(elements, atEnd: atEnd)
         return .integer(list.count)
     }
 
@@ -81,11 +82,7 @@ enum ListCommands {
         guard call.arguments.count <= 3 else { throw CommandError.argumentCount(of: call.name) }
         let count = try call.argument(2)?.count()
         guard call.value.exists else { return count == nil ? .null : .nullArray }
-        let list = try call.value.list()
-        let range = fromEnd ? list.indices.suffix(count ?? 1) : list.indices.prefix(count ?? 1)
-        var popped = list[range].map(Reply.bulk)
-        if fromEnd { popped.reverse() }
-        if !range.isEmpty { list.remove(range) }
+        let popped = try call.value.list().pop(count ?? 1, fromEnd: fromEnd).map(Reply.bulk)
         return count == nil ? popped.first ?? .null : .array(popped)
     }
 
@@ -94,7 +91,7 @@ enum ListCommands {
         guard call.value.exists else { throw CommandError("no such key") }
         let list = try call.value.list()
         guard let position = try position(call[2], among: list.count) else { throw CommandError("index out of range") }
-        try list.replace(position..<position + 1, by: [call[3]])
+        try list.replace(at: position, by: call[3])
         return .ok
     }
 
@@ -103,7 +100,9 @@ enum ListCommands {
         let side = call[2].keyword
         guard side == "before" || side == "after" else { throw CommandError.syntax }
         let list = try call.value.list()
-        guard let pivot = list.firstIndex(of: call[3]) else { return .integer(call.value.exists ? -1 : 0) }
+        guard let pivot = try list.positions(of: call[3], fromEnd: false, limit: 1).first else {
+            return .integer(call.value.exists ? -1 : 0)
+        }
         try list.insert([call[4]], at: side == "before" ? pivot : pivot + 1)
         return .integer(list.count)
     }
@@ -112,14 +111,8 @@ enum ListCommands {
     private static func remove(_ call: Invocation) throws -> Reply {
         let (count, list) = try (call[2].integer(), call.value.list())
         let limit = count == 0 ? .max : Int(clamping: count.magnitude)
-        var matches: [Int] = []
-        for position in count < 0
-            ? stride(from: list.count - 1, to: -1, by: -1) : stride(from: 0, to: list.count, by: 1)
-        {
-            guard matches.count < limit else { break }
-            if list[position] == call[3] { matches.append(position) }
-        }
-        list.remove(at: count < 0 ? matches.reversed() : matches)
+        let matches = try list.positions(of: call[3], fromEnd: count < 0, limit: limit)
+        try list.remove(at: count < 0 ? matches.reversed() : matches)
         return .integer(matches.count)
     }
 
@@ -128,8 +121,8 @@ enum ListCommands {
         let (first, last, list) = try (call[2].integer(), call[3].integer(), call.value.list())
         guard call.value.exists else { return .ok }
         let kept = Range(elements: first, through: last, of: list.count)
-        list.remove(kept.upperBound..<list.count)
-        list.remove(0..<kept.lowerBound)
+        try list.remove(kept.upperBound..<list.count)
+        try list.remove(0..<kept.lowerBound)
         return .ok
     }
 }

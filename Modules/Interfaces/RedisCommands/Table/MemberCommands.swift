@@ -14,13 +14,13 @@ enum MemberCommands {
     /// Describes each member that the arguments name, or its absence.
     static func describeEach(_ call: Invocation, _ kind: ValueKind, as reply: (Member?) -> Reply) throws -> Reply {
         let members = try call.value.members(of: kind)
-        return .array(call.arguments.dropFirst(2).map { reply(members[name: $0]) })
+        return .array(try call.arguments.dropFirst(2).map { reply(try members.member(named: $0)) })
     }
 
     /// `HDEL key field [field …]`, `SREM`, `ZREM`
     static func remove(_ call: Invocation, _ kind: ValueKind) throws -> Reply {
         let members = try call.value.members(of: kind)
-        return .integer(call.arguments.dropFirst(2).count { members.remove($0) })
+        return .integer(try call.arguments.dropFirst(2).count { try members.remove($0) })
     }
 
     /// `HRANDFIELD key [count [WITHVALUES]]`, `SRANDMEMBER`, `ZRANDMEMBER`. A negative count allows repetitions.
@@ -28,7 +28,8 @@ enum MemberCommands {
         if option == nil, call.arguments.count > 3 { throw CommandError.syntax }
         var generator = generator()
         guard let count = try call.argument(2)?.integer() else {
-            return .optional(try call.value.members(of: kind).randomElement(using: &generator)?.name)
+            let members = try call.value.members(of: kind)
+            return .optional(try members.ranks.randomElement(using: &generator).map(members.member(at:))?.name)
         }
         guard count != .min else {
             throw CommandError("value is out of range, value must between \(-Int.max) and \(Int.max)")
@@ -38,15 +39,16 @@ enum MemberCommands {
         if isPaired, abs(count) > .max / 2 { throw CommandError("value is out of range") }
 
         let members = try call.value.members(of: kind)
-        guard count < 0, !members.isEmpty else {
-            guard count < members.count else { return reply(members.ordered, isPaired: isPaired) }
-            return reply(sample(max(count, 0), of: members, using: &generator), isPaired: isPaired)
+        guard count < 0, members.count > 0 else {
+            guard count < members.count else { return reply(try members.all(), isPaired: isPaired) }
+            return reply(try sample(max(count, 0), of: members, using: &generator), isPaired: isPaired)
         }
         guard -count <= repetitionLimit else {
             throw CommandError.refused("a reply has at most \(repetitionLimit) random elements")
         }
-        let ranks = (count..<0).map { _ in Int.random(in: members.indices, using: &generator) }
-        return reply(ranks.lazy.map { members[$0] }, isPaired: isPaired)
+        let ranks = (count..<0).map { _ in Int.random(in: members.ranks, using: &generator) }
+        let all: [Member]? = members.count <= ranks.count ? try members.all() : nil
+        return reply(try ranks.map { try all?[$0] ?? members.member(at: $0) }, isPaired: isPaired)
     }
 
     /// Returns a generator with a seed from the system. A program may run several times with different results, because
@@ -54,11 +56,13 @@ enum MemberCommands {
     static func generator() -> SeededGenerator { SeededGenerator(seed: .random(in: .min ... .max)) }
 
     /// Returns `count` different members, which has to be fewer than all. It shuffles only as many ranks as it needs.
-    static func sample(_ count: Int, of members: Members, using generator: inout SeededGenerator) -> [Member] {
+    static func sample(_ count: Int, of members: any MemberView, using generator: inout SeededGenerator) throws
+        -> [Member]
+    {
         var moved: [Int: Int] = [:]
-        return (0..<count).map { place in
+        return try (0..<count).map { place in
             let other = Int.random(in: place..<members.count, using: &generator)
-            return members[moved.updateValue(moved[place] ?? place, forKey: other) ?? other]
+            return try members.member(at: moved.updateValue(moved[place] ?? place, forKey: other) ?? other)
         }
     }
 
@@ -77,26 +81,17 @@ enum MemberCommands {
         return replies
     }
 
-    /// `HSCAN key cursor [MATCH pattern] [COUNT count]`, `SSCAN`, `ZSCAN`. All members are on one page.
+    /// `HSCAN key cursor [MATCH pattern] [COUNT count]`, `SSCAN`, `ZSCAN`
     static func scan(_ call: Invocation, _ kind: ValueKind, as replies: (Member) -> [Reply]) throws -> Reply {
-        _ = try call[2].cursor()
-        let members = try call.value.members(of: kind).ordered
-        let pattern = members.isEmpty ? nil : try pattern(in: call.arguments.dropFirst(3))
+        let (cursor, view) = try (call[2].cursor(), call.value.members(of: kind))
+        let options = try ScanOptions(view.count == 0 ? [] : call.arguments.dropFirst(3), takesType: false)
+        let (pattern, (members, next)) = (options.pattern, try view.page(from: cursor, count: options.count))
         if let pattern, pattern.stepsPerByte * members.reduce(0, { $0 + $1.name.readableBytes }) > matchingLimit {
             throw CommandError.refused("the pattern is too long for a collection of this size: filter at the client")
         }
-        return .array([.string("0"), .array(members.flatMap { pattern?.matches($0.name) == false ? [] : replies($0) })])
+        return .array([
+            .string(String(next)), .array(members.flatMap { pattern?.matches($0.name) == false ? [] : replies($0) }),
+        ])
     }
 
-    private static func pattern(in options: ArraySlice<ByteBuffer>) throws -> GlobPattern? {
-        var (rest, pattern) = (options, ByteBuffer?.none)
-        while let option = rest.popFirst()?.keyword {
-            switch (option, rest.popFirst()) {
-            case ("match", let argument?): pattern = argument
-            case ("count", let argument?) where try argument.integer() > 0: break
-            default: throw CommandError.syntax
-            }
-        }
-        return try pattern.map(GlobPattern.init(argument:))
-    }
 }

@@ -5,7 +5,7 @@ import StateMachines
 enum SortedSetCommands {
     static let all: [ValueCommand] = [
         .read("zcard", 2) { try MemberCommands.count($0, .sortedSet) },
-        .read("zscore", 3) { try $0.value.members(of: .sortedSet)[name: $0[2]]?.valueOrScore ?? .null },
+        .read("zscore", 3) { try $0.value.members(of: .sortedSet).member(named: $0[2])?.valueOrScore ?? .null },
         .read("zmscore", -3) { try MemberCommands.describeEach($0, .sortedSet) { $0?.valueOrScore ?? .null } },
         .read("zrank", 3) { try rank($0, isDescending: false) },
         .read("zrevrank", 3) { try rank($0, isDescending: true) },
@@ -29,25 +29,18 @@ enum SortedSetCommands {
         .write("zpopmax", -2) { try pop($0, isDescending: true) },
     ]
 
-    private enum AddOption: String {
+    enum AddOption: String {
         case nx, xx, gt, lt, ch, incr
     }
 
     private static func rank(_ call: Invocation, isDescending: Bool) throws -> Reply {
         let members = try call.value.members(of: .sortedSet)
-        return members.rank(of: call[2]).map { .integer(isDescending ? members.count - 1 - $0 : $0) } ?? .null
+        return try members.rank(of: call[2]).map { .integer(isDescending ? members.count - 1 - $0 : $0) } ?? .null
     }
 
     private static func count(_ call: Invocation, by measure: MemberRange.Measure) throws -> Reply {
         let range = try MemberRange(from: call[2], to: call[3], by: measure)
-        return .integer(range.ranks(in: try call.value.members(of: .sortedSet)).count)
-    }
-
-    /// Returns the members with some ranks.
-    private static func select(_ ranks: Range<Int>, of members: Members, isDescending: Bool)
-        -> some RandomAccessCollection<Member>
-    {
-        ranks.lazy.map { members[isDescending ? ranks.lowerBound + ranks.upperBound - 1 - $0 : $0] }
+        return .integer(try range.ranks(in: call.value.members(of: .sortedSet)).count)
     }
 
     /// `ZRANGE key first last [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES]`. The name of an older command
@@ -55,11 +48,19 @@ enum SortedSetCommands {
     private static func range(
         _ call: Invocation, by measure: MemberRange.Measure?, isDescending: Bool?
     ) throws -> Reply {
+        let (members, hasScores) = try select(call, by: measure, isDescending: isDescending)
+        return MemberCommands.reply(members, isPaired: hasScores)
+    }
+
+    /// Returns the members that the arguments of such a command name.
+    static func select(
+        _ call: Invocation, by measure: MemberRange.Measure?, isDescending: Bool?, isStored: Bool = false
+    ) throws -> (members: [Member], hasScores: Bool) {
         var (measure, direction, hasScores, offset, limit) = (measure, isDescending, false, 0, -1)
         var rest = call.arguments.dropFirst(4)
         while let option = rest.popFirst()?.keyword {
             switch option {
-            case "withscores": hasScores = true
+            case "withscores" where !isStored: hasScores = true
             case "limit" where rest.count >= 2:
                 (offset, limit) = try (rest.removeFirst().integer(), rest.removeFirst().integer())
             case "rev" where direction == nil: direction = true
@@ -78,10 +79,12 @@ enum SortedSetCommands {
         let (lower, upper) = isDescending && !isByRank ? (call[3], call[2]) : (call[2], call[3])
         let range = try MemberRange(from: lower, to: upper, by: measure ?? .rank)
         let members = try call.value.members(of: .sortedSet)
-        let all = select(range.ranks(in: members, isDescending: isDescending), of: members, isDescending: isDescending)
-        let selected =
-            isByRank ? all[...] : offset < 0 ? all.prefix(0) : all.dropFirst(offset).prefix(limit < 0 ? .max : limit)
-        return MemberCommands.reply(selected, isPaired: hasScores)
+        var ranks = try range.ranks(in: members, isDescending: isDescending)
+        if !isByRank {
+            ranks = ranks.end(offset < 0 ? 0 : max(ranks.count - offset, 0), isLast: !isDescending)
+            ranks = ranks.end(limit < 0 ? .max : limit, isLast: isDescending)
+        }
+        return (try members.members(ranks, isDescending: isDescending), hasScores)
     }
 
     /// A scan has the score as a string, and writes more integers without an exponent than other replies do.
@@ -91,7 +94,7 @@ enum SortedSetCommands {
     }
 
     /// `ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member …]`
-    private static func add(_ call: Invocation, options: Set<AddOption>) throws -> Reply {
+    static func add(_ call: Invocation, options: Set<AddOption>) throws -> Reply {
         var (options, rest) = (options, call.arguments.dropFirst(2))
         while let option = rest.first.flatMap({ AddOption(rawValue: $0.keyword) }) {
             options.insert(option)
@@ -104,7 +107,7 @@ enum SortedSetCommands {
         let members = try call.value.members(of: .sortedSet)
         var (changes, newScores, lastScore) = ([Member](), [ByteBuffer: Double](), Double?.none)
         for member in given {
-            let old = newScores[member.name] ?? members[name: member.name]?.score
+            let old = try newScores[member.name] ?? members.member(named: member.name)?.score
             lastScore = try score(member.score, over: old, options: options)
             guard let lastScore, lastScore != old else { continue }
             changes.append(Member(name: member.name, score: lastScore))
@@ -112,6 +115,7 @@ enum SortedSetCommands {
         }
         let oldCount = members.count
         try members.update(changes)
+        try call.value.announce(options.contains(.incr) ? "zincr" : "zadd")
         if options.contains(.incr) { return lastScore.map(Reply.double) ?? .null }
         return .integer(options.contains(.ch) ? changes.count : members.count - oldCount)
     }
@@ -141,8 +145,8 @@ enum SortedSetCommands {
     private static func removeRange(_ call: Invocation, by measure: MemberRange.Measure) throws -> Reply {
         let range = try MemberRange(from: call[2], to: call[3], by: measure)
         let members = try call.value.members(of: .sortedSet)
-        let ranks = range.ranks(in: members)
-        members.remove(ranks: ranks)
+        let ranks = try range.ranks(in: members)
+        try members.remove(ranks: ranks)
         return .integer(ranks.count)
     }
 
@@ -150,10 +154,8 @@ enum SortedSetCommands {
     private static func pop(_ call: Invocation, isDescending: Bool) throws -> Reply {
         guard call.arguments.count <= 3 else { throw CommandError.syntax }
         let count = try call.argument(2)?.count()
-        let members = try call.value.members(of: .sortedSet)
-        let ranks = isDescending ? members.indices.suffix(count ?? 1) : members.indices.prefix(count ?? 1)
-        let popped = MemberCommands.pairs(select(ranks, of: members, isDescending: isDescending))
-        members.remove(ranks: ranks)
+        let popped = MemberCommands.pairs(
+            try call.value.members(of: .sortedSet).pop(count ?? 1, isDescending: isDescending))
         return count == nil ? .array(popped) : .pairs(popped)
     }
 }

@@ -14,7 +14,7 @@ enum StringCommands {
         .write("set", -3, set),
         .write("setex", 4) { try set($0, expiring: .ex) },
         .write("psetex", 4) { try set($0, expiring: .px) },
-        .write("mset", -3, keyStep: 2) { try replace($0, by: $0[$0.arguments.count - 1], reply: .ok) },
+        .write("mset", -3, keyStep: 2, setEach),
         .write("setnx", 3) { $0.value.exists ? .integer(0) : try replace($0, by: $0[2], reply: .integer(1)) },
         .write("getset", 3) { try replace($0, by: $0[2], reply: .optional($0.value.string())) },
         .write("getdel", 2, getAndDelete),
@@ -29,8 +29,23 @@ enum StringCommands {
         .write("incrbyfloat", 3, incrementByReal),
     ]
 
-    private static func getEach(_ call: Invocation) -> Reply {
-        .array(Array(repeating: .optional(try? call.value.string()), count: call.arguments.count - 1))
+    private static func getEach(_ call: Invocation) throws -> Reply {
+        .array(try call.values().map { $0.kind == .string ? .optional(try $0.string()) : .null })
+    }
+
+    /// `MSET key value [key value …]`
+    static func setEach(_ call: Invocation) throws -> Reply {
+        let indices = stride(from: 2, to: call.arguments.count, by: 2)
+        guard indices.allSatisfy({ call[$0].readableBytes <= call.value.byteLimit }) else {
+            throw CommandError.tooLarge(.string, limit: call.value.byteLimit)
+        }
+        for index in indices {
+            let value = try call.value.neighbour(named: call[index - 1])
+            try value.store(call[index])
+            value.expire(at: 0)
+            try value.announce("set")
+        }
+        return .ok
     }
 
     /// `GETRANGE key first last`
@@ -60,7 +75,7 @@ enum StringCommands {
         _ call: Invocation, by bytes: ByteBuffer, expiry: Expiry? = .never, reply: Reply
     ) throws -> Reply {
         try call.value.store(bytes)
-        if let expiry { call.value.expire(at: expiry.time(from: call.value.wall)) }
+        if let expiry { call.value.expire(at: expiry == .never ? 0 : expiry.time(from: call.value.wall)) }
         return reply
     }
 

@@ -69,6 +69,7 @@ extension ControlRunner {
             ask(.exchange(exchange), of: node, for: .exchange)
         case .reconnect(let node):
             peers?.retry(node)
+            groups?.reconnect(to: node)
             for shard in shards {
                 shard.reconnect(to: node)
             }
@@ -94,6 +95,7 @@ extension ControlRunner {
     private func giveToShards(_ view: ClusterView) {
         publishedView.withLock { $0 = view }
         peerEndpoints.update(from: view, on: peers)
+        groups?.adopt(view)
         queries.handle(.viewChanged(view, machine.membership))
         let epoch = view.ring.epoch
         let adoptions = CountdownLatch(shards.count) { self.receive(.viewAdopted(epoch)) }

@@ -32,6 +32,7 @@ final class ControlRunner: @unchecked Sendable {
     var pendingEvents: [ControlEvent] = []
     var shards: [ShardRunner] = []
     var peers: PeerConnections?
+    private(set) var groups: GroupDriver?
     var peerEndpoints = PeerEndpoints()
     var calls = ControlCalls()
     private(set) lazy var queries: QueryRunner = QueryRunner(of: self, seed: .random(in: 0 ... .max))
@@ -72,11 +73,11 @@ final class ControlRunner: @unchecked Sendable {
 
     /// Starts the control plane, its connections and its timer.
     func start(
-        dialer: PeerDialer, shards: [ShardRunner], datagrams: GossipSocket, seeds: GossipSeeds,
+        dialer: PeerDialer, shards: [ShardRunner], groups: GroupDriver, datagrams: GossipSocket, seeds: GossipSeeds,
         inventory: StoreInventory, randomSeed: UInt64
     ) {
         eventLoop.execute {
-            self.shards = shards
+            (self.shards, self.groups) = (shards, groups)
             self.datagrams = datagrams
             self.pushPullClient = PushPullClient(
                 dialer: dialer, seeds: seeds, eventLoop: self.eventLoop, observers: self.observers)
@@ -173,7 +174,7 @@ final class ControlRunner: @unchecked Sendable {
             self.isStopped = true
             self.timer.cancel()
             self.peers?.close()
-            self.peers = nil
+            (self.peers, self.groups) = (nil, nil)
             self.datagrams = nil
             self.servingCallbacks.forEach { $0() }
             self.servingCallbacks = []

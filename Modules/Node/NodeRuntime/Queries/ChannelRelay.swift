@@ -45,7 +45,8 @@ struct ChannelRelay {
         _ message: ChannelMessage, in view: ClusterView, over peers: PeerConnections?, completion: @escaping Completion
     ) {
         guard let peers else { return completion(.failure(.stopped)) }
-        if let refusal = Capabilities.channels.refusal(by: view.ring.members) {
+        if let refusal = (message.audience == .shared ? Capabilities.channels : .groups).refusal(by: view.ring.members)
+        {
             return completion(.failure(.invalid("publishing: \(refusal)")))
         }
         guard openByteCount < Self.byteLimit else { return completion(.failure(.busy(retryAfterMilliseconds: 100))) }

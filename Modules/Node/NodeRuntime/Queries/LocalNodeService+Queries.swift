@@ -3,6 +3,7 @@ import KeyQueries
 import NIOCore
 import NodeCore
 import NodeGate
+import RedisCommands
 import StateMachines
 import Synchronization
 import WireFormat
@@ -86,6 +87,19 @@ extension ControlRunner {
         eventLoop.execute {
             let answer: RedisAnswer = self.channels.polls.answer(question)
             self.answer(caller, kind: .redis) { buffer, _ in answer.encode(into: &buffer) }
+        }
+    }
+
+    /// Publishes the notifications about keys that have expired.
+    func publish(_ messages: [StepOutput.Message]) {
+        eventLoop.execute {
+            for message in messages {
+                self.channels.publish(
+                    ChannelMessage(channel: message.channel, payload: message.payload, for: .atomic),
+                    in: self.machine.view, over: self.peers
+                ) { _ in }
+            }
+            self.finishBatch()
         }
     }
 

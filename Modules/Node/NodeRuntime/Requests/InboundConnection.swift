@@ -9,6 +9,7 @@ import NodeGate
 import NodeSecurity
 import RPC
 import ReplicaHandoff
+import RowGroups
 import StateMachines
 import WireFormat
 
@@ -41,6 +42,7 @@ final class InboundConnection: RPCConnectionDelegate {
     private var isUnflushed = false
     /// Whether a message was rejected before.
     private var hasRefused = false
+    private var hasAskedForGroups: Bool = false
     private var awaitsRoomForBody: Bool = false
     private var phase: Phase = .serving
 
@@ -92,6 +94,12 @@ final class InboundConnection: RPCConnectionDelegate {
             return fail(kind: kind, requestID: requestID, .tooLarge(limit: limit))
         }
         return isFirstUnflushed(after: outcome)
+    }
+
+    /// Appends the answer of a group's runner. Returns the same as ``reply(kind:requestID:_:)``.
+    func reply(_ answer: GroupAnswer, requestID: UInt64) -> Bool {
+        let sent: GroupAnswer = connection.queuedByteCount > ConnectionQueries.queueLimit ? answer.shortened : answer
+        return reply(kind: .group, requestID: requestID) { buffer, _ in sent.encode(into: &buffer) }
     }
 
     /// Appends a failure as the response. Returns the same as ``reply(kind:requestID:_:)``.
@@ -184,6 +192,8 @@ final class InboundConnection: RPCConnectionDelegate {
         shard.remove(id)
         line?.close()
         queries.cancelAll()
+        // Its blocked commands must not take a value that cannot reach them.
+        if hasAskedForGroups { service.groups.receive(.lost(node)) }
         // If a connection ends during a read, `connectionReadComplete` is not called. Without this call, the operations
         // that were received would wait until something else happens on this event loop.
         shard.finishBatch()
@@ -198,6 +208,10 @@ final class InboundConnection: RPCConnectionDelegate {
         case .keys: return try queries.begin(frame, for: caller, in: client) { fail(frame, $0) }
         case .member where isPeer:
             return control.receive(query: .asked(try MemberQuestion(decoding: &payload), by: caller))
+        case .group where isPeer:
+            hasAskedForGroups = true
+            let asker: GroupCaller = GroupCaller(node: node, connection: id, requestID: frame.requestID)
+            return service.groups.receive(.asked(try GroupQuestion(decoding: &payload), by: asker))
         case .redis where isPeer: return control.answer(try RedisQuestion(decoding: &payload), for: caller)
         case .channel where isPeer: return control.deliver(try ChannelMessage(decoding: &payload), for: caller)
         default: break

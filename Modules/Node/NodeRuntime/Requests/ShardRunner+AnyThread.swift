@@ -4,6 +4,7 @@ import NIOCore
 import NodeCore
 import RPC
 import Ring
+import RowGroups
 import StateMachines
 import Storage
 import Synchronization
@@ -123,6 +124,16 @@ extension ShardRunner {
         eventLoop.execute {
             guard let connection = self.inbound[caller.connection] else { return }
             if connection.reply(kind: kind, requestID: caller.requestID, body) {
+                self.unflushed.append(connection)
+            }
+            self.finishBatch()
+        }
+    }
+
+    func answer(_ answers: [(answer: GroupAnswer, requestID: UInt64)], over id: UInt32) {
+        eventLoop.execute {
+            guard let connection = self.inbound[id] else { return }
+            for (answer, requestID) in answers where connection.reply(answer, requestID: requestID) {
                 self.unflushed.append(connection)
             }
             self.finishBatch()

@@ -207,6 +207,7 @@ public final class NodeServer: Sendable {
 
     /// Ends gossip and background work, says farewell on each connection, and closes it.
     private func partFromPeers(grace: Duration) async {
+        await server.groups.stop()
         await security?.stop()
         await datagrams.close()
         await control.stop()

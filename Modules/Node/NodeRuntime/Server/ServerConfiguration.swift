@@ -51,6 +51,8 @@ public struct ServerConfiguration: Sendable {
     /// The port on which the process serves the Redis protocol; 0 or `nil` if it does not. The settings of
     /// `toystore-node` replace `nil` with `port` + 2.
     public var respPort: Int?
+    /// The atomic Redis port of the process; 0 or `nil` if it has none.
+    package var atomicRedisPort: Int?
     /// Members of the cluster to join. A new node without seeds creates a cluster.
     public var seeds: [Endpoint] = []
     /// The number of new nodes that create a cluster together if no seed belongs to one, 2 to 64. If it is `nil`, a new

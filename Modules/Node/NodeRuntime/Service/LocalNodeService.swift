@@ -18,6 +18,7 @@ final class LocalNodeService: NodeService, KeyService {
     let shards: [ShardRunner]
     let control: ControlRunner
     let backups: BackupService
+    let groups: GroupDriver
     private let nextShard = Atomic(0)
     let lastQuery: Atomic<UInt64> = Atomic(0)
     /// The state at the time when the node stopped, since the event loop of the control plane no longer runs then.
@@ -31,8 +32,10 @@ final class LocalNodeService: NodeService, KeyService {
     }
 
     init(
-        clusterName: String, valueByteLimit: Int, shards: [ShardRunner], control: ControlRunner, backups: BackupService
+        clusterName: String, valueByteLimit: Int, shards: [ShardRunner], control: ControlRunner, backups: BackupService,
+        groups: GroupDriver
     ) {
+        self.groups = groups
         self.clusterName = clusterName
         self.valueByteLimit = valueByteLimit
         self.shards = shards

@@ -23,6 +23,8 @@ struct RPCService: Sendable {
         self.node = node
     }
 
+    var groups: GroupDriver { node.groups }
+
     /// Answers a request about the cluster, on any thread.
     func answer(
         _ request: ClusterRequest, ofPeer isPeer: Bool, in client: RequestContext,

@@ -71,9 +71,13 @@ struct NodeAssembly {
         let backups: BackupService = BackupService(
             clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, directory: directory,
             control: control)
+        let groups: GroupDriver = GroupDriver(
+            in: view, shards: shards, control: control,
+            limits: DatabaseLimits(valueBytes: configuration.valueByteLimit, time: configuration.scriptTimeLimit),
+            memoryLimit: memory?.limit?.byteCount)
         let service: LocalNodeService = LocalNodeService(
             clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, shards: shards,
-            control: control, backups: backups)
+            control: control, backups: backups, groups: groups)
         let gate: Gate = makeGate(before: service, settings, control: control, traffic: traffic)
         let datagrams: GossipSocket = try await openGossipPort(for: control, orClose: storage)
 
@@ -82,8 +86,10 @@ struct NodeAssembly {
         for shard in shards {
             shard.start(view: view, dialer: dialer, randomSeed: generator.next(), shards: shards, control: control)
         }
+        groups.start(dialer: dialer)
         control.start(
-            dialer: dialer, shards: shards, datagrams: datagrams, seeds: GossipSeeds(configuration.seeds),
+            dialer: dialer, shards: shards, groups: groups, datagrams: datagrams,
+            seeds: GossipSeeds(configuration.seeds),
             inventory: inventory, randomSeed: generator.next())
         loops[0].scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
             storage.tick()
@@ -138,7 +144,7 @@ struct NodeAssembly {
                     $0.ring.replicas(of: PartitionID(index: 0)).ownerCount
                 }
                 return WriteTerms(owners: owners, write: write, timeout: timeout)
-            }, valueCheck: { $0.flawOfCollection })
+            }, valueCheck: { $0.flawOfCollection }, groups: service.groups)
     }
 
     private func openGossipPort(

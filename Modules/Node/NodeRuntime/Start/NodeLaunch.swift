@@ -44,6 +44,7 @@ struct NodeLaunch {
         do throws(StartFailure) {
             try await checkIsFree(configuration.httpPort, for: .http, at: bindHost)
             try await checkIsFree(configuration.respPort, for: .redis, at: bindHost)
+            try await checkIsFree(configuration.atomicRedisPort, for: .redis, at: bindHost, isAtomic: true)
             let address: OwnAddress = try await OwnAddress(
                 bound: bindHost, advertising: configuration.reachableHost, observers: environment.observers)
             nameWatch = Task { [observers = environment.observers] in await address.watch(reportingTo: observers) }
@@ -106,7 +107,7 @@ struct NodeLaunch {
 
     /// Checks that the port of a listener is free, if it has one. These listeners start last.
     private func checkIsFree(
-        _ port: Int?, for kind: ListenFailure.Listener, at host: String
+        _ port: Int?, for kind: ListenFailure.Listener, at host: String, isAtomic: Bool = false
     ) async throws(StartFailure) {
         guard let port, port != 0 else { return }
         let endpoint: Endpoint = Endpoint(host: host, port: port)
@@ -116,7 +117,9 @@ struct NodeLaunch {
             }
             .bind().close(grace: .zero)
         } catch {
-            throw .port("\(error)")
+            throw .port(
+                isAtomic
+                    ? error.description(of: "serve the atomic Redis port", flag: "--redis-atomic-port") : "\(error)")
         }
     }
 }

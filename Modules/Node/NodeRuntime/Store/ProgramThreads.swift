@@ -30,6 +30,11 @@ struct ProgramThreads: Sendable {
         }
     }
 
+    /// Does the same for the batch of a group.
+    func perform(_ job: @escaping @Sendable () -> Void) {
+        threads.submit { if case .active = $0 { job() } }
+    }
+
     func stop() async {
         try? await threads.shutdownGracefully()
     }

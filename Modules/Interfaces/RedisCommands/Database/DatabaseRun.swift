@@ -1,0 +1,126 @@
+import Causality
+import Coordinator
+import RowGroups
+import StateMachines
+
+/// Runs a ``DatabaseStep`` on the rows of its group.
+package struct DatabaseRun {
+    private static let replyTooLarge: GroupFailure = GroupFailure(
+        .tooLarge, "the reply would have more than \(GroupLimits.messageBytes) bytes: ask for fewer elements at a time")
+
+    private let database: RowDatabase
+    private let scripts: Program.ScriptRunner
+
+    /// Runs the first step of a program, as a `GroupInterpreter` does.
+    package static func perform(
+        _ program: ByteBuffer, on rows: GroupRows, at time: CommonTime, within limits: DatabaseLimits,
+        scripts: @escaping Program.ScriptRunner
+    ) throws(GroupFailure) -> ProgramEnd {
+        var rest: ByteBuffer = program
+        guard let step = try? DatabaseStep(decoding: &rest) else {
+            throw GroupFailure(.invalid, "the node that runs this database cannot read the request: upgrade it")
+        }
+        let database: RowDatabase = RowDatabase(rows, for: step, at: time, within: limits)
+        let reply: Reply = try DatabaseRun(database: database, scripts: scripts).reply()
+        guard reply.packedByteLimit <= 2 * GroupLimits.messageBytes else { throw replyTooLarge }
+        guard !database.clock.isDoubtful else {
+            throw GroupFailure(.unavailable, "it depends on the time, and the clocks of the members do not agree")
+        }
+        (database.output.reply, database.output.hasWritten) = (reply, rows.hasWritten)
+        guard let wait = database.wait, case .call(.command(let arguments)) = step.work else {
+            var end: ProgramEnd = ProgramEnd(database.output.encoded)
+            if rest.readableBytes > 0 { end.rest = rest }
+            return end
+        }
+        // A waiting program writes nothing and keeps no state, so what comes before the wait is a step of its own.
+        guard !rows.hasWritten, wait.replacement == nil else {
+            database.output.sequel = wait.replacement ?? arguments
+            return ProgramEnd(database.output.encoded)
+        }
+        var end: ProgramEnd = ProgramEnd(
+            database.output.encoded, awaiting: wait.values.map { database.access[.records][$0.key].prefix })
+        end.wakesAtRemoval = wait.endsAtRemoval
+        return end
+    }
+
+    private var watches: AbsenceWatches { AbsenceWatches(access: database.access) }
+
+    private func reply() throws(GroupFailure) -> Reply {
+        switch database.step.work {
+        case .call(let call):
+            return try run(call)
+        case .transaction(let calls, let keys, let stamps):
+            let current: Reply = try database.attempt { .array(try keys.map { try stamp(of: $0, isWatching: false) }) }
+            return current == .array(stamps.map(Reply.integer)) ? try run(all: calls) : .nullArray
+        case .watch(let keys):
+            return try database.attempt { .array(try keys.map { try stamp(of: $0, isWatching: true) }) }
+        case .sizes:
+            return try database.attempt {
+                .array(try [RowAccess.Area.records, .expiries].map { .integer(try database.access[$0].count()) })
+            }
+        case .events(let events):
+            return try database.attempt {
+                if let events { try database.change(events: events) }
+                return .string(try database.events().description)
+            }
+        case .expire:
+            return try database.attempt(expire)
+        case .clear:
+            try database.access.rows.clear()
+            return .ok
+        }
+    }
+
+    private func run(all calls: [Program.Step]) throws(GroupFailure) -> Reply {
+        var (replies, byteCount): ([Reply], Int) = ([], 0)
+        for call in calls {
+            let reply: Reply = try run(call)
+            byteCount += reply.packedByteLimit
+            guard byteCount <= 2 * GroupLimits.messageBytes else { throw Self.replyTooLarge }
+            // A slice would keep a copy of the page or the string that the next call changes.
+            replies.append(reply.valueByteCount == 0 ? reply : (try? Reply(unpacking: reply.packed)) ?? reply)
+        }
+        return .array(replies)
+    }
+
+    private func run(_ call: Program.Step) throws(GroupFailure) -> Reply {
+        let start: ContinuousClock.Instant = .now
+        defer { database.output.microseconds.append(Int(start.duration(to: .now).nanoseconds / 1000)) }
+        switch call {
+        case .command(let arguments):
+            let name: String = arguments.first?.keyword ?? ""
+            guard let command = DatabaseCommand.named(name), command.accepts(argumentCount: arguments.count) else {
+                throw GroupFailure(
+                    .invalid, "the node that runs this database does not have the command '\(name)': upgrade it")
+            }
+            return try database.run(command, arguments, isOfScript: false)
+        case .script(let script):
+            let state: ProgramState = ProgramState(nil, wall: 0, valueByteLimit: database.access.limits.valueBytes)
+            var context: Program.Context = Program.Context(
+                value: OpenValue(of: state), deadline: database.access.deadline,
+                outbox: Outbox(for: nil, payloadLimit: 0))
+            context.database = database
+            do { return try scripts(script, &context) } catch {
+                throw database.failure ?? GroupFailure(.invalid, error.description)
+            }
+        }
+    }
+
+    private func stamp(of name: ByteBuffer, isWatching: Bool) throws -> Reply {
+        let value: StoredValue = try database.value(named: name)
+        let stamp: UInt64? =
+            try value.record?.stamp
+            ?? (isWatching
+                ? watches.watch(value.key, fresh: database.nextStamp(), at: database.clock.estimate)
+                : watches.stamp(of: value.key))
+        return stamp.map { .integer(Int(truncatingIfNeeded: $0)) } ?? .null
+    }
+
+    private func expire() throws -> Reply {
+        let now: UInt64 = database.clock.now()
+        try database.removeExpiredKeys()
+        for key in try watches.timetable.keys(before: now, limit: 256) { try watches.end(of: key) }
+        let next: UInt64? = try [database.expiries, watches.timetable].compactMap { try $0.firstTime() }.min()
+        return next.map { .integer($0 < now ? 0 : Int(clamping: $0 - now + 1)) } ?? .null
+    }
+}

@@ -1,0 +1,193 @@
+import Causality
+import Coordinator
+import RowGroups
+import StateMachines
+
+/// A database of the atomic port, while one step runs on its rows.
+package final class RowDatabase {
+    /// What a blocking command waits for.
+    struct Wait {
+        let values: [StoredValue]
+        /// Whether the deletion of a key ends it too.
+        var endsAtRemoval: Bool = false
+        /// The command that has to wait in its place, if its arguments refer to the present.
+        var replacement: [ByteBuffer]?
+    }
+
+    private enum Setting: UInt8 {
+        case lastNumber, events
+    }
+
+    let access: RowAccess
+    let step: DatabaseStep
+    var clock: StepClock
+    var output: StepOutput = StepOutput()
+    var wait: Wait?
+    /// Why the step can have no effect.
+    private(set) var failure: GroupFailure?
+    /// Whether the current command is that of a script.
+    private(set) var isInScript: Bool = false
+    /// The values that the current command has opened, in that order, and all but the first by name.
+    private var values: [StoredValue] = []
+    private var valuesByName: [ByteBuffer: StoredValue] = [:]
+    private var isReading: Bool = false
+    private var knownEvents: KeyEvents?
+    /// The last number that was handed out, and the last one that the rows know of.
+    private var numbers: (last: UInt64, kept: UInt64)?
+    private var stamps: SeededGenerator
+    private var messageBytes: Int = 0
+
+    init(_ rows: GroupRows, for step: DatabaseStep, at time: CommonTime, within limits: DatabaseLimits) {
+        (access, self.step, clock, stamps) = (
+            RowAccess(rows, within: limits), step, StepClock(time), SeededGenerator(seed: rows.seed)
+        )
+    }
+
+    /// Runs a command, whose number of arguments has been checked. Throws if the whole step must have no effect.
+    package func run(_ command: DatabaseCommand, _ arguments: [ByteBuffer], isOfScript: Bool) throws(GroupFailure)
+        -> Reply
+    {
+        guard !command.isWrite || !step.options.contains(.readOnly) else {
+            return .error("NOPERM the token may not write this database")
+        }
+        (isInScript, isReading) = (isOfScript, !command.isWrite)
+        return try attempt {
+            if isOfScript, step.options.contains(.monitored) {
+                try count(messageOf: arguments.reduce(0) { $0 + $1.readableBytes })
+                output.scriptCommands.append(arguments)
+            }
+            let reply: Reply = try command.function(
+                DatabaseCall(name: command.name, arguments: arguments, database: self))
+            for value in values { try value.announce(command.event) }
+            return reply
+        }
+    }
+
+    /// Does the work of one command. Its errors are replies if Redis has them too, and otherwise end the step.
+    func attempt(_ work: () throws -> Reply) throws(GroupFailure) -> Reply {
+        defer { (values, valuesByName, access.heldBytes) = ([], [:], 0) }
+        do {
+            try access.spend()
+            return try work()
+        } catch let error as GroupFailure {
+            throw fail(error)
+        } catch let error as DecodingFailure {
+            throw fail(GroupFailure(.damaged, "the database cannot be read (\(error)): restore it, or clear it"))
+        } catch {
+            let reply: Reply = Reply(failure: error)
+            guard let reason = CommandError.refusal(in: reply) else { return reply }
+            throw fail(GroupFailure(.invalid, String(reason)))
+        }
+    }
+
+    private func fail(_ error: GroupFailure) -> GroupFailure {
+        failure = error
+        return error
+    }
+
+    // MARK: Keys
+
+    func value(named name: ByteBuffer) throws -> StoredValue {
+        if let known = values.first?.name == name ? values.first : valuesByName[name] { return known }
+        guard name.readableBytes <= RequestLimits.keyBytes else {
+            throw CommandError.refused("a key has at most \(RequestLimits.keyBytes) bytes")
+        }
+        let value: StoredValue = try StoredValue(named: name, in: self)
+        try access.hold(name.readableBytes)
+        if !values.isEmpty { valuesByName[name] = value }
+        values.append(value)
+        if isReading, !value.exists { try notify(.miss, "keymiss", name) }
+        return value
+    }
+
+    var expiries: Timetable { Timetable(section: access[.expiries]) }
+
+    /// Removes some of the keys that have expired, and returns how many of them are left.
+    @discardableResult
+    func removeExpiredKeys() throws -> Int {
+        guard let first = try expiries.firstTime(), clock.hasPassed(first) else { return 0 }
+        for key in try expiries.keys(before: clock.estimate, limit: 256) {
+            _ = try StoredValue(named: key.dropping(ByteBuffer.hashBytes), in: self)
+        }
+        return try expiries.count(before: clock.estimate)
+    }
+
+    func nextStamp() -> UInt64 { stamps.next() }
+
+    /// Returns a number for new rows. That writes nothing, because most empty collections are only read.
+    func unusedNumber() throws -> UInt64 {
+        let kept: UInt64 = try numbers?.kept ?? setting(.lastNumber)
+        let next: UInt64 = (numbers?.last ?? kept) + 1
+        numbers = (next, kept)
+        return next
+    }
+
+    /// Makes sure that no later step gets the numbers so far.
+    func keepNumbers() throws {
+        guard let (last, kept) = numbers, last != kept else { return }
+        try change(.lastNumber, to: last)
+        numbers = (last, last)
+    }
+
+    // MARK: Messages
+
+    func events() throws -> KeyEvents {
+        let events: KeyEvents = try knownEvents ?? KeyEvents(rawValue: setting(.events))
+        knownEvents = events
+        return events
+    }
+
+    func change(events: KeyEvents) throws {
+        if try events != self.events() { try change(.events, to: events.rawValue) }
+        knownEvents = events
+    }
+
+    func notify(_ kind: KeyEvents, _ event: String, _ name: ByteBuffer) throws {
+        let wanted: KeyEvents = try events()
+        guard wanted.contains(kind) else { return }
+        if wanted.contains(.byKey) {
+            let channel: ByteBuffer = ByteBuffer(string: "__keyspace@\(step.database)__:").followed(by: name)
+            if channel.readableBytes <= RequestLimits.keyBytes { try publish(ByteBuffer(string: event), on: channel) }
+        }
+        if wanted.contains(.byEvent) {
+            try publish(name, on: ByteBuffer(string: "__keyevent@\(step.database)__:\(event)"))
+        }
+    }
+
+    /// Adds a message to the output. A step may run several times, so only its sender publishes.
+    func publish(_ payload: ByteBuffer, on channel: ByteBuffer, isCounted: Bool = false) throws {
+        try count(messageOf: channel.readableBytes + payload.readableBytes)
+        output.messages.append(
+            StepOutput.Message(call: isCounted ? output.microseconds.count : nil, channel: channel, payload: payload))
+    }
+
+    private func count(messageOf byteCount: Int) throws {
+        messageBytes += byteCount + 16
+        guard messageBytes <= Outbox.byteLimit else {
+            throw CommandError.refused("its messages and notifications have more than \(Outbox.byteLimit) bytes")
+        }
+    }
+
+    // MARK: Settings
+
+    private func setting(_ setting: Setting) throws -> UInt64 {
+        var bytes: ByteBuffer? = try access[.settings].value(for: ByteBuffer(integer: setting.rawValue))
+        return try bytes?.decodeInteger("setting") ?? 0
+    }
+
+    private func change(_ setting: Setting, to number: UInt64) throws {
+        let key: ByteBuffer = ByteBuffer(integer: setting.rawValue)
+        if number == 0 {
+            try access[.settings].remove(key)
+        } else {
+            try access[.settings].set(key, to: ByteBuffer(integer: number))
+        }
+    }
+
+    /// Removes all keys, in constant time.
+    func flush() throws {
+        for area in [RowAccess.Area.records, .expiries, .contents] { try access[area].removeAll() }
+        try change(.lastNumber, to: 0)
+        numbers = nil
+    }
+}

@@ -1,0 +1,163 @@
+import StateMachines
+
+/// The value of a key in a ``RowDatabase``, while one command runs. Its record is written when a change is announced.
+final class StoredValue: KeyValue {
+    /// The size up to which a string is in its record, which scans read and `EXPIRE` rewrites.
+    private static let shortStringBytes: Int = 2 << 10
+
+    let name: ByteBuffer
+    /// The key of its record.
+    let key: ByteBuffer
+    private(set) var record: KeyRecord?
+    /// The record that the rows have.
+    private var stored: KeyRecord?
+    private var collection: (view: any RowCollection, kind: ValueKind, number: UInt64)?
+    /// The kind of the value if its content has been changed.
+    private var changedKind: ValueKind?
+    private var isExpiryChanged: Bool = false
+    private unowned let database: RowDatabase
+
+    init(named name: ByteBuffer, in database: RowDatabase) throws {
+        (self.name, self.database, key) = (name, database, name.hashed)
+        stored = try database.access[.records].value(for: key).map(KeyRecord.init)
+        record = stored
+        // This is written down, so that a runner with a slower clock cannot bring the value back.
+        guard expiry != 0, database.clock.hasPassed(expiry) else { return }
+        delete()
+        try save()
+        try database.notify(.expired, "expired", name)
+    }
+
+    // MARK: Any value
+
+    var wall: UInt64 { database.clock.now() }
+    var byteLimit: Int { database.access.limits.valueBytes }
+    var kind: ValueKind? { record?.kind }
+    var exists: Bool { record != nil }
+    var expiry: UInt64 { record?.expiry ?? 0 }
+
+    /// The rows besides its record.
+    var contents: Section { database.access[.contents][record?.number ?? 0] }
+
+    func neighbour(named name: ByteBuffer) throws -> any KeyValue { try database.value(named: name) }
+
+    func delete() { (record, collection) = (nil, nil) }
+
+    func expire(at time: UInt64) {
+        guard time == 0 || time > wall else { return delete() }
+        record?.expiry = time
+        isExpiryChanged = true
+    }
+
+    /// Gives the value to another key, in constant time.
+    func move(to other: StoredValue) throws {
+        other.record = record.take()
+        stored?.number = 0
+        try other.save()
+        try save()
+    }
+
+    func copy(to other: StoredValue) throws {
+        other.record = record
+        if record?.number != 0 {
+            other.record?.number = try database.unusedNumber()
+            try contents.scan { [target = other.contents] row in
+                try target.set(row.key, to: row.value)
+                return true
+            }
+        }
+        try other.save()
+    }
+
+    // MARK: Strings
+
+    func string() throws -> ByteBuffer? {
+        try check(.string)
+        return record?.number ?? 0 == 0 ? record?.state : try contents.value(for: ByteBuffer())
+    }
+
+    func store(_ string: ByteBuffer) throws {
+        guard string.readableBytes <= byteLimit else { throw CommandError.tooLarge(.string, limit: byteLimit) }
+        (collection, changedKind) = (nil, .string)
+        guard string.readableBytes > Self.shortStringBytes else {
+            return record = KeyRecord(kind: .string, expiry: expiry, number: 0, state: string)
+        }
+        if kind != .string || record?.number == 0 {
+            record = KeyRecord(kind: .string, expiry: expiry, number: try database.unusedNumber(), state: ByteBuffer())
+        }
+        try contents.set(ByteBuffer(), to: string)
+        // From now on, a deletion has to find these rows.
+        try save()
+    }
+
+    func store(changed string: ByteBuffer) throws { try store(string) }
+
+    func changeString(paddedTo length: Int, _ change: (inout ByteBuffer) -> Bool) throws {
+        let old: ByteBuffer? = try string()
+        guard length <= byteLimit else { throw CommandError.tooLarge(.string, limit: byteLimit) }
+        var new: ByteBuffer = old?.detached ?? ByteBuffer()
+        new.writeRepeatingByte(0, count: max(length - new.readableBytes, 0))
+        if change(&new) || new.readableBytes != old?.readableBytes { try store(new) }
+    }
+
+    // MARK: Collections
+
+    func list() throws -> any ListView { try open(.list) as RowList }
+
+    func members(of kind: ValueKind) throws -> any MemberView { try open(kind) as RowMembers }
+
+    func stream() throws -> RowStream { try open(.stream) }
+
+    /// Replaces a value of any kind by a set or a sorted set, and returns its size.
+    func replace(by new: [Member], of kind: ValueKind) throws -> Reply {
+        delete()
+        try members(of: kind).update(new)
+        return .integer(new.count)
+    }
+
+    func check(_ expected: ValueKind) throws {
+        guard kind ?? expected == expected else { throw CommandError.wrongType }
+    }
+
+    private func open<View: RowCollection>(_ kind: ValueKind) throws -> View {
+        try check(kind)
+        if collection?.kind == kind, let known = collection?.view as? View { return known }
+        let number: UInt64 = try record?.number ?? database.unusedNumber()
+        let view: View = try View(in: database.access[.contents][number], of: kind, state: record?.state)
+        collection = (view, kind, number)
+        return view
+    }
+
+    // MARK: Writing
+
+    func announce(_ event: String) throws {
+        if let (view, kind, number) = collection, exchange(&view.isChanged, with: false) {
+            record = view.state.map { KeyRecord(kind: kind, expiry: expiry, number: number, state: $0) }
+            if record == nil, stored?.number == number { stored?.number = 0 }
+            changedKind = kind
+        }
+        let (changed, isRetimed): (ValueKind?, Bool) = (changedKind.take(), exchange(&isExpiryChanged, with: false))
+        guard record == nil ? stored != nil : changed != nil || isRetimed else { return }
+        try save()
+        if let changed { try database.notify(KeyEvents(changed), event, name) }
+        if record == nil {
+            try database.notify(.generic, "del", name)
+        } else if isRetimed, expiry != 0 || changed == nil {
+            try database.notify(.generic, expiry == 0 ? "persist" : "expire", name)
+        }
+    }
+
+    /// Writes the record and the indexes, which wakes those who wait for the key.
+    func save(countsAsChange: Bool = true) throws {
+        let access: RowAccess = database.access
+        if countsAsChange { record?.stamp = database.nextStamp() }
+        if let old = stored?.number, old != 0, old != record?.number { try access[.contents][old].removeAll() }
+        if let new = record?.number, new != 0, new != stored?.number { try database.keepNumbers() }
+        try Timetable(section: access[.expiries]).move(key, from: stored?.expiry ?? 0, to: expiry)
+        if let record { try access[.records].set(key, to: record.encoded) } else { try access[.records].remove(key) }
+        if exchange(&stored, with: record) == nil, exists {
+            try AbsenceWatches(access: access).end(of: key)
+            try database.notify(.new, "new", name)
+        }
+    }
+}

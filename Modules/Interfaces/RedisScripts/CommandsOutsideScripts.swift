@@ -1,0 +1,24 @@
+import RedisCommands
+
+/// What a script at the atomic port gets for a command that is not about its database.
+enum CommandsOutsideScripts {
+    /// Those that Redis does not allow in a script either.
+    private static let forbidden: [Substring] = """
+        acl auth bgrewriteaof bgsave client config debug discard eval eval_ro evalsha evalsha_ro exec failover fcall \
+        fcall_ro function hello latency module monitor multi psubscribe psync punsubscribe quit replconf replicaof \
+        reset role save script shutdown slaveof ssubscribe subscribe sunsubscribe sync unsubscribe unwatch wait watch
+        """.split(separator: " ")
+    /// Those that Redis would run. The script does not expect to stop there, so it must have no effect.
+    private static let missing: [Substring] = """
+        cluster command dump flushall info lastsave lolwut migrate move pubsub restore slowlog spublish swapdb
+        """.split(separator: " ")
+
+    static func reply(to name: String) throws(ScriptFailure) -> Reply {
+        guard !missing.contains(name[...]) else {
+            throw .refused("a script cannot call \(name.uppercased()), because it has only the keys of its database")
+        }
+        return forbidden.contains(name[...])
+            ? .error("ERR This Redis command is not allowed from script")
+            : .error("ERR Unknown Redis command called from script")
+    }
+}

@@ -1,0 +1,221 @@
+import Causality
+import Coordinator
+import Hashing
+import NIOCore
+import NodeCore
+import NodeGate
+import RPC
+import RedisCommands
+import RedisScripts
+import Ring
+import RowGroups
+import StateMachines
+import Storage
+import Synchronization
+import WireFormat
+
+/// Drives the `GroupPlane` on one event loop. It has connections of its own, so transfers do not delay its questions.
+// Unchecked, because all but the inbox is only used on that event loop.
+final class GroupDriver: GroupService, @unchecked Sendable {
+    typealias Completion = @Sendable (GroupOutcome) -> Void
+
+    private enum Input: Sendable {
+        case request(GroupRequest, group: ByteBuffer, client: UInt64, Completion)
+        case event(GroupEvent)
+        case view(ClusterView)
+        case reconnect(NodeID)
+    }
+
+    /// The time after which a batch begins no further program.
+    private static let batchTime: Duration = .milliseconds(50)
+    private static let stopped: GroupFailure = GroupFailure(.unavailable, "this node is stopping: use another one")
+
+    /// What other threads have left; `nil` once the driver has stopped.
+    private let inbox: Mutex<[Input]?> = Mutex([])
+    private let lastClient: Atomic<UInt64> = Atomic(0)
+    private let shards: [ShardRunner]
+    /// The shard of its event loop.
+    private let shard: ShardRunner
+    private let control: ControlRunner
+    private let limits: DatabaseLimits
+    private var view: ClusterView
+    /// Why the cluster cannot have groups yet.
+    private var refusal: GroupFailure?
+    private var plane: GroupPlane
+    private var upkeep: DatabaseUpkeep = DatabaseUpkeep(at: Clock.now())
+    private var effects: Effects<GroupEffect> = Effects()
+    private var clients: [UInt64: Completion] = [:]
+    /// The answers of this turn, by connection.
+    private var answers: [UInt32: [(answer: GroupAnswer, requestID: UInt64)]] = [:]
+    private var peers: PeerConnections?
+    private var endpoints: PeerEndpoints = PeerEndpoints()
+    private var timer: DeadlineTimer = DeadlineTimer()
+
+    init(in view: ClusterView, shards: [ShardRunner], control: ControlRunner, limits: DatabaseLimits, memoryLimit: Int?)
+    {
+        (self.view, self.shards, self.control, self.limits) = (view, shards, control, limits)
+        shard = shards[shards.count - 1]
+        var own: GroupLimits = GroupLimits()
+        own.cacheBytes = min(own.cacheBytes, (memoryLimit ?? .max) / 32)
+        plane = GroupPlane(own: view.own, limits: own, seed: .random(in: 0 ... .max))
+    }
+
+    // MARK: - From any thread
+
+    func start(dialer: PeerDialer) {
+        shard.eventLoop.execute {
+            self.peers = PeerConnections(
+                with: dialer, on: self.shard.eventLoop, delegate: self, seed: .random(in: 0 ... .max))
+            self.handle(.view(self.view), at: Clock.now())
+            self.takeTurn()
+        }
+    }
+
+    func perform(_ request: GroupRequest, on group: ByteBuffer, completion: @escaping Completion) -> OpenQuery {
+        let client: UInt64 = lastClient.add(1, ordering: .relaxed).newValue
+        if !post(.request(request, group: group, client: client, completion)) { completion(.notApplied(Self.stopped)) }
+        return OpenQuery { self.receive(.withdrawn(group: group, client: client)) }
+    }
+
+    func receive(_ event: GroupEvent) { post(.event(event)) }
+
+    func adopt(_ view: ClusterView) { post(.view(view)) }
+
+    func reconnect(to node: NodeID) { post(.reconnect(node)) }
+
+    /// Closes the connections, and gives each request its outcome.
+    func stop() async {
+        try? await shard.eventLoop.submit {
+            self.timer.cancel()
+            self.peers.take()?.close()
+            for case .request(_, _, _, let completion) in self.inbox.withLock({ $0.take() }) ?? [] {
+                completion(.notApplied(Self.stopped))
+            }
+            for completion in exchange(&self.clients, with: [:]).values { completion(.unknown(Self.stopped)) }
+        }.get()
+    }
+
+    @discardableResult
+    private func post(_ input: Input) -> Bool {
+        inbox.withLock { inbox in
+            if inbox?.isEmpty == true { shard.eventLoop.execute { self.takeTurn() } }
+            return inbox?.append(input) != nil
+        }
+    }
+
+    // MARK: - On the event loop
+
+    private func takeTurn() {
+        guard let peers else { return }
+        let now: Instant = Clock.now()
+        for input in inbox.withLock({ exchange(&$0, with: []) }) ?? [] { handle(input, at: now) }
+        plane.expire(at: now, into: &effects)
+        for database in upkeep.takeDue(at: now) { maintain(database, at: now) }
+        for effect in effects.takeAll() { carryOut(effect, at: now) }
+        peers.flush()
+        for (connection, own) in exchange(&answers, with: [:]) {
+            ShardRunner.owner(of: connection, in: shards)?.answer(own, over: connection)
+        }
+        timer.arm(at: plane.nextDeadline.orEarlier(upkeep.nextDeadline), now: now, on: shard.eventLoop) {
+            self.timer.cancel()
+            self.takeTurn()
+        }
+    }
+
+    private func handle(_ input: Input, at now: Instant) {
+        switch input {
+        case .request(let request, let group, let client, let completion):
+            if let refusal { return completion(.notApplied(refusal)) }
+            clients[client] = completion
+            plane.receive(.requested(request, group: group, client: client), at: now, into: &effects)
+        case .event(let event):
+            plane.receive(event, at: now, into: &effects)
+        case .view(let next):
+            view = next
+            refusal = Capabilities.groups.refusal(by: next.ring.members).map { GroupFailure(.invalid, "\($0)") }
+            endpoints.update(from: next, on: peers)
+            plane.receive(
+                .placementChanged { next.runners(forHead: GroupKeys.standard.head(of: $0)) }, at: now, into: &effects)
+            for database in DatabaseStep.databases { upkeep.noteChange(of: database, at: now) }
+        case .reconnect(let node):
+            peers?.retry(node)
+        }
+    }
+
+    private func carryOut(_ effect: GroupEffect, at now: Instant) {
+        switch effect {
+        case .reply(let outcome, let client):
+            clients.removeValue(forKey: client)?(outcome)
+        case .ask(let question, let node):
+            if peers?.send(to: node, kind: .group, requestID: question.call, question.encode) != .queued {
+                receive(.lost(node))
+            }
+        case .answer(let answer, let caller):
+            answers[caller.connection, default: []].append((answer, caller.requestID))
+        case .run(let batch):
+            run(batch)
+        case .store(let call, let group, let number, let usesReserve):
+            if case .swapHead = call, let database = DatabaseStep.groups.firstIndex(of: group) {
+                upkeep.noteChange(of: database, at: now)
+            }
+            let keys: GroupKeys = .standard
+            switch keys.request(for: call, of: group, usesReserve: usesReserve) {
+            case .key(let request):
+                shard.serve(request, via: .redis) { self.receive(.stored(keys.result(of: $0), call: number)) }
+            case .listing(let request):
+                control.eventLoop.execute {
+                    self.control.list(request) { self.receive(.stored(keys.result(of: $0), call: number)) }
+                }
+            }
+        }
+    }
+
+    private func run(_ batch: GroupBatch) {
+        control.storage.programs.perform { [view, limits, storage = control.storage] in
+            let end: Instant = Clock.now().advanced(by: Self.batchTime)
+            let result: BatchResult = batch.perform { (program, rows) throws(GroupFailure) in
+                try RedisInterpreter.run(program, on: rows, at: storage.time.read(), within: limits)
+            } load: { name in
+                let key: ByteBuffer = GroupKeys.standard.page(name, of: batch.group)
+                return (try? storage.reader.read(token: view.ring.tokenSpace.token(of: key).value, key: key)).flatMap(
+                    GroupKeys.value)
+            } isOver: {
+                Clock.now() >= end
+            }
+            self.receive(.ran(result))
+        }
+    }
+
+    /// Frees what has expired in a database, if that exists and this node is its runner.
+    private func maintain(_ database: Int, at now: Instant) {
+        let group: ByteBuffer = DatabaseStep.groups[database]
+        let head: ByteBuffer = GroupKeys.standard.head(of: group)
+        guard view.runners(forHead: head).first == view.own else { return }
+        if case .absent? = try? control.storage.reader.readIfCached(
+            token: view.ring.tokenSpace.token(of: head).value, key: head)
+        {
+            return
+        }
+        if upkeep.beginVisit(of: database, at: now) { receive(.sweepIsDue(group: group)) }
+        var program: ByteBuffer = ByteBuffer()
+        DatabaseStep(.expire, in: database).encode(into: &program)
+        _ = perform(GroupRequest(program: program, isRead: true), on: group) { [control] outcome in
+            let output: StepOutput? =
+                if case .done(let bytes) = outcome { try? StepOutput.all(in: bytes).first } else { nil }
+            self.upkeep.endVisit(of: database, with: output?.reply, at: Clock.now())
+            if let messages = output?.messages, !messages.isEmpty { control.publish(messages) }
+        }
+    }
+}
+
+extension GroupDriver: PeerConnectionsDelegate {
+    func peers(_ peers: PeerConnections, received frame: Frame, from peer: NodeID) {
+        var payload: ByteBuffer = frame.payload
+        // Any other frame is the farewell of a node that stops.
+        let answer: GroupAnswer? =
+            frame.kind == .group && !frame.flags.contains(.failure) ? try? GroupAnswer(decoding: &payload) : nil
+        receive(answer.map { .answered($0, by: peer) } ?? .lost(peer))
+    }
+
+    func peers(_ peers: PeerConnections, lost peer: NodeID, reason: ConnectionCloseReason) { receive(.lost(peer)) }
+}

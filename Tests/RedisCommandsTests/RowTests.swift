@@ -1,0 +1,108 @@
+import Coordinator
+import RedisCommands
+import StateMachines
+import Testing
+
+/// Values in the rows of a group.
+@Suite struct RowTests {
+    let database = TestDatabase()
+
+    /// The rows besides the counter of numbers.
+    private var leftovers: [String] { database.rows.filter { !$0.hasPrefix("0100 ") } }
+
+    /// `e` stands for an element, and `n` for a small number.
+    @Test(arguments: [
+        "RPUSH e e e, LPUSH e e, LPOP, RPOP 2, LINSERT BEFORE e e, LSET n e, LREM -2 e, LTRIM 1 -2, LRANGE n n, LPOS e",
+        "ZADD n e 1 e 1 e, ZADD 1 e, ZREM e, ZPOPMIN, ZPOPMAX, ZRANK e, ZRANGE n n, ZCOUNT n n, ZREMRANGEBYRANK 3 3",
+        "ZADD 0 e 0 e, ZREM e, ZRANGEBYLEX [e + LIMIT 1 3, ZLEXCOUNT - (e, ZREVRANGEBYLEX (e - LIMIT 0 2",
+        "HSET e e e e, HDEL e, HGET e, HKEYS, HSETNX e e", "SADD e e, SREM e, SISMEMBER e, SMEMBERS",
+        "SET e, APPEND e, GET, SETRANGE 65535 e, SETBIT 1200000 1, STRLEN",
+    ])
+    func `random commands have the replies that they have for one value, and leave no row behind`(forms: String) throws
+    {
+        var generator = SeededGenerator(seed: 1)
+        let state = ProgramState(nil, wall: TestKey.wall, valueByteLimit: 1 << 20)
+        let (value, forms) = (OpenValue(of: state), forms.split(separator: ", ").map { $0.split(separator: " ") })
+        func word(_ form: Substring) -> ByteBuffer {
+            guard form.last == "e" else {
+                return ByteBuffer(string: form == "n" ? "\(Int(generator.below(60)) - 20)" : String(form))
+            }
+            // Names share their beginnings beyond the limits of a key and of a row.
+            let number = Int(generator.below(90))
+            var bytes = ByteBuffer(substring: form.dropLast())
+            bytes.writeRepeatingByte(
+                120, count: number < 2 ? 65_535 + 500 * number : [0, 253, 254, 255, 300][number % 5])
+            bytes.writeString("\(number)")
+            return bytes
+        }
+        for step in 0..<300 {
+            let form = forms[step < 20 ? 0 : Int(generator.below(UInt64(forms.count)))]
+            let command = arguments("\(form[0]) k") + form.dropFirst().map(word)
+            let isEqual = database.run(command) == ValueCommand.named(command[0].keyword)?.run(command, on: value)
+            try #require(isEqual, "step \(step): \(form)")
+        }
+        #expect(database.run("COPY k copy, RENAME copy k, EXPIRE k 9, DEL k") == ":1" && leftovers.isEmpty)
+    }
+
+    @Test(arguments: [
+        "RPUSH k * * *, LPOP k, RPOP k 2", "RPUSH k * *, LSET k 0 a, LREM k 0 a, LTRIM k 1 0", "HSET k * *, HDEL k *",
+        "ZADD k 1 *, ZADD k 2 *, ZPOPMIN k", "SADD k a *, SPOP k 2", "SADD k *, SET k *, SET k a, GETDEL k",
+        "SET k * PXAT 1",
+        "SADD k *, SUNIONSTORE k k, SINTERSTORE k none", "RPUSH k *, SETEX j 9 *, FLUSHDB",
+    ])
+    func `a value that ends leaves no row behind`(lines: String) {
+        for line in lines.split(separator: ", ") {
+            #expect(
+                !database.run(
+                    arguments(String(line)).map { $0.keyword == "*" ? ByteBuffer(repeating: 7, count: 140_000) : $0 }
+                ).isError)
+        }
+        #expect(leftovers.isEmpty)
+    }
+
+    @Test func `a list takes any number of insertions at one place`() {
+        database.run("RPUSH k a b c x y z")
+        for number in 0..<120 { database.run("LINSERT k BEFORE x \(number)") }
+        database.run("LPUSH k <, RPUSH k >")
+        let expected = ["<", "a", "b", "c"] + (0..<120).map(String.init) + ["x", "y", "z", ">"]
+        #expect(database.run(arguments("LRANGE k 0 -1")) == .array(expected.map(Reply.string)))
+    }
+
+    @Test func `ranks, renaming and deletion read few of a large collection's pages`() {
+        let database = TestDatabase(cacheBytes: 0)
+        database.run("RPUSH k " + (0..<6000).map(String.init).joined(separator: " "))
+        #expect(database.pages.count > 200)
+        for (line, reply) in [("LINDEX k 3210", "$4|3210"), ("RENAME k j", "+OK"), ("DEL j", ":1")] {
+            let before = database.pagesRead
+            #expect(database.run(line) == reply && database.pagesRead - before < 60, "\(line)")
+        }
+    }
+
+    @Test(arguments: [("SCAN", "DEL", "INCR"), ("SSCAN k", "SREM k", "SADD k")])
+    func `a scan returns each name that stays once, while others come and go`(scan: String, remove: String, add: String)
+        throws
+    {
+        for number in 0..<200 { database.run("\(add) \(number)") }
+        var (cursor, seen, pages) = ("0", [Int](), 0)
+        repeat {
+            guard case .array(let page) = database.run(arguments("\(scan) \(cursor) COUNT 20")),
+                case (.bulk(let next), .array(let names)) = (page[0], page[1])
+            else { break }
+            for case .bulk(let name) in names {
+                seen += [name.decimal].compactMap(\.self)
+                database.run("\(remove) \(String(buffer: name))")
+            }
+            (cursor, pages) = (String(buffer: next), pages + 1)
+            database.run("\(add) new\(pages)")
+        } while cursor != "0"
+        #expect(seen.sorted() == Array(0..<200) && pages >= 10)
+    }
+
+    @Test func `each kind of value has these rows`() {
+        database.run("SET s v PX 5, RPUSH l e, HSET h f v, SADD t m, ZADD z 1 m, XADD x 1-2 f v")
+        database.run("XGROUP CREATE x g 0, XREADGROUP GROUP g c STREAMS x >")
+        // Without the random stamps of the records.
+        let rows = database.rows.map { $0.hasPrefix("02") ? "\($0.prefix(15))…\($0.dropFirst(31))" : $0 }
+        #expect(rows == [""])
+    }
+}
