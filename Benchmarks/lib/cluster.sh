@@ -65,6 +65,11 @@ start_node() {
 start_three() {
     local index
     for index in 1 2 3; do start_node "$index" "$@"; done
+    await_three
+}
+
+await_three() {
+    local index
     for index in 1 2 3; do
         until grep -q '^ready ' "$folder/n$index.log"; do keep_waiting 0.05; done
     done
