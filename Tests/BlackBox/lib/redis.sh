@@ -39,3 +39,14 @@ python_libraries_work() {
 
 # replies_equal SEED COUNT REDIS_PORT: sends random commands to Redis and to the nodes.
 replies_equal() { passes "$venv/bin/python" "$root/Tests/BlackBox/redis-differential/compare.py" "$@" "${redis_ports[@]}"; }
+
+# The uses of redis-queues/run that redis-queues.sh tries; redis-queues-all.sh tries the others.
+# shellcheck disable=SC2034
+main_queues=(celery bullmq sidekiq)
+
+# queues_work [--except] USE…: starts three nodes, and tries these uses with producers and workers at different ones.
+queues_work() {
+    with_atomic_port=1 TOYSTORE_TIMEOUT=30s start_cluster 3 0
+    "$root/Tests/BlackBox/redis-queues/run" $((ports[1] + 3)) $((ports[2] + 3)) "$@" ||
+        fail "a library does not work with the atomic Redis port" "$folder/n2.log"
+}
