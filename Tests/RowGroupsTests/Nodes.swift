@@ -134,7 +134,7 @@ final class Nodes {
                 return end
             case "fill": for row in 0..<number { try rows.set(bytes("\(row)"), to: bytes("0123456789")) }
             case "drain": for row in 0..<number { try rows.remove(bytes("\(row)")) }
-            case "careless": try? rows.set(name, to: ByteBuffer(repeating: 0, count: number))
+            case "careless": _ = try? rows.set(name, to: ByteBuffer(repeating: 0, count: number))
             case "clear": try rows.clear()
             case "pin": try rows.pin(as: UInt64(number))
             case "draft": try rows.beginDraft(as: UInt64(number))
