@@ -30,6 +30,13 @@ public struct BackupManifest: Equatable, Sendable {
     public let scope: NodeID?
     /// The members that were copied, sorted by ID.
     public let members: [MemberCopy]
+    /// The databases of the atomic Redis port that had keys. There are none unless it ``hasGroups``.
+    package var databases: [DatabaseFile] = []
+    /// The numbers of those that may have had keys, and were not copied.
+    package var omittedDatabases: [Int] = []
+
+    /// Whether one of the members has ever stored a part of a group.
+    package var hasGroups: Bool { members.contains(where: \.hasGroups) }
 
     /// Creates the manifest of these copies.
     public init(cluster: ClusterDescription, scope: NodeID?, members: [MemberCopy]) {
@@ -93,8 +100,7 @@ extension BackupManifest {
 
     func encode(into buffer: inout ByteBuffer) {
         let version: Version =
-            members.contains(where: \.hasGroups)
-            ? .withGroups : members.contains(where: \.hasRegisters) ? .withRegisters : .plain
+            hasGroups ? .withGroups : members.contains(where: \.hasRegisters) ? .withRegisters : .plain
         buffer.writeInteger(version.rawValue)
         cluster.encode(into: &buffer)
         buffer.writeNodeID(scope ?? .zero)
@@ -110,6 +116,9 @@ extension BackupManifest {
                 buffer.writeBool(file.isIntact)
             }
         }
+        guard version == .withGroups else { return }
+        buffer.writeList(databases) { $0.encode(into: &$1) }
+        buffer.writeList(omittedDatabases) { $1.writeVarint(UInt64($0)) }
     }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
@@ -121,6 +130,12 @@ extension BackupManifest {
         scope = member == .zero ? nil : member
         members = try buffer.decodeList(limit: Membership.limit, "member count") {
             (buffer: inout ByteBuffer) throws(DecodingFailure) in try Self.decodeMember(from: &buffer, in: version)
+        }
+        if version == .withGroups {
+            databases = try buffer.decodeList(limit: 16, "database count", DatabaseFile.init(decoding:))
+            omittedDatabases = try buffer.decodeList(limit: 16, "database count") {
+                (buffer: inout ByteBuffer) throws(DecodingFailure) in try buffer.decodeCount(limit: 15, "database")
+            }
         }
         try buffer.decodeEnd("manifest")
     }

@@ -16,6 +16,7 @@ package struct DatabaseRun {
         _ program: ByteBuffer, on rows: GroupRows, at time: CommonTime, within limits: DatabaseLimits,
         scripts: @escaping Program.ScriptRunner
     ) throws(GroupFailure) -> ProgramEnd {
+        if let end = try CopyRun.perform(program, on: rows, at: time, within: limits) { return end }
         var rest: ByteBuffer = program
         guard let step = try? DatabaseStep(decoding: &rest) else {
             throw GroupFailure(.invalid, "the node that runs this database cannot read the request: upgrade it")

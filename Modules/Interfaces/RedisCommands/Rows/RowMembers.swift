@@ -1,3 +1,4 @@
+import RowGroups
 import StateMachines
 
 /// A hash, a set or a sorted set in rows: one for each name, and for a sorted set another in its ``ScoreIndex``.
@@ -64,6 +65,26 @@ final class RowMembers: RowCollection, MemberView {
         let isWhole: Bool = cursor == 0 && count <= Self.unpagedCount
         let page: (rows: [Section.Row], next: UInt64) = try names.page(from: cursor, count: isWhole ? .max : limit)
         return try (isWhole && page.next == 0 ? all() : page.rows.map { try entry($0).member }, page.next)
+    }
+
+    /// Passes the members from a position on. Adding them in this order gives the same replies to ``all()``.
+    func scan(from position: Int, while goesOn: (Member) -> Bool) throws {
+        if kind == .sortedSet {
+            return try scores.section.scan(fromRank: position) { goesOn(try ScoreIndex.member(in: $0)) }
+        }
+        guard count <= Self.orderedCount else {
+            return try names.scan(fromRank: position) { goesOn(try entry($0).member) }
+        }
+        // Without the overflow of large values, which may not fit into the memory together.
+        let order: [(serial: UInt64, key: ByteBuffer)] = try names.access.rows.rows(
+            in: KeyRange(prefix: names.prefix), limit: count
+        ).map { row in
+            var value: ByteBuffer = row.value
+            return (try value.decodeVarint("serial"), row.key.dropping(names.prefix.readableBytes))
+        }
+        for (_, key) in order.sorted(by: { $0.serial < $1.serial }).dropFirst(position) {
+            guard goesOn(try entry((key, names.value(for: key) ?? ByteBuffer())).member) else { return }
+        }
     }
 
     func rank(of name: ByteBuffer) throws -> Int? { try member(named: name).map(scores.rank) }

@@ -8,6 +8,7 @@ import NodeCore
 import NodeGate
 import NodeSecurity
 import RPC
+import RedisCommands
 import ReplicaHandoff
 import RowGroups
 import StateMachines
@@ -212,6 +213,7 @@ final class InboundConnection: RPCConnectionDelegate {
             hasAskedForGroups = true
             let asker: GroupCaller = GroupCaller(node: node, connection: id, requestID: frame.requestID)
             return service.groups.receive(.asked(try GroupQuestion(decoding: &payload), by: asker))
+        case .group: return try handleCopy(frame, for: caller)
         case .redis where isPeer: return control.answer(try RedisQuestion(decoding: &payload), for: caller)
         case .channel where isPeer: return control.deliver(try ChannelMessage(decoding: &payload), for: caller)
         default: break
@@ -323,6 +325,21 @@ final class InboundConnection: RPCConnectionDelegate {
     private func readOn() {
         if !awaitsRoomForBody, phase != .draining { connection.releaseInput() }
         shard.finishBatchSoon()
+    }
+
+    /// Serves a client's `CopyRequest`, which follows its timeout in milliseconds.
+    private func handleCopy(_ frame: Frame, for caller: ControlCaller) throws(DecodingFailure) {
+        var payload: ByteBuffer = frame.payload
+        let timeout: Duration = .milliseconds(min(try payload.decodeVarint("timeout"), 600_000))
+        let request: CopyRequest = try CopyRequest(decoding: payload)
+        let context: RequestContext = RequestContext(via: .rpc, by: login?.caller, in: line)
+        do {
+            try service.serve(request, within: timeout, in: context) { [control] answer in
+                control.answer(caller, kind: .group) { buffer, _ in buffer.writeImmutableBuffer(answer) }
+            }
+        } catch {
+            fail(frame, error.failure)
+        }
     }
 
     private func handleSecurity(_ frame: Frame, for caller: ControlCaller) throws(DecodingFailure) {

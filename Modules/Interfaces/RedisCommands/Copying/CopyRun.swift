@@ -1,0 +1,118 @@
+import Causality
+import RowGroups
+import StateMachines
+
+/// Runs a ``CopyRequest`` on the rows of its group.
+struct CopyRun {
+    /// The settings with the ID of the installed draft, and with the number of a draft's last `writeKeys`.
+    private static let installedKey: ByteBuffer = ByteBuffer(bytes: [128])
+    private static let progressKey: ByteBuffer = ByteBuffer(bytes: [129])
+    private static let rowTarget: Int = 2048
+
+    private let request: CopyRequest
+    private let database: RowDatabase
+    private var rows: GroupRows { database.access.rows }
+    private var settings: Section { database.access[.settings] }
+
+    /// Runs a program, or returns `nil` if it is not a ``CopyRequest``.
+    static func perform(_ program: ByteBuffer, on rows: GroupRows, at time: CommonTime, within limits: DatabaseLimits)
+        throws(GroupFailure) -> ProgramEnd?
+    {
+        guard program.getInteger(at: program.readerIndex, as: UInt8.self) ?? 0 >= CopyRequest.Action.survey.rawValue,
+            let request = try? CopyRequest(decoding: program)
+        else { return nil }
+        // A low limit for scripts must not prevent an export.
+        let own: DatabaseLimits = DatabaseLimits(
+            valueBytes: limits.valueBytes, time: max(limits.time, Program.standardTimeLimit))
+        let database: RowDatabase = RowDatabase(
+            rows, for: DatabaseStep(.sizes, in: request.database), at: time, within: own)
+        do {
+            return ProgramEnd(try CopyRun(request: request, database: database).answer().encoded)
+        } catch {
+            throw error as? GroupFailure
+                ?? GroupFailure(request.isRead ? .damaged : .invalid, "the data is malformed (\(error))")
+        }
+    }
+
+    private func answer() throws -> CopyAnswer {
+        switch request.action {
+        case .survey: return try survey()
+        case .pin:
+            try rows.pin(as: request.copy)
+            return try survey()
+        case .draft: try rows.beginDraft(as: request.copy)
+        case .release: try rows.release(request.copy)
+        case .readRows: return try readRows()
+        case .writeRows: try writeRows()
+        case .listKeys, .readKeys:
+            if request.action == .readKeys { try rows.select(request.copy) }
+            return try KeyExport(of: database, for: request).answer()
+        case .writeKeys: try writeKeys()
+        case .install, .replace:
+            // A replacement reads none of the old rows, so that it works in a damaged database.
+            if try request.action == .replace || survey().keyCount == 0 { try install() }
+            return try survey()
+        }
+        return CopyAnswer()
+    }
+
+    private func survey() throws -> CopyAnswer {
+        var answer: CopyAnswer = CopyAnswer()
+        (answer.keyCount, answer.installed) = try (database.access[.records].count(), setting(Self.installedKey))
+        return answer
+    }
+
+    private func readRows() throws -> CopyAnswer {
+        try rows.select(request.copy)
+        var (answer, rest, count): (CopyAnswer, KeyRange, Int) = (
+            CopyAnswer(), Section.everything.from(request.cursor), 0
+        )
+        while count < Self.rowTarget, answer.bytes.readableBytes < CopyRequest.byteTarget {
+            let found: [GroupRows.Row] = try rows.rows(in: rest, limit: 16)
+            guard let last = found.last else { return answer }
+            for row in found {
+                answer.bytes.writePrefixed(row.key)
+                answer.bytes.writePrefixed(row.value)
+            }
+            (rest, count) = (rest.after(last.key, isReversed: false), count + found.count)
+        }
+        answer.next = rest.start
+        return answer
+    }
+
+    private func writeRows() throws {
+        try rows.select(request.copy)
+        var rest: ByteBuffer = request.bytes
+        while rest.readableBytes > 0 {
+            try rows.set(rest.decodePrefixed(limit: .max, "key"), to: rest.decodePrefixed(limit: .max, "row"))
+        }
+    }
+
+    private func writeKeys() throws {
+        try rows.select(request.copy)
+        guard try setting(Self.progressKey) < request.number else { return }
+        try settings.set(Self.progressKey, to: ByteBuffer(integer: request.number))
+        var rest: ByteBuffer = request.bytes
+        while rest.readableBytes > 0 { try KeyImport(part: KeyPart(decoding: &rest), database: database).write() }
+    }
+
+    private func install() throws {
+        try rows.select(request.copy)
+        let isImport: Bool = try settings.remove(Self.progressKey)
+        try rows.select(nil)
+        // An export has only keys, so an import keeps `notify-keyspace-events`.
+        let events: KeyEvents? = isImport ? try database.events() : nil
+        try rows.install(draft: request.copy)
+        if let events {
+            // The first change makes the database forget what it has read.
+            try database.change(events: [])
+            try database.change(events: events)
+        }
+        try settings.set(Self.installedKey, to: ByteBuffer(integer: request.copy))
+    }
+
+    private func setting(_ key: ByteBuffer) throws -> UInt64 {
+        var bytes: ByteBuffer? = try settings.value(for: key)
+        return try bytes?.decodeInteger("setting") ?? 0
+    }
+}

@@ -1,0 +1,84 @@
+import StateMachines
+
+/// Reads the names or the ``KeyPart``s for one answer. It writes nothing, even if a key has expired.
+///
+///     cursor   rows of the key that have been read n · key of its record
+final class KeyExport {
+    private let database: RowDatabase
+    private let request: CopyRequest
+    private var (itemCount, byteCount): (Int, Int) = (0, 0)
+    /// The number of the current key's rows that have been read.
+    private var position: Int = 0
+
+    init(of database: RowDatabase, for request: CopyRequest) {
+        (self.database, self.request) = (database, request)
+    }
+
+    private var hasRoom: Bool { itemCount < CopyRequest.itemTarget && byteCount < CopyRequest.byteTarget }
+
+    func answer() throws -> CopyAnswer {
+        var (answer, start): (CopyAnswer, ByteBuffer) = (CopyAnswer(), request.cursor)
+        if start.readableBytes > 0 { position = try start.decodeCount(limit: 1 << 60, "cursor") }
+        try database.access[.records].scan(Section.everything.from(start)) { row in
+            guard hasRoom, try read(row, into: &answer.bytes) else {
+                answer.next.writeVarint(UInt64(position))
+                answer.next.writeImmutableBuffer(row.key)
+                return false
+            }
+            (position, itemCount, byteCount) = (0, itemCount + 1, byteCount + row.key.readableBytes)
+            return true
+        }
+        return answer
+    }
+
+    /// Adds a key, and returns whether it has reached the end of its value.
+    private func read(_ row: Section.Row, into bytes: inout ByteBuffer) throws -> Bool {
+        let (name, record): (ByteBuffer, KeyRecord) = (
+            row.key.dropping(ByteBuffer.hashBytes), try KeyRecord(decoding: row.value)
+        )
+        guard name.begins(with: request.bytes) else { return true }
+        guard request.action == .readKeys else {
+            if record.expiry == 0 || record.expiry >= database.clock.estimate { bytes.writePrefixed(name) }
+            return true
+        }
+        var part: KeyPart = KeyPart(name: name, kind: record.kind, expiry: record.expiry, continues: position > 0)
+        var isWhole: Bool = true
+        func add(_ item: [ByteBuffer]?) -> Bool {
+            isWhole = hasRoom
+            guard isWhole else { return false }
+            if let item { part.items.append(item) }
+            (position, itemCount) = (position + 1, itemCount + 1)
+            for string in item ?? [] { byteCount += string.readableBytes + 1 }
+            return true
+        }
+        let contents: Section = database.access[.contents][record.number]
+        switch record.kind {
+        case .string, .unknown:
+            guard let string = record.number == 0 ? record.state : try contents.value(for: ByteBuffer()) else {
+                throw DecodingFailure.invalid("string")
+            }
+            _ = add([string])
+        case .list:
+            try contents.scan(fromRank: position) { add([$0.value]) }
+        case .hash, .set, .sortedSet:
+            try RowMembers(in: contents, of: record.kind, state: record.state).scan(from: position) { member in
+                let second: ByteBuffer? =
+                    record.kind == .sortedSet ? ByteBuffer(string: "\(member.score)") : member.value
+                return add(second.map { [member.name, $0] } ?? [member.name])
+            }
+        case .stream:
+            let stream: RowStream = try RowStream(in: contents, of: .stream, state: record.state)
+            try contents.scan(fromRank: position) { add(try StreamItems(stream: stream).item(in: $0)) }
+            if isWhole { part.items.append(StreamItems(stream: stream).state) }
+        }
+        if !part.items.isEmpty { part.encode(into: &bytes) }
+        return isWhole
+    }
+}
+
+extension Section {
+    /// Passes the rows from a rank on, as long as the function returns true.
+    func scan(fromRank rank: Int, while goesOn: (Row) throws -> Bool) throws {
+        try scan(rank == 0 ? Self.everything : Self.everything.from(key(atRank: rank)), while: goesOn)
+    }
+}

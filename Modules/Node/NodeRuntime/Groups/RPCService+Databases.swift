@@ -1,0 +1,40 @@
+import NIOCore
+import NodeGate
+import RedisCommands
+import RowGroups
+
+extension RPCService {
+    /// Runs a client's request on a database of the atomic Redis port. Passes an encoded `CopyAnswer`, on any thread.
+    func serve(
+        _ request: CopyRequest, within timeout: Duration, in client: RequestContext,
+        completion: @escaping @Sendable (ByteBuffer) -> Void
+    ) throws(GateRefusal) {
+        let operation: ClientOperation =
+            switch request.action {
+            case .survey, .pin, .release, .listKeys, .readKeys:
+                ClientOperation(.get, of: .atomicDatabase(request.database))
+            case .draft, .writeKeys, .install, .replace:
+                ClientOperation(.put, of: .atomicDatabase(request.database), alsoReads: true)
+            case .readRows: ClientOperation(.backup, of: .atomicDatabase(request.database))
+            // Rows are not checked, so only an administrator may write them.
+            case .writeRows: ClientOperation(.restore, of: .atomicDatabase(request.database))
+            }
+        try gate.perform(
+            GroupRequest(program: request.encoded, isRead: request.isRead, timeout: timeout),
+            on: DatabaseStep.groups[request.database], as: operation, in: client
+        ) { outcome in
+            switch outcome {
+            case .done(let output): completion(output)
+            case .unknown(let failure): completion(CopyAnswer(.interrupted, because: failure.reason).encoded)
+            case .notApplied(let failure):
+                let status: CopyAnswer.Status =
+                    switch failure.kind {
+                    case .unavailable, .busy, .withdrawn: .interrupted
+                    case .invalid, .tooLarge: .invalid
+                    case .damaged, .expired, .full: .failed
+                    }
+                completion(CopyAnswer(status, because: failure.reason).encoded)
+            }
+        }
+    }
+}
