@@ -18,6 +18,8 @@ struct Backup: Verb {
 
             Members may be down as long as the backup has a majority of the holders of every partition. Members with \
             --engine memory have no files to copy, and a data directory must allow hard links.
+
+            Each database of the atomic Redis port is copied whole, as it is at one instant. --member leaves them out.
             """)
 
     @Argument(help: "The directory. It is created if it does not exist.", completion: .directory)
@@ -81,9 +83,9 @@ struct Backup: Verb {
         } catch {
             throw CommandFailure(error, to: "verify \(directory)")
         }
-        let report = BackupReport(backup.manifest, damage: backup.damage)
+        let report = BackupReport(backup.manifest, checked: backup)
         try console.write(cluster.json ? report.json : report.text(for: console.screen))
-        guard backup.damage.isEmpty else {
+        guard backup.damagedFiles.isEmpty else {
             throw CommandFailure(.no, "the backup is damaged. The next backup into the directory replaces these files.")
         }
         _ = try BackedUpTokens(in: directory).read()

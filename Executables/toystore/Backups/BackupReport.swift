@@ -31,14 +31,17 @@ struct BackupReport: Encodable {
     let members: [MemberRow]
     let partitions: CoverageReport
     let damagedFiles: [DamagedFile]
+    /// The databases of the atomic Redis port that the backup has, and has omitted. Absent if there are none.
+    var atomicDatabases: [DatabaseReport]?
+    var omittedAtomicDatabases: [Int]?
     /// How long it took until all members had a snapshot. Absent after `--verify`.
     var snapshotSeconds: Double?
 
     init(
         _ manifest: BackupManifest, problems: [NodeID: String] = [:], copiedBytes: [NodeID: Int]? = nil,
-        damage: [CheckedBackup.Damage] = []
+        checked: CheckedBackup? = nil
     ) {
-        let damaged = Set(damage.map(\.file.member))
+        let damaged: Set<NodeID> = checked?.damagedMembers ?? []
         let wanted = manifest.scope.map { [$0] } ?? manifest.cluster.makeRing().members.map(\.id)
         members = wanted.map { id in
             let copy = manifest.members.first { $0.id == id }
@@ -54,7 +57,9 @@ struct BackupReport: Encodable {
         cluster = manifest.cluster.name
         time = ValueReport.time(manifest.cluster.time)
         partitions = CoverageReport(manifest.coverage(damaged: damaged))
-        damagedFiles = damage.map { DamagedFile(name: "segments/" + $0.file.name, problem: $0.reason) }
+        damagedFiles = checked?.damagedFiles ?? []
+        if !manifest.databases.isEmpty { atomicDatabases = manifest.databases.map { DatabaseReport($0) } }
+        if !manifest.omittedDatabases.isEmpty { omittedAtomicDatabases = manifest.omittedDatabases }
     }
 
     func text(for screen: Screen) -> String {
@@ -66,7 +71,8 @@ struct BackupReport: Encodable {
         }
         let problems = members.compactMap { member in member.problem.map { "\(member.name): \($0)\n" } }.joined()
         let damage = damagedFiles.map { "\($0.name): \($0.problem)\n" }.joined()
-        return "backup of cluster \(cluster) at \(time)\n\n\(table.text(for: screen))\n\(problems)"
+        let databases: String = DatabaseReport.text(of: atomicDatabases, omitted: omittedAtomicDatabases)
+        return "backup of cluster \(cluster) at \(time)\n\n\(table.text(for: screen))\n\(problems)\(databases)"
             + (damage.isEmpty ? "all files were read back, and are as they were written\n" : damage) + partitions.text
     }
 }

@@ -10,6 +10,7 @@ struct BackupRun: Sendable {
     private let directory: BackupDirectory
     private let scope: NodeID?
     private let rate: ByteRate?
+    private let databases: DatabaseBackup
     private var session: BackupSession
     var renewalInterval: Duration = SnapshotRenewals.standardInterval
 
@@ -19,6 +20,7 @@ struct BackupRun: Sendable {
         self.directory = directory
         self.scope = scope
         self.rate = rate
+        databases = DatabaseBackup(links: links, directory: directory, isPartial: isPartial, rate: rate)
         session = BackupSession(
             id: .random(in: 0...UInt64.max), of: links.cluster, into: directory, scope: scope, isPartial: isPartial)
     }
@@ -63,7 +65,8 @@ struct BackupRun: Sendable {
                 for copy in copies where session.problems[copy.member] == nil {
                     copiedBytes[copy.member] = copy.copiedByteCount
                 }
-            case .commit(let manifest):
+            case .commit(var manifest):
+                try await databases.add(to: &manifest, on: console)
                 // The members whose requests were cancelled look like failed ones, which --partial would accept.
                 try Task.checkCancellation()
                 try directory.commit(manifest)

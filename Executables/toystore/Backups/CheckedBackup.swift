@@ -11,19 +11,32 @@ struct CheckedBackup {
     let directory: BackupDirectory
     let manifest: BackupManifest
     private(set) var damage: [Damage] = []
+    private(set) var databaseDamage: [(file: DatabaseFile, reason: String)] = []
 
     /// Opens and checks a backup. Its disk may be read-only.
     init(at path: String, on console: Console) throws(BackupFailure) {
         directory = try BackupDirectory(at: path, on: PosixFileSystem(opensReadOnly: true), creating: false)
         guard let manifest = try directory.manifest() else { throw .noBackup }
         self.manifest = manifest
-        let byteCount = manifest.members.reduce(0) { $0 + $1.byteCount }
+        let byteCount =
+            manifest.members.reduce(0) { $0 + $1.byteCount } + manifest.databases.reduce(0) { $0 + $1.byteCount }
         let progress = BackupProgress("checking", byteCount: byteCount, on: console)
         defer { progress.end() }
         for file in manifest.members.flatMap(\.files) {
             if let reason = directory.damage(of: file) { damage.append((file, reason)) }
             progress.advance(by: file.segment.byteCount)
         }
+        for file in manifest.databases {
+            if let reason = file.damage(in: directory) { databaseDamage.append((file, reason)) }
+            progress.advance(by: file.byteCount)
+        }
+    }
+
+    /// The damaged files of both kinds.
+    var damagedFiles: [BackupReport.DamagedFile] {
+        let all: [(String, String)] =
+            damage.map { ($0.file.name, $0.reason) } + databaseDamage.map { ($0.file.name, $0.reason) }
+        return all.map { BackupReport.DamagedFile(name: "segments/" + $0, problem: $1) }
     }
 
     /// The members with a damaged file.

@@ -22,6 +22,9 @@ struct Restore: Verb {
             Exits with 1 if a key is too large for its owners, or if damage has left something unread.
 
             To undo deletes, use --as-writes. It writes the backup's values again for the keys that have none now.
+
+            The databases of the atomic Redis port are not merged. Another cluster gets those that it has not used. \
+            Otherwise, name one with --atomic-db.
             """)
 
     @Argument(help: "The directory of the backup, on this machine.", completion: .directory) var directory: String
@@ -44,6 +47,12 @@ struct Restore: Verb {
         help: ArgumentHelp("Bytes of data per second, such as 20MiB. (default: unlimited)", valueName: "size"),
         transform: ByteRate.parse)
     var rate: ByteRate?
+    @Option(
+        help: ArgumentHelp(
+            "Restore only this database of the atomic Redis port, if it has no keys.", valueName: "number"),
+        transform: AtomicDatabase.parse)
+    var atomicDb: Int?
+    @Flag(help: "With --atomic-db: discard the keys that the database has.") var replace: Bool = false
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
@@ -53,6 +62,8 @@ struct Restore: Verb {
         guard asWrites == nil || revive == nil else {
             throw CommandFailure(.usage, "give only one of --as-writes, --revive and --no-revive.")
         }
+        if let atomicDb { return try await restoreDatabase(atomicDb, on: console) }
+        guard !replace else { throw CommandFailure(.usage, "--replace needs --atomic-db.") }
         var prefix: ByteBuffer?
         if let asWrites { prefix = try keyEncoding.decode(prefix: asWrites, on: console).bytes }
         Self.raiseDescriptorLimit()
@@ -66,12 +77,35 @@ struct Restore: Verb {
         if let shortfall = report.shortfall { throw CommandFailure(.no, shortfall) }
     }
 
+    private func restoreDatabase(_ number: Int, on console: Console) async throws(CommandFailure) {
+        guard asWrites == nil, revive == nil else {
+            throw CommandFailure(.usage, "--atomic-db takes no --as-writes, --revive or --no-revive.")
+        }
+        let report: DatabaseReport = try await cluster.withMembers(on: console, to: "restore \(directory)") { links in
+            let backup: CheckedBackup = try CheckedBackup(at: directory, on: console)
+            guard let file = backup.manifest.databases.first(where: { $0.database == number }) else {
+                throw CommandFailure(
+                    .no, "the backup has no keys of atomic database \(number). See toystore backup --verify.")
+            }
+            console.ifInterrupted(say: "The database has either all of its old keys, or all of the backup's.")
+            return try await DatabaseRestore(
+                backup: backup, links: links, permission: replace ? .all : .empty, rate: rate
+            ).restore(file, on: console)
+        }
+        guard report.outcome == .restored else {
+            throw CommandFailure(report.outcome == .damaged ? .no : .usage, report.sentence + ".")
+        }
+        try console.write(
+            cluster.json ? ["atomicDatabases": [report]].json : report.sentence + "\n",
+            effect: " The restore is finished.")
+    }
+
     private func checkDamage(of backup: CheckedBackup) throws(CommandFailure) {
-        guard let (file, reason) = backup.damage.first, !acceptDamage else { return }
+        guard let file = backup.damagedFiles.first, !acceptDamage else { return }
         throw CommandFailure(
             .no,
             """
-            the backup is damaged, and nothing was restored: segments/\(file.name): \(reason). toystore backup --verify \
+            the backup is damaged, and nothing was restored: \(file.name): \(file.problem). toystore backup --verify \
             shows what is left, and --accept-damage restores that.
             """)
     }
@@ -87,14 +121,23 @@ struct Restore: Verb {
             try await batches.lookAhead("comparing") { try await run.compare($0) }
             try run.checkComparison()
         }
+        let permission: DatabaseRestore.Permission =
+            backup.manifest.isOf(links.cluster) || revive == false ? .nothing : revive == true ? .empty : .unused
+        let databases: DatabaseRestore = DatabaseRestore(
+            backup: backup, links: links, permission: permission, rate: rate)
+        var outcomes: [DatabaseReport] = []
         try await Self.writing(on: console) {
             try await batches.forEach("restoring", at: rate) { try await run.restore($0) }
+            // After the keys, because a draft leaves tombstones, whose reaping could stop their restore.
+            for file in backup.manifest.databases { outcomes.append(try await databases.restore(file, on: console)) }
             if let tokens { try await BackedUpTokens.restore(tokens, through: links, on: console) }
         }
         if backup.manifest.isOf(links.cluster), run.session.tally.merged > 0 {
             console.remark("keys that were deleted since the backup stay deleted: --as-writes brings them back\n")
         }
-        return RestoreReport(backup, read: batches.reader, by: run.session)
+        var report: RestoreReport = RestoreReport(backup, read: batches.reader, by: run.session)
+        if !outcomes.isEmpty { report.atomicDatabases = outcomes }
+        return report
     }
 
     /// Writes the values of a backup again, like a client.

@@ -29,12 +29,19 @@ struct RestoreReport: Encodable {
     /// The numbers of ``Rewrite``. Only present after `--as-writes`.
     var written: Int?
     var present: Int?
+    /// The databases of the atomic Redis port that the backup has, and has omitted. Absent if there are none.
+    var atomicDatabases: [DatabaseReport]?
+    var omittedAtomicDatabases: [Int]?
 
     /// Creates the part about the backup, whose reader has come to its end.
     private init(_ backup: CheckedBackup, read reader: BackupReader) {
         cluster = backup.manifest.cluster.name
         time = ValueReport.time(backup.manifest.cluster.time)
         partitions = CoverageReport(backup.manifest.coverage(damaged: backup.damagedMembers))
+        if !backup.manifest.omittedDatabases.isEmpty { omittedAtomicDatabases = backup.manifest.omittedDatabases }
+        if !backup.manifest.databases.isEmpty {
+            atomicDatabases = backup.manifest.databases.map { DatabaseReport($0, .notRequested) }
+        }
         if reader.unreadCount > 0 { unreadRecords = reader.unreadCount }
         if reader.passedOverCount > 0 { passedOver = reader.passedOverCount }
     }
@@ -63,6 +70,7 @@ struct RestoreReport: Encodable {
         func list(_ keys: [String]) -> String {
             keys.prefix(3).joined(separator: ", ") + (keys.count > 3 ? " and \(keys.count - 3) more" : "")
         }
+        let lost: DatabaseReport? = atomicDatabases?.first { $0.outcome == .damaged }
         let sentences = [
             tooLarge.map {
                 """
@@ -89,6 +97,7 @@ struct RestoreReport: Encodable {
                 These copies were not restored, and may have been the latest.
                 """
             },
+            lost.map { $0.sentence + "." },
         ].compactMap(\.self)
         return sentences.isEmpty ? nil : sentences.joined(separator: "\n")
     }
@@ -117,6 +126,7 @@ struct RestoreReport: Encodable {
         if let names = incompleteMembers, !names.isEmpty {
             lines.append("not everything has reached \(names.joined(separator: ", ")): run toystore repair --now")
         }
-        return lines.map { "\($0)\n" }.joined() + partitions.text
+        return lines.map { "\($0)\n" }.joined()
+            + DatabaseReport.text(of: atomicDatabases, omitted: omittedAtomicDatabases) + partitions.text
     }
 }

@@ -24,6 +24,11 @@ struct Export: Verb {
     @Option(help: "Only keys that begin with this.") var prefix = ""
     @Option(help: "How the prefix is written.") var keyEncoding = KeyEncoding.text
     @Flag(help: "Continue the export in the file, if there is one. A finished one stays as it is.") var resume = false
+    @Option(
+        help: ArgumentHelp(
+            "Export this database of the atomic Redis port instead, as it is at one instant.", valueName: "number"),
+        transform: AtomicDatabase.parse)
+    var atomicDb: Int?
 
     @OptionGroup(title: "Read") var read: ReadOptions
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
@@ -47,12 +52,24 @@ struct Export: Verb {
 
     func validate() throws {
         guard file != "-" || !resume else { throw ValidationError("--resume needs a file.") }
+        guard atomicDb == nil || !resume && read.read == nil && read.primaryRead == nil else {
+            throw ValidationError("--atomic-db reads one instant, so it takes no --resume, --r or --pr.")
+        }
     }
 
     func run(on console: Console) async throws(CommandFailure) {
         let prefix = try keyEncoding.decode(prefix: prefix, on: console).bytes
         let kind = try ExportTarget.Kind(of: file, resuming: resume)
         var report = Report()
+        if let atomicDb {
+            guard kind != .file || !FileManager.default.fileExists(atPath: file) else {
+                throw CommandFailure(.usage, "“\(file)” exists. Remove it, or choose another name.")
+            }
+            report.exported = try await cluster.withDatabase(atomicDb, on: console) {
+                try await DatabaseExport(database: $0, prefix: prefix).write(to: file, kind, on: console)
+            }
+            return try show(report, after: kind, on: console)
+        }
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
             let header = try await header(for: prefix, with: bulk)
             let target = try ExportTarget(file, kind, resuming: resume, on: console)
@@ -73,6 +90,10 @@ struct Export: Verb {
                 throw error.adding(advice)
             }
         }
+        try show(report, after: kind, on: console)
+    }
+
+    private func show(_ report: Report, after kind: ExportTarget.Kind, on console: Console) throws(CommandFailure) {
         let text = cluster.json ? report.json : report.text
         if kind == .standardOutput {
             console.remark(text)

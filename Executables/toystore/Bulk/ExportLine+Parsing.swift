@@ -38,14 +38,17 @@ extension ExportLine {
         }
 
         init(from decoder: any Decoder) throws {
-            let fields = try Fields(from: decoder)
+            let fields = try JSONFields(from: decoder)
+            guard !fields.names.contains("atomicExport") else {
+                throw LineFlaw("begins the export of an atomic database. Import it with --atomic-db.")
+            }
             unknownFields = fields.names.subtracting(Self.lineFields)
             line.export = try fields.value("export", "the header of an export")
             line.checkpoint = try fields.value("checkpoint", "the checkpoint of an export")
             line.key = try fields.value("key", "a string")
             line.keyBase64 = try fields.value("keyBase64", "Base64")
             line.hidden = try fields.value("hidden", "true or false")
-            if let values: [Fields] = try fields.value("values", "a list of objects") {
+            if let values: [JSONFields] = try fields.value("values", "a list of objects") {
                 line.values = try values.map(Self.value)
                 for value in values { unknownFields.formUnion(value.names.subtracting(Self.valueFields)) }
             }
@@ -59,7 +62,7 @@ extension ExportLine {
             }
         }
 
-        private static func value(of fields: Fields) throws -> Value {
+        private static func value(of fields: JSONFields) throws -> Value {
             guard let bytes: Data = try fields.value("value", "Base64 with padding") else {
                 throw LineFlaw("has an element of “values” that lacks “value”. \(example)")
             }
@@ -101,7 +104,7 @@ extension ExportLine {
 }
 
 /// The fields of a JSON object, whatever their names are.
-private struct Fields: Decodable {
+struct JSONFields: Decodable {
     private struct Name: CodingKey {
         let stringValue: String
         var intValue: Int? { nil }

@@ -18,6 +18,9 @@ struct Import: Verb {
             --skip saves the time to compare them. Other values of a key stay as siblings, unless you give --replace. \
             Values keep their time of expiry, and are left out if that has passed by the cluster's clock. Exits with 1 \
             if the export is incomplete, after its keys were written.
+
+            --atomic-db takes a file of toystore export --atomic-db, and imports all of it in one step, or nothing. \
+            The database must be empty, unless you give --replace, which then discards ALL of its keys.
             """)
 
     @Argument(help: "A file of toystore export, or - for the standard input.", completion: .file())
@@ -31,11 +34,22 @@ struct Import: Verb {
         name: .customLong("w"), help: ArgumentHelp("Replicas that must acknowledge.", valueName: "replicas"),
         transform: Parse.quorum)
     var write: QuorumSize?
+    @Option(
+        help: ArgumentHelp("Fill this database of the atomic Redis port instead.", valueName: "number"),
+        transform: AtomicDatabase.parse)
+    var atomicDb: Int?
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
+    func validate() throws {
+        guard atomicDb == nil || prefix.isEmpty && skip == 0 && write == nil else {
+            throw ValidationError("--atomic-db imports a whole database, so it takes no --prefix, --skip or --w.")
+        }
+    }
+
     func run(on console: Console) async throws(CommandFailure) {
         try ExpectedPath.export.check(file)
+        if let atomicDb { return try await importDatabase(atomicDb, on: console) }
         var reader = ExportReader(
             file: try LineFile(file, flags: O_RDONLY),
             prefix: try keyEncoding.decode(prefix: prefix, on: console).bytes, skippedLines: skip)
@@ -56,6 +70,17 @@ struct Import: Verb {
             throw CommandFailure(
                 .no, "\(reader.file.name) lacks some keys of its export. Complete it with toystore export --resume.")
         }
+    }
+
+    private func importDatabase(_ number: Int, on console: Console) async throws(CommandFailure) {
+        let lines: LineFile = try LineFile(file, flags: O_RDONLY)
+        console.ifInterrupted(say: "The database has either all of its old keys, or all of the new ones.")
+        let count: Int = try await cluster.withDatabase(number, on: console) {
+            try await DatabaseImport(of: lines, into: $0, on: console).run(replacing: replace)
+        }
+        try console.write(
+            cluster.json ? ["imported": count].json : "imported \(Quantity.keys(count))\n",
+            effect: " The keys are imported.")
     }
 
     private func importKeys(

@@ -3,6 +3,7 @@ import ClusterClient
 import Coordinator
 import FoundationEssentials
 import KeyQueries
+import RedisCommands
 import StateMachines
 
 /// Lists keys.
@@ -28,12 +29,22 @@ struct Keys: Verb {
     @Flag(help: "Begin with the highest key. --from stays the lower end.") var reverse: Bool = false
     @Flag(help: "Print the values of each key after it.") var values: Bool = false
     @Flag(help: "Use only the last write of each key, as get --latest and Redis clients do.") var latest: Bool = false
+    @Option(
+        help: ArgumentHelp("List this database of the atomic Redis port instead.", valueName: "number"),
+        transform: AtomicDatabase.parse)
+    var atomicDb: Int?
 
     @OptionGroup(title: "Read") var read: ReadOptions
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
+    private var isSorted: Bool { sorted || reverse || values || latest || from != nil || to != nil }
+
     func validate() throws {
         guard limit ?? 1 > 0 else { throw ValidationError("--limit must be at least 1.") }
+        guard atomicDb == nil || !isSorted && read.read == nil && read.primaryRead == nil else {
+            throw ValidationError(
+                "--atomic-db lists only names, unsorted and without --r or --pr. For the values, use toystore export.")
+        }
     }
 
     func run(on console: Console) async throws(CommandFailure) {
@@ -49,6 +60,17 @@ struct Keys: Verb {
             try console.write(page.prefix(left).joined())
             left -= min(left, page.count)
             return left > 0
+        }
+        if let atomicDb {
+            return try await cluster.withDatabase(atomicDb, on: console) { database in
+                try await database.read(.listKeys, prefix: request.prefix) { answer in
+                    var (rest, page): (ByteBuffer, [String]) = (answer.bytes, [])
+                    while rest.readableBytes > 0 {
+                        page.append(lines.line(of: Key(bytes: try rest.decodePrefixed(limit: .max, "key")), nil))
+                    }
+                    return try write(page)
+                }
+            }
         }
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
             if let range {
@@ -66,7 +88,7 @@ struct Keys: Verb {
 
     /// Returns the request in the order of the keys, or `nil` if no option asks for that order.
     private func range(of list: ListRequest) throws(CommandFailure) -> RangeRequest? {
-        guard sorted || reverse || values || latest || from != nil || to != nil else { return nil }
+        guard isSorted else { return nil }
         return RangeRequest(
             prefix: list.prefix, start: try from.map(keyEncoding.decode)?.bytes,
             end: try to.map(keyEncoding.decode)?.bytes, isReversed: reverse, includesValues: values || latest,

@@ -6,7 +6,7 @@ import StateMachines
 /// A token, for people and as JSON. Its prefixes are percent-encoded.
 struct TokenReport: Encodable {
     private enum CodingKeys: String, CodingKey {
-        case name, id, admin, read, write, redisDb, created, expires, token
+        case name, id, admin, read, write, redisDb, readAtomicDbs, writeAtomicDbs, created, expires, token
     }
 
     private let name: String
@@ -16,6 +16,9 @@ struct TokenReport: Encodable {
     private let write: [String]
     /// The database of Redis that has all keys of its grants, if there is one.
     private let redisDb: Int?
+    /// The databases of the atomic Redis port. Absent if there are none.
+    private let readAtomicDbs: [Int]?
+    private let writeAtomicDbs: [Int]?
     private let created: String
     private let expires: String?
     /// Only when it is created.
@@ -24,13 +27,20 @@ struct TokenReport: Encodable {
     private let allowance: String
 
     init(_ token: AccessToken, text: String? = nil) {
-        func encoded(_ scope: KeyScope) -> String { Key(bytes: scope.prefix).percentEncoded }
+        func encoded(_ scope: KeyScope) -> String? {
+            scope.atomicDatabase == nil ? Key(bytes: scope.prefix).percentEncoded : nil
+        }
+        func atomic(_ scopes: [KeyScope]) -> [Int]? {
+            let numbers: [Int] = scopes.compactMap(\.atomicDatabase)
+            return numbers.isEmpty ? nil : numbers
+        }
         func date(_ milliseconds: UInt64) -> String { Quantity.date(seconds: Int64(milliseconds / 1000)) }
         (name, id, admin) = (token.name, token.id.description, token.grants.isAdministrator)
-        (read, write) = (token.grants.read.map(encoded), token.grants.write.map(encoded))
+        (read, write) = (token.grants.read.compactMap(encoded), token.grants.write.compactMap(encoded))
+        (readAtomicDbs, writeAtomicDbs) = (atomic(token.grants.read), atomic(token.grants.write))
         (created, expires) = (date(token.created), token.expires == .max ? nil : date(token.expires))
         let databases: Set<Int?> = Set((token.grants.read + token.grants.write).map(\.database))
-        redisDb = databases.count == 1 ? databases.first ?? nil : nil
+        redisDb = databases.count == 1 && readAtomicDbs == nil ? databases.first ?? nil : nil
         self.token = text
         allowance = Self.words(for: token.grants)
     }
@@ -55,6 +65,7 @@ struct TokenReport: Encodable {
     }
 
     private static func words(for scope: KeyScope) -> String {
+        if let number = scope.atomicDatabase { return "all keys (atomic database \(number))" }
         let keys: String = scope.names.readableBytes == 0 ? "all keys" : Key(bytes: scope.names).percentEncoded + "…"
         guard let database = scope.database else { return "\(keys) (all databases)" }
         return database == 0 && !scope.omitsOtherDatabases ? keys : "\(keys) (database \(database))"

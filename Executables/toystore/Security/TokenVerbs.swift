@@ -19,6 +19,9 @@ struct Tokens: ParsableCommand {
                 The prefix '' stands for all keys: with --redis-db those of that database, and otherwise those of all \
                 databases. A write that is atomic, has a condition or returns a value needs --read too, as most of \
                 Redis's do. Every token may see the status and the metrics, even one without a prefix.
+
+                Only --atomic-db and --admin reach the atomic Redis port. --atomic-db allows reading and writing a \
+                whole database, or with --read '' only reading.
                 """)
 
         @Argument(help: "The name, for the audit log and for the revocation.") var name: String
@@ -33,6 +36,11 @@ struct Tokens: ParsableCommand {
         var expires: Duration?
         @Option(help: ArgumentHelp("Allow only keys of this database of Redis, 0 to 15.", valueName: "number"))
         var redisDb: Int?
+        @Option(
+            help: ArgumentHelp(
+                "Allow only this database of the atomic Redis port; may be repeated.", valueName: "number"),
+            transform: AtomicDatabase.parse)
+        var atomicDb: [Int] = []
         @Option(help: "How the prefixes are written.") var keyEncoding: KeyEncoding = .text
 
         @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
@@ -45,10 +53,22 @@ struct Tokens: ParsableCommand {
             guard KeyScope.databases.contains(redisDb ?? 0) else {
                 throw ValidationError("--redis-db must be 0 to 15.")
             }
+            guard !atomicDb.isEmpty else { return }
+            guard !admin, redisDb == nil else {
+                throw ValidationError("--atomic-db takes no --admin or --redis-db. Create a token for each.")
+            }
+            guard (read + write).allSatisfy(\.isEmpty) else {
+                throw ValidationError(
+                    "--atomic-db takes no prefix but '', because a script can reach any key of its database.")
+            }
+            guard write.isEmpty || !read.isEmpty else {
+                throw ValidationError(
+                    "Every write to an atomic database also reads. Give --atomic-db alone to allow both.")
+            }
         }
 
         func run(on console: Console) async throws(CommandFailure) {
-            let grants = Grants(read: try prefixes(read), write: try prefixes(write), isAdministrator: admin)
+            let grants: Grants = try grants()
             let text = TokenText.random()
             let id = try CommandFailure.converting(BuiltInCryptography.get).identity(ofToken: ByteBuffer(string: text))
             let purpose = "create the token \(name)"
@@ -63,6 +83,14 @@ struct Tokens: ParsableCommand {
                 cluster.json ? TokenReport(token, text: text).json : text + "\n",
                 effect: " The token exists: end it with toystore token revoke \(name).")
             if !answer.lagging.isEmpty { console.remark(answer.laggingLine) }
+        }
+
+        private func grants() throws(CommandFailure) -> Grants {
+            guard !atomicDb.isEmpty else {
+                return Grants(read: try prefixes(read), write: try prefixes(write), isAdministrator: admin)
+            }
+            let databases: [ByteBuffer] = Set(atomicDb).sorted().compactMap { KeyScope(atomicDatabase: $0)?.stored }
+            return Grants(read: databases, write: write.isEmpty && !read.isEmpty ? [] : databases)
         }
 
         private func prefixes(_ texts: [String]) throws(CommandFailure) -> [ByteBuffer] {

@@ -1,0 +1,127 @@
+import ArgumentParser
+import ClusterClient
+import Coordinator
+import RedisCommands
+import StateMachines
+import WireFormat
+
+/// A database of the atomic Redis port, which the command line reaches through the base port.
+struct AtomicDatabase: Sendable {
+    static let numbers: Range<Int> = DatabaseStep.databases
+
+    let number: Int
+    let client: ToystoreClient
+    let timeout: Duration
+
+    var name: String { "atomic database \(number)" }
+
+    /// Parses the value of `--atomic-db`.
+    static func parse(_ text: String) throws -> Int {
+        guard let number = Int(text), numbers.contains(number) else { throw ValidationError("give 0 to 15.") }
+        return number
+    }
+
+    func survey() async throws -> CopyAnswer { try await send(CopyRequest(.survey, in: number)) }
+
+    /// Runs `body` with the ID of a pin, and the number of its keys.
+    func withPin<Value>(_ body: (UInt64, Int) async throws -> Value) async throws -> Value {
+        try await withCopy(.pin, body)
+    }
+
+    /// Passes the answers of a read, up to the last one, or until `body` returns `false`.
+    func read(
+        _ action: CopyRequest.Action, from pin: UInt64 = 0, prefix: ByteBuffer = ByteBuffer(),
+        _ body: (CopyAnswer) async throws -> Bool
+    ) async throws {
+        var request: CopyRequest = CopyRequest(action, in: number, copy: pin)
+        request.bytes = prefix
+        repeat {
+            let answer: CopyAnswer = try await send(request)
+            request.cursor = try await body(answer) ? answer.next : ByteBuffer()
+        } while request.cursor.readableBytes > 0
+    }
+
+    /// Lets `fill` write the draft with an ID, and installs that. Returns `false` if the database has keys that stay.
+    func install(replacing: Bool, _ fill: (UInt64) async throws -> Void) async throws -> Bool {
+        try await withCopy(.draft) { draft, _ in
+            do {
+                try await fill(draft)
+            } catch {
+                throw CommandFailure(error, to: "write \(name)").adding("The database is unchanged.")
+            }
+            do {
+                return try await send(CopyRequest(replacing ? .replace : .install, in: number, copy: draft)).installed
+                    == draft
+            } catch {
+                // A repetition fails if the first attempt has used up the draft.
+                if (try? await survey().installed) == draft { return true }
+                throw CommandFailure(error, to: "write \(name)").adding(
+                    "The database has either all of its old keys, or all of the new ones.")
+            }
+        }
+    }
+
+    /// Sends a request, and makes it anew a few times while it is interrupted.
+    @discardableResult
+    func send(_ request: @autoclosure () -> CopyRequest) async throws -> CopyAnswer {
+        var pauses: ArraySlice<Duration> = BulkClient.pauses[...]
+        while true {
+            let output: ByteBuffer = try await BulkClient(client: client).attempt(to: "use \(name)") {
+                (client) async throws(ClientFailure) in
+                do throws(ClientFailure) {
+                    return try await client.copy(request().encoded, timeout: timeout)
+                } catch {
+                    guard case .failed(.invalid(let reason)) = error, reason.contains("message kind") else {
+                        throw error
+                    }
+                    return CopyAnswer(.failed, because: "the node runs an earlier release: upgrade it").encoded
+                }
+            }
+            let answer: CopyAnswer = try CopyAnswer(decoding: output)
+            guard answer.status != .done else { return answer }
+            guard answer.status == .interrupted, let pause = pauses.popFirst() else {
+                let reason: String = String(decoding: answer.bytes.readableBytesView, as: UTF8.self)
+                throw CommandFailure(answer.status == .invalid ? .usage : .cannotServe, "\(name): \(reason).")
+            }
+            try await Task.sleep(for: pause)
+        }
+    }
+
+    private func withCopy<Value>(_ action: CopyRequest.Action, _ body: (UInt64, Int) async throws -> Value) async throws
+        -> Value
+    {
+        var ids: [UInt64] = []
+        // An attempt without an answer may have used its ID.
+        func begin() -> CopyRequest {
+            ids.append(.random(in: 1 ... .max))
+            return CopyRequest(action, in: number, copy: ids[ids.count - 1])
+        }
+        let keyCount: Int = try await send(begin()).keyCount
+        let result: Result<Value, any Error>
+        do {
+            result = .success(try await body(ids[ids.count - 1], keyCount))
+        } catch {
+            result = .failure(error)
+        }
+        // In a task that is not cancelled. What cannot be released runs out.
+        await Task { [ids] in
+            for id in ids {
+                _ = try? await client.copy(CopyRequest(.release, in: number, copy: id).encoded, timeout: .seconds(2))
+            }
+        }.value
+        return try result.get()
+    }
+}
+
+extension MemberLinks {
+    func database(_ number: Int) -> AtomicDatabase { AtomicDatabase(number: number, client: contact, timeout: timeout) }
+}
+
+extension ConnectionOptions {
+    /// Runs `body` with a database of the atomic Redis port.
+    func withDatabase<Value>(_ number: Int, on console: Console, _ body: (AtomicDatabase) async throws -> Value)
+        async throws(CommandFailure) -> Value
+    {
+        try await withMembers(on: console, to: "use atomic database \(number)") { try await body($0.database(number)) }
+    }
+}
