@@ -2,7 +2,7 @@ import Coordinator
 import RowGroups
 import StateMachines
 
-/// Checks a ``KeyPart``, and writes it into a draft. It ignores the time, so that a key cannot expire between two parts.
+/// Checks a ``KeyPart``, and writes it into a draft. It ignores the time, so a key cannot expire between two parts.
 struct KeyImport {
     let part: KeyPart
     let database: RowDatabase
