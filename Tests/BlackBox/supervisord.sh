@@ -30,6 +30,7 @@ for node in 0 1 2; do eventually has_started "$node" 1; done
 eventually "$toystore" status --check
 eventually curl -sf --fail-early -m 30 -X PUT --data value "http://127.0.0.1:7401/v1/kv/[1-50]?w=all"
 members=$(ids)
+for port in 7403 7413 7423; do port_taken "$port" || fail "the atomic Redis port $port is off"; done
 
 control signal KILL toystore:node1 >"$folder/control.log" || fail "node1 cannot be killed" "$folder/control.log"
 eventually has_started 1 2

@@ -9,7 +9,7 @@ source "$root/tools/lib/packaging.sh"
 require_packages systemd strace python3 curl || exit 1
 
 add_service_files "$folder" || fail "the units cannot be made"
-sed -i "s#/usr/local/bin/toystore-node#$(realpath "$node_program")#" "$folder"/*.service
+sed -i "s#/usr/local/share#$folder/share#; s#/usr/local/bin/toystore-node#$(realpath "$node_program")#" "$folder"/*.service
 grep -qx 'StateDirectory=toystore-%i' "$folder/toystore-node@.service" || fail "instances share a data directory"
 for unit in toystore-node.service toystore-node@a.service; do
     # An unknown setting is only a warning.
@@ -60,11 +60,12 @@ started+=($!)
 says manager listening 30
 new_port
 # With -D, the node stays the child of this script.
-NOTIFY_SOCKET=$folder/notify strace -D -f -o "$folder/calls.log" "$node_program" --port "$port" --data-dir "$folder/data" \
-    >"$folder/node.log" 2>&1 </dev/null &
+NOTIFY_SOCKET=$folder/notify strace -D -f -o "$folder/calls.log" "$folder/share/toystore/with-atomic-port" \
+    "$node_program" --port "$port" --data-dir "$folder/data" >"$folder/node.log" 2>&1 </dev/null &
 pid=$!
 started+=("$pid")
 says manager '^READY=1$' 60
+port_taken $((port + 3)) || fail "the atomic Redis port is off" "$folder/node.log"
 token=$("$toystore" token create shop --write '' --node "127.0.0.1:$port") || fail "the node is not ready" "$folder/node.log"
 # put: writes a key, and trusts only the CA of the first secret.
 put() {

@@ -22,6 +22,7 @@ spec:
     - {name: rpc, port: 7400}
     - {name: http, port: 7401}
     - {name: redis, port: 7402}
+    - {name: redis-atomic, port: 7403}
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -4,6 +4,7 @@ packaging_tools=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # add_service_files RELEASE: adds the files for systemd, supervisord and containers to a folder.
 add_service_files() {
     cp -R "$packaging_tools"/lib/release/toystore-node.{service,conf} "$packaging_tools/container" "$1" || return
+    install -D -t "$1/share/toystore" "$packaging_tools/lib/release/with-atomic-port" || return
     # The template is derived from the unit, so that both have the same protections.
     sed -E -e 's#(/var/lib/(private/)?|StateDirectory=)toystore$#&-%i#; s#toystore-node\.env#toystore-node-%i.env#' \
         -e 's#^Description=.*#& %i#' "$1/toystore-node.service" >"$1/toystore-node@.service"
