@@ -30,6 +30,7 @@ import Testing
         Limit("port", accepted: ["1", "65533"], rejected: ports + ["0"]),
         Limit("http-port", accepted: ["0", "1", "65535"], rejected: ports),
         Limit("resp-port", accepted: ["0", "1", "65535"], rejected: ports),
+        Limit("redis-atomic-port", accepted: ["0", "1", "65535"], rejected: ports),
         Limit("resp-advertise", accepted: ["a:1", "[::1]:65535"], rejected: ["", "a", "a:0", "::1", ":1"]),
         Limit(
             "seed", accepted: ["a", "a:1", "a:65535", "[::1]:1", "[::1]", "::1"],

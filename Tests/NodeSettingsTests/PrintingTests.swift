@@ -15,6 +15,7 @@ import Testing
                 port: 7400
                 http-port: 7401
                 resp-port: 7402
+                # redis-atomic-port: none
                 # resp-advertise: none
                 seed: []
                 # expect: none
@@ -73,6 +74,7 @@ import Testing
                 port: 8000
                 http-port: 80
                 resp-port: 0
+                redis-atomic-port: 6380
                 resp-advertise: "a.example:6379"
                 seed:
                   - "10.0.0.9:7400"

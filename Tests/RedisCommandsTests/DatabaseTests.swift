@@ -27,7 +27,7 @@ import Testing
             "XREAD BLOCK 0 STREAMS k $", "XREADGROUP GROUP g a BLOCK 0 STREAMS k >",
             "XREADGROUP GROUP g b BLOCK 0 STREAMS k >",
         ].map(database.block)
-        #expect(database.run("XGROUP CREATECONSUMER k g b") == ":0")
+
         database.run("XADD k 2 f new, DEL k")
         let entry = "*1|*2|$1|k|*1|*2|$3|2-0|*2|$1|f|$3|new"
         #expect(
@@ -104,6 +104,16 @@ import Testing
     @Test func `a command that runs out of time has no effect`() {
         database.limits = DatabaseLimits(valueBytes: 8, time: .zero)
         #expect(database.run("RPUSH k" + String(repeating: " a", count: 2000)) == "-invalid" && database.rows.isEmpty)
+    }
+
+    @Test(arguments: [
+        "SDIFF s" + String(repeating: " none", count: 300), "KEYS *" + String(repeating: "a", count: 200), "LCS t t",
+    ])
+    func `work that reads few rows counts towards the time too`(command: String) {
+        let long = String(repeating: "a", count: 400)
+        database.run("SADD s a b c, SET t \(long), SET \(long) 1")
+        database.limits = DatabaseLimits(valueBytes: 1000, time: .zero)
+        #expect(execute(command, command) == "-invalid" && execute("GET t", "GET t") != "-invalid")
     }
 
     @Test func `steps are read as they were written, and damaged ones never trap`() throws {

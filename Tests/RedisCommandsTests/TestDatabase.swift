@@ -74,7 +74,8 @@ final class TestDatabase {
     }
 
     private func tell(_ first: GroupEvent) {
-        var (events, effects) = ([first][...], Effects<GroupEffect>())
+        var events = [first][...]
+        var effects = Effects<GroupEffect>()
         while let event = events.popFirst() {
             plane.receive(event, at: .zero, into: &effects)
             for effect in effects.takeAll() {

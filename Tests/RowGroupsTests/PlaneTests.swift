@@ -72,6 +72,21 @@ import Testing
         #expect(nodes.outcomes[1].text == "a")
     }
 
+    @Test func `waiters leave room for the write that wakes them`() {
+        var program = bytes("take a")
+        program.writeRepeatingByte(0, count: 12 << 20)
+        nodes.holding = ["0 runs"]
+        for client in 0..<3 {
+            nodes.outcomes.append(nil)
+            nodes.tell(
+                0,
+                .requested(
+                    GroupRequest(program: program, patience: .seconds(9)), group: nodes.group, client: UInt64(client)))
+        }
+        nodes.send("set a 1")
+        #expect(nodes.outcomes.map(\.text) == ["pending", "pending", "not applied: busy", "pending"])
+    }
+
     @Test func `on a full disk rows can be removed, and not added until there is room`() {
         nodes.send("set a 1, set b 2")
         nodes.isFull = true

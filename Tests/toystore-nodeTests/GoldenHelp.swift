@@ -35,6 +35,8 @@ let goldenHelp = """
       --port <port>           The base port: TCP for RPC, UDP for gossip. (default: 7400)
       --http-port <port>      The port of HTTP; 0 disables it. (default: port + 1)
       --resp-port <port>      The port of the Redis protocol; 0 disables it. (default: port + 2)
+      --redis-atomic-port <port>
+                              The port that is one standalone Redis, for job queues. (default: none)
       --resp-advertise <host:port>
                               The only address that clients of Redis Cluster are given, behind a port
                               mapping or a proxy. (default: none)

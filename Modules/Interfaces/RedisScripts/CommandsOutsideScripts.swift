@@ -2,6 +2,7 @@ import RedisCommands
 
 /// What a script at the atomic port gets for a command that is not about its database.
 enum CommandsOutsideScripts {
+    static let unknown: Reply = .error("ERR Unknown Redis command called from script")
     /// Those that Redis does not allow in a script either.
     private static let forbidden: [Substring] = """
         acl auth bgrewriteaof bgsave client config debug discard eval eval_ro evalsha evalsha_ro exec failover fcall \
@@ -19,6 +20,6 @@ enum CommandsOutsideScripts {
         }
         return forbidden.contains(name[...])
             ? .error("ERR This Redis command is not allowed from script")
-            : .error("ERR Unknown Redis command called from script")
+            : unknown
     }
 }

@@ -136,6 +136,10 @@ struct ScriptAPI {
         guard let command = DatabaseCommand.named(name) else { return try CommandsOutsideScripts.reply(to: name) }
         guard command.accepts(argumentCount: arguments.count) else { return Self.wrongArgumentCount }
         if command.isWrite, isReadOnly { return Self.writeInReadOnlyScript }
+        do { try command.checkSubcommand(in: arguments) } catch {
+            return error == .argumentCount(of: "\(name)|\(arguments[1].keyword)")
+                ? Self.wrongArgumentCount : CommandsOutsideScripts.unknown
+        }
         let reply: Reply
         do { reply = try database.run(command, arguments, isOfScript: true) } catch { throw .refused(error.reason) }
         guard reply.packedByteLimit <= budget.exchange else { throw budget.lackOfMemory }

@@ -33,7 +33,7 @@ extension DaemonConfiguration: Configurable {
                 "The port of the Redis protocol; 0 disables it."),
             Setting(
                 "redis-atomic-port", \.server.atomicRedisPort, .port(from: 0), default: "none",
-                "The port that behaves as one standalone Redis, for job queues. The usual one is port + 3."),
+                "The port that is one standalone Redis, for job queues."),
             Setting(
                 "resp-advertise", \.advertisedRedisEndpoint, .hostAndPort, default: "none",
                 "The only address that clients of Redis Cluster are given, behind a port mapping or a proxy."),

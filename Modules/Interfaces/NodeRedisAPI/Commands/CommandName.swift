@@ -71,5 +71,5 @@ enum CommandName: String, CaseIterable {
     var isImmediate: Bool { [.ping, .echo, .time, .unwatch, .config].contains(self) }
 
     /// Whether a transaction at the atomic port can have it too, in the forms that need no other node.
-    var isImmediateAtAtomicPort: Bool { [.select, .wait, .info, .command, .client, .script].contains(self) }
+    var isImmediateAtAtomicPort: Bool { [.select, .wait, .info, .command, .script].contains(self) }
 }

@@ -63,6 +63,7 @@ struct Session {
         do throws(CommandError) {
             switch known {
             case .database(let command):
+                do { try command.checkSubcommand(in: arguments) } catch { return reject(error) }
                 guard !transaction.isOpen, let databases else { return queue(known, arguments) }
                 return try databases.command(command, arguments)
             case .value(let command, let shortcut):

@@ -36,9 +36,6 @@ struct DatabaseCall {
         return milliseconds == 0 ? GroupRequest.longestWait : min(.milliseconds(milliseconds), GroupRequest.longestWait)
     }
 
-    /// Returns the reply to `HELP`, or throws the error for any other subcommand that was not served.
-    func help(_ subcommands: [String]) throws -> Reply { try Reply(helpFor: name, subcommands, arguments) }
-
     /// The error for the options of a subcommand.
     var subcommandSyntax: CommandError {
         CommandError(
@@ -54,6 +51,7 @@ extension Reply {
         guard subcommand == "help" else {
             throw CommandError("unknown subcommand '\(arguments[1].excerpt)'. Try \(command) HELP.")
         }
+        guard arguments.count == 2 else { throw .argumentCount(of: "\(name)|help") }
         let title: String = "\(command) <subcommand> [<arg> ...]. Subcommands are:"
         self = .array(([title] + subcommands.map { $0.uppercased() }).map(Reply.status))
     }

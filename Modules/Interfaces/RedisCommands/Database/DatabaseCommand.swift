@@ -16,6 +16,8 @@ package struct DatabaseCommand: Sendable {
     /// The name of its changes in keyspace notifications.
     private(set) var event: String
     let function: Function
+    /// The arity of each subcommand.
+    private var subcommands: [String: Int] = [:]
     private var timeout: (@Sendable ([ByteBuffer]) throws -> Duration?)?
 
     package static let all: [DatabaseCommand] =
@@ -83,6 +85,24 @@ package struct DatabaseCommand: Sendable {
         return command
     }
 
+    /// Returns the command as one with subcommands, of these arities. It answers `HELP` itself.
+    func with(subcommands: [String: Int]) -> Self {
+        var command: Self = Self(
+            name: name, arity: arity, isWrite: isWrite, keys: keys, event: event,
+            function: { call in
+                Self.fits(subcommands[call[1].keyword], call.arguments.count)
+                    ? try function(call) : try Reply(helpFor: name, subcommands.keys.sorted(), call.arguments)
+            })
+        command.subcommands = subcommands
+        return command
+    }
+
+    /// Throws for an unknown subcommand, or for the number of its arguments.
+    package func checkSubcommand(in arguments: [ByteBuffer]) throws(CommandError) {
+        guard !subcommands.isEmpty, !Self.fits(subcommands[arguments[1].keyword], arguments.count) else { return }
+        _ = try Reply(helpFor: name, Array(subcommands.keys), arguments)
+    }
+
     /// Whether it has keys besides those at the fixed positions.
     package var hasMovableKeys: Bool {
         keys.step == 0 && group != .generic && group != .server
@@ -93,5 +113,9 @@ package struct DatabaseCommand: Sendable {
     package func patience(_ arguments: [ByteBuffer]) -> Duration? { try? timeout?(arguments) }
 
     /// Returns whether the command takes a number of arguments, including its name.
-    package func accepts(argumentCount count: Int) -> Bool { arity < 0 ? count >= -arity : count == arity }
+    package func accepts(argumentCount count: Int) -> Bool { Self.fits(arity, count) }
+
+    private static func fits(_ arity: Int?, _ count: Int) -> Bool {
+        arity.map { $0 < 0 ? count >= -$0 : count == $0 } ?? false
+    }
 }

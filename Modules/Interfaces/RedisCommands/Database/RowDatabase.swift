@@ -18,6 +18,9 @@ package final class RowDatabase {
         case lastNumber, events
     }
 
+    /// What monitors see of the scripts of a step. They must not make it fail.
+    private static let traceByteLimit: Int = 256 << 10
+
     let access: RowAccess
     let step: DatabaseStep
     var clock: StepClock
@@ -36,6 +39,7 @@ package final class RowDatabase {
     private var numbers: (last: UInt64, kept: UInt64)?
     private var stamps: SeededGenerator
     private var messageBytes: Int = 0
+    private var tracedBytes: Int = 0
 
     init(_ rows: GroupRows, for step: DatabaseStep, at time: CommonTime, within limits: DatabaseLimits) {
         (access, self.step, clock, stamps) = (
@@ -52,9 +56,10 @@ package final class RowDatabase {
         }
         (isInScript, isReading) = (isOfScript, !command.isWrite)
         return try attempt {
-            if isOfScript, step.options.contains(.monitored) {
-                try count(messageOf: arguments.reduce(0) { $0 + $1.readableBytes })
-                output.scriptCommands.append(arguments)
+            if isOfScript, step.options.contains(.monitored), tracedBytes < Self.traceByteLimit {
+                let shown: [ByteBuffer] = arguments.prefix(256).map { $0.first(4 << 10).detached }
+                tracedBytes += shown.reduce(0) { $0 + $1.readableBytes + 32 }
+                output.scriptCommands.append(shown)
             }
             let reply: Reply = try command.function(
                 DatabaseCall(name: command.name, arguments: arguments, database: self))
@@ -67,7 +72,7 @@ package final class RowDatabase {
     func attempt(_ work: () throws -> Reply) throws(GroupFailure) -> Reply {
         defer { (values, valuesByName, access.heldBytes) = ([], [:], 0) }
         do {
-            try access.spend()
+            try access.spend(8)
             return try work()
         } catch let error as GroupFailure {
             throw fail(error)

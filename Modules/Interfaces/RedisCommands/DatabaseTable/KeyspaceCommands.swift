@@ -7,7 +7,7 @@ enum KeyspaceCommands {
         .read("keys", 2, keys: (0, 0, 0), keys),
         .read("scan", -2, keys: (0, 0, 0), scan),
         .read("randomkey", 1, keys: (0, 0, 0), random),
-        .read("memory", -2, keys: (2, 2, 1), memory),
+        .read("memory", -2, keys: (2, 2, 1), memory).with(subcommands: ["usage": -3]),
         .write("flushdb", -1, keys: (0, 0, 0), flush),
         .write("rename", 3, keys: (1, 2, 1)) { try rename($0, replaces: true) },
         .write("renamenx", 3, keys: (1, 2, 1)) { try rename($0, replaces: false) },
@@ -26,6 +26,7 @@ enum KeyspaceCommands {
         let (name, record): (ByteBuffer, KeyRecord) = (
             row.key.dropping(ByteBuffer.hashBytes), try KeyRecord(decoding: row.value)
         )
+        try call.database.access.spend((pattern?.stepsPerByte ?? 0) * name.readableBytes / 256)
         guard pattern?.matches(name) != false, type ?? record.kind.rawValue == record.kind.rawValue else { return nil }
         guard record.expiry == 0 || !call.database.clock.hasPassed(record.expiry) else { return nil }
         try call.database.access.hold(name.readableBytes)
@@ -70,7 +71,7 @@ enum KeyspaceCommands {
 
     /// `MEMORY USAGE key [SAMPLES count]`: the size of its rows, from those at both ends.
     private static func memory(_ call: DatabaseCall) throws -> Reply {
-        guard call.arguments.count >= 3, call[1].keyword == "usage" else { return try call.help(["usage"]) }
+
         guard
             try call.arguments.count == 3
                 || call.arguments.count == 5 && call[3].keyword == "samples" && call[4].integer() >= 0

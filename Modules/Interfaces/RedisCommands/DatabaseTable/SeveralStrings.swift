@@ -64,6 +64,7 @@ enum SeveralStrings {
             throw CommandError("If you want both the length and indexes, please just use IDX.")
         }
         try call.database.access.hold(2 * (strings[0].count + 1) * (strings[1].count + 1))
+        try call.database.access.spend(strings[0].count * strings[1].count / 256)
         let runs: [Run] = commonRuns(strings[0], strings[1])
         let common: [UInt8] = runs.reversed().flatMap { strings[0][$0.left..<$0.left + $0.length] }
         guard options.contains("idx") else {

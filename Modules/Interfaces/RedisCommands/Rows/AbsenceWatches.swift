@@ -8,6 +8,9 @@ struct AbsenceWatches {
     /// How long a stamp lasts at least, in milliseconds. After that, the key may count as changed.
     private static let lifetime: UInt64 = 3_600_000
 
+    /// The number of stamps from which the oldest one ends early.
+    private static let countLimit: Int = 1 << 16
+
     let access: RowAccess
 
     var timetable: Timetable { Timetable(section: access[.watchExpiries]) }
@@ -18,6 +21,9 @@ struct AbsenceWatches {
     func watch(_ key: ByteBuffer, fresh: UInt64, at now: UInt64) throws -> UInt64 {
         let (stamp, end): (UInt64, UInt64) = try entry(of: key) ?? (fresh, 0)
         guard end < now + Self.lifetime else { return stamp }
+        if end == 0, try timetable.section.count() >= Self.countLimit {
+            for oldest in try timetable.keys(before: .max, limit: 1) { try self.end(of: oldest) }
+        }
         try access[.watches].set(
             key, to: ByteBuffer(integer: stamp).followed(by: ByteBuffer(integer: now + 2 * Self.lifetime)))
         try timetable.move(key, from: end, to: now + 2 * Self.lifetime)

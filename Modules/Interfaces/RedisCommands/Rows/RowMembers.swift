@@ -140,6 +140,7 @@ final class RowMembers: RowCollection, MemberView {
     }
 
     private func find(_ name: ByteBuffer) throws -> Entry? {
+        try section.access.spend()
         guard count > 0 else { return nil }
         if let recent, recent.name == name { return recent.entry }
         let key: ByteBuffer = Self.key(of: name)

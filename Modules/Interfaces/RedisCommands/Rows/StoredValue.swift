@@ -51,6 +51,7 @@ final class StoredValue: KeyValue {
 
     /// Gives the value to another key, in constant time.
     func move(to other: StoredValue) throws {
+        try other.vacate()
         other.record = record.take()
         stored?.number = 0
         try other.save()
@@ -58,6 +59,7 @@ final class StoredValue: KeyValue {
     }
 
     func copy(to other: StoredValue) throws {
+        try other.vacate()
         other.record = record
         if record?.number != 0 {
             other.record?.number = try database.unusedNumber()
@@ -67,6 +69,12 @@ final class StoredValue: KeyValue {
             }
         }
         try other.save()
+    }
+
+    /// Removes the value without a notification, so that its successor counts as a new key.
+    private func vacate() throws {
+        delete()
+        try save()
     }
 
     // MARK: Strings

@@ -3,7 +3,9 @@ import StateMachines
 /// The commands that manage consumer groups, and list and acknowledge their pending entries.
 enum ConsumerCommands {
     static let all: [DatabaseCommand] = [
-        .write("xgroup", -2, keys: (2, 2, 1), manage), .write("xack", -4, acknowledge), .read("xpending", -3, pending),
+        .write("xgroup", -2, keys: (2, 2, 1), manage).with(subcommands: [
+            "create": -5, "setid": -5, "destroy": 4, "createconsumer": 5, "delconsumer": 5,
+        ]), .write("xack", -4, acknowledge), .read("xpending", -3, pending),
     ]
 
     private static let missingKey: CommandError = CommandError(
@@ -13,15 +15,11 @@ enum ConsumerCommands {
     /// `XGROUP subcommand key group …`
     private static func manage(_ call: DatabaseCall) throws -> Reply {
         let subcommand: String = call[1].keyword
-        switch (subcommand, call.arguments.count) {
-        case ("create", 5...), ("setid", 5...):
+        guard subcommand != "create", subcommand != "setid" else {
             try place(call, isNew: subcommand == "create")
             return try announce(call, .ok)
-        case ("destroy", 4), ("createconsumer", 5), ("delconsumer", 5):
-            guard try call.value(2).exists else { throw missingKey }
-        default:
-            return try call.help(["create", "createconsumer", "delconsumer", "destroy", "setid"])
         }
+        guard try call.value(2).exists else { throw missingKey }
         if subcommand == "createconsumer" {
             return .flag(try call.admit(call[4], to: call.groupOfSubcommand(), ofKey: 2, isActive: false))
         }

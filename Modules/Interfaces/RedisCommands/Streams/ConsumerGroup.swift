@@ -154,14 +154,16 @@ extension DatabaseCall {
     func group(_ name: ByteBuffer, ofKey index: Int = 1, remark: String = "") throws -> ConsumerGroup {
         if let group = try ConsumerGroup.find(name, of: value(index).stream()) { return group }
         throw CommandError(
-            "No such key '\(self[index].excerpt)' or consumer group '\(name.excerpt)'\(remark)", code: "NOGROUP")
+            "No such key '\(self[index].excerptBeforeZero)' or consumer group '\(name.excerptBeforeZero)'\(remark)",
+            code: "NOGROUP")
     }
 
     /// Returns the group that a subcommand names after its key.
     func groupOfSubcommand() throws -> ConsumerGroup {
         if let group = try ConsumerGroup.find(self[3], of: value(2).stream()) { return group }
         throw CommandError(
-            "No such consumer group '\(self[3].excerpt)' for key name '\(self[2].excerpt)'", code: "NOGROUP")
+            "No such consumer group '\(self[3].excerptBeforeZero)' for key name '\(self[2].excerptBeforeZero)'",
+            code: "NOGROUP")
     }
 
     /// Adds a consumer if it is new, and returns that. One that gets nothing is not active, so a poll writes nothing.
@@ -172,4 +174,9 @@ extension DatabaseCall {
         if isNew { try database.notify(KeyEvents(.stream), "xgroup-createconsumer", self[index]) }
         return isNew
     }
+}
+
+extension ByteBuffer {
+    /// What Redis quotes of a name.
+    fileprivate var excerptBeforeZero: Substring { excerpt.prefix { $0 != "\0" } }
 }

@@ -2,14 +2,12 @@ import StateMachines
 
 /// `XINFO`
 enum StreamInfo {
-    static let all: [DatabaseCommand] = [.read("xinfo", -2, keys: (2, 2, 1), describe)]
+    static let all: [DatabaseCommand] = [
+        .read("xinfo", -2, keys: (2, 2, 1), describe).with(subcommands: ["stream": -3, "groups": 3, "consumers": 4])
+    ]
 
     private static func describe(_ call: DatabaseCall) throws -> Reply {
         let subcommand: String = call[1].keyword
-        switch (subcommand, call.arguments.count) {
-        case ("stream", 3...), ("groups", 3), ("consumers", 4): break
-        default: return try call.help(["consumers", "groups", "stream"])
-        }
         guard try call.value(2).exists else { throw CommandError("no such key") }
         let stream: RowStream = try call.value(2).stream()
         if subcommand == "groups" { return .array(try ConsumerGroup.all(of: stream).map(summary)) }

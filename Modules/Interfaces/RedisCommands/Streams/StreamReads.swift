@@ -109,9 +109,9 @@ struct StreamReads {
             if let id { try redeliver(after: id, to: consumer, of: group, call) } else {
                 try stream.entries(in: group.lastID.laterKeys, limit: limit)
             }
+        guard id != nil || !entries.isEmpty else { return nil }
         try call.admit(consumer, to: group, ofKey: key, isActive: !entries.isEmpty)
         guard id == nil else { return entries }
-        guard !entries.isEmpty else { return nil }
         for entry in entries {
             group.advance(to: entry.id)
             if needsAcknowledgement {

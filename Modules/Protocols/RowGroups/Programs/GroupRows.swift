@@ -20,7 +20,8 @@ package struct ProgramEnd {
     ///   runs again once one of these rows is written. The output is for the end of the request's patience.
     package init(_ output: ByteBuffer, awaiting awaited: [ByteBuffer] = []) {
         self.output = output
-        self.awaited = awaited
+        var seen: Set<ByteBuffer> = []
+        self.awaited = awaited.count > 1 ? awaited.filter { seen.insert($0).inserted } : awaited
     }
 }
 

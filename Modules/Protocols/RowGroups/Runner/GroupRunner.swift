@@ -94,7 +94,11 @@ struct GroupRunner {
     private mutating func admit(
         _ work: Job.Work, of question: GroupQuestion, _ caller: GroupCaller, at now: Instant
     ) -> GroupAnswer.Kind? {
-        guard load.jobs < GroupLimits.requests, load.bytes < GroupLimits.requestBytes else { return .declined(.busy) }
+        // Waiters leave room for the requests that wake them.
+        let share: Int = if case .run(let attempt) = work, attempt.patience > .zero { 2 } else { 1 }
+        guard load.jobs < GroupLimits.requests / share, load.bytes < GroupLimits.requestBytes / share else {
+            return .declined(.busy)
+        }
         lastSerial += 1
         let job: Job = Job(
             serial: lastSerial, caller: caller, sender: question.sender, call: question.call, arrival: now, work: work)

@@ -56,7 +56,9 @@ struct GroupSender {
     var nextDeadline: Instant? { pending.isEmpty ? pausedUntil : alarm.orEarlier(pausedUntil) }
 
     mutating func submit(_ request: GroupRequest, of client: UInt64, _ context: inout GroupContext) {
-        guard pending.count < GroupLimits.requests, byteCount < GroupLimits.requestBytes else {
+        // Waiters leave room for the requests that wake them.
+        let share: Int = request.patience > .zero ? 2 : 1
+        guard pending.count < GroupLimits.requests / share, byteCount < GroupLimits.requestBytes / share else {
             return context.emit(.reply(.notApplied(.busy), client: client))
         }
         lastNumber += 1
