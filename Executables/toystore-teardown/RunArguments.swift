@@ -2,6 +2,7 @@ import ArgumentParser
 import Teardown
 
 extension MemberSchedule: ExpressibleByArgument {}
+extension RedisWorkload: ExpressibleByArgument {}
 
 /// What a run consists of, apart from its seed.
 struct RunArguments: ParsableArguments {
@@ -46,6 +47,13 @@ struct RunArguments: ParsableArguments {
             """)
     var atomic = false
 
+    @Option(
+        help: """
+            Add clients of the atomic Redis port; may be repeated. With an odd seed, the nodes get --trust-disk-after \
+            never.
+            """)
+    var workload: [RedisWorkload] = []
+
     func validate() throws {
         guard RunOptions.nodeCounts.contains(nodes) else {
             throw ValidationError("--nodes: 3 to 12, not \(nodes): the rules assume three copies")
@@ -64,6 +72,7 @@ struct RunArguments: ParsableArguments {
         }
         guard node == nil || system == .toystore else { throw ValidationError("--node is for Toystore only") }
         guard !atomic || system == .toystore else { throw ValidationError("--atomic is for Toystore only") }
+        guard workload.isEmpty || system == .toystore else { throw ValidationError("--workload is for Toystore only") }
         if let obstacle = system.obstacle(node: node) { throw ValidationError(obstacle) }
     }
 
@@ -79,6 +88,7 @@ struct RunArguments: ParsableArguments {
         options.schedule = schedule
         options.omissions = omit ?? FaultOmissions()
         options.isAtomic = atomic
+        options.redisWorkloads = RedisWorkload.allCases.filter { workload.contains($0) }
         options.command = (["toystore-teardown"] + command(seed: seed))
             .map { $0.contains(" ") ? "'\($0)'" : $0 }.joined(separator: " ")
         return options
@@ -97,6 +107,7 @@ struct RunArguments: ParsableArguments {
         if let schedule { words += ["--schedule", schedule.rawValue] }
         if let omit { words += ["--omit", omit.description] }
         if atomic { words += ["--atomic"] }
+        for each in workload { words += ["--workload", each.rawValue] }
         return words
     }
 }

@@ -12,7 +12,9 @@ enum TestedSystem: String, CaseIterable, ExpressibleByArgument {
     /// Returns the system. `node` is the path of Toystore's program; `nil` for the one in the folder of this program.
     func system(node: String?, for options: RunOptions) -> any SystemUnderTest {
         switch self {
-        case .toystore: ToystoreSystem(program: node, trustsDisks: options.trustsDisks)
+        case .toystore:
+            ToystoreSystem(
+                program: node, trustsDisks: options.trustsDisks, hasAtomicPort: !options.redisWorkloads.isEmpty)
         case .redis: RedisSystem()
         case .redisReplicas: RedisSystem(trustsReplicas: true)
         }

@@ -96,6 +96,8 @@ import Testing
             .fault(kind: .move, number: 5, isBegin: false, text: ""),
             .usage(host: 1, residentBytes: 1 << 33, processorNanoseconds: 1 << 50), .phase(.audit),
             .broken(.stops, what: "n1 has not ended"), .losses(disks: 2, hasLapse: true), .diskWentBack(host: 1),
+            .redis(RedisCall(action: .readAccounts, number: 300, database: 4, node: 2, values: [-7, 7])),
+            .redis(RedisCall(action: .push, outcome: .unknown, reason: "unanswered")),
         ]
         for event in events {
             var bytes = ByteBuffer()

@@ -7,7 +7,7 @@ extension RunRecord {
         let judge = try replayed { time, event in
             switch event {
             // The history has the requests, and there may be millions of them.
-            case .timer, .response: break
+            case .timer, .response, .redis: break
             default: events.append((time, event))
             }
         }

@@ -10,6 +10,8 @@ enum DriverRule: UInt8, CaseIterable, Sendable {
     case stops
     /// The cluster finishes its work after the faults.
     case comesToRest
+    /// The databases of the atomic Redis port can be read after the faults.
+    case goodput
 
     /// The rule in reports.
     var invariant: Invariant {
@@ -18,6 +20,7 @@ enum DriverRule: UInt8, CaseIterable, Sendable {
         case .runsOn: .runsOn
         case .stops: .stops
         case .comesToRest: .comesToRest
+        case .goodput: .goodput
         }
     }
 }

@@ -23,6 +23,8 @@ struct RunConductor {
         do {
             try await start()
             input.yield(.phase(.faults))
+            let redis: RedisLoad = RedisLoad(options, on: bed, input: input)
+            async let redisClients: Void = redis.run()
             let injector = FaultInjector(plan, on: bed)
             await injector.run(for: .seconds(options.seconds))
             try Task.checkCancellation()
@@ -32,7 +34,11 @@ struct RunConductor {
             input.yield(.phase(.recovery))
             try await Task.sleep(for: Self.recoveryTime)
             input.yield(.phase(.settling))
+            await redis.stop()
+            await redisClients
             try await rest(within: Self.restLimit, "after the faults")
+            // The judge checks these reads when the next phase begins.
+            try await redis.readAll()
             input.yield(.phase(.audit))
             while !progress.isAudited {
                 try await Task.sleep(for: Self.look)

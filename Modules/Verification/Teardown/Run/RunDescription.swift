@@ -30,7 +30,7 @@ public struct RunDescription: Equatable, Sendable {
 }
 
 // The format, then the fields in the order of `encode`. Numbers are varints, and texts have a length prefix. The format
-// is 3, or 4 if the run has atomic operations.
+// is 3, or 4 if the run has atomic operations. The Redis workloads come last, and only if there are any.
 extension RunDescription {
     private static let (format, atomicFormat) = (3, 4)
     private static let textLimit = 1 << 16
@@ -53,6 +53,9 @@ extension RunDescription {
         buffer.writeVarint(UInt64(plan.count))
         for fault in plan {
             fault.encode(into: &buffer)
+        }
+        for workload in options.redisWorkloads {
+            buffer.writePrefixed(workload.rawValue)
         }
     }
 
@@ -91,6 +94,11 @@ extension RunDescription {
         plan = []
         for _ in 0..<(try buffer.decodeCount(limit: Self.faultLimit, "faults")) {
             plan.append(try PlannedFault(decoding: &buffer))
+        }
+        for _ in RedisWorkload.allCases where buffer.readableBytes > 0 {
+            let name: String = try buffer.decodePrefixedString(limit: Self.textLimit, "workload")
+            guard let workload: RedisWorkload = RedisWorkload(rawValue: name) else { throw .invalid("workload") }
+            options.redisWorkloads.append(workload)
         }
         try buffer.decodeEnd("description of the run")
     }

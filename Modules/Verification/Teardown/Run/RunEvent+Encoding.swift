@@ -17,11 +17,12 @@ import WireFormat
 //    10   losses      disks, 1 if there was a lapse
 //    11   ending      host
 //    12   went back   host
+//    13   redis       RedisCall
 
 extension RunEvent {
     private enum Tag: UInt8 {
         case turn = 1
-        case giveUp, response, started, ended, fault, usage, phase, broken, losses, ending, diskWentBack
+        case giveUp, response, started, ended, fault, usage, phase, broken, losses, ending, diskWentBack, redis
     }
 
     /// The longest text of an event in bytes.
@@ -57,6 +58,9 @@ extension RunEvent {
             buffer.writeTag(Tag.losses.rawValue, disks, hasLapse ? 1 : 0)
         case .diskWentBack(let host):
             buffer.writeTag(Tag.diskWentBack.rawValue, host)
+        case .redis(let call):
+            buffer.writeTag(Tag.redis.rawValue)
+            call.encode(into: &buffer)
         }
     }
 
@@ -109,6 +113,8 @@ extension RunEvent {
             self = .losses(disks: disks, hasLapse: try buffer.decodeNumber("lapse") != 0)
         case .diskWentBack:
             self = .diskWentBack(host: try buffer.decodeNumber("host"))
+        case .redis:
+            self = .redis(try RedisCall(decoding: &buffer))
         }
         try buffer.decodeEnd("event")
     }

@@ -27,6 +27,8 @@ enum RunEvent: Sendable {
     case losses(disks: Int, hasLapse: Bool)
     /// The files of a node that is down were damaged, or replaced by older ones.
     case diskWentBack(host: Int)
+    /// A call at the atomic Redis port has ended.
+    case redis(RedisCall)
 }
 
 /// The phases of a run, in this order.

@@ -11,6 +11,7 @@ final class RunJudge {
     private let cluster = EventCluster()
     private(set) var workload: Workload
     private(set) var atomic: AtomicJudge?
+    private(set) var redis: RedisJudge
     private var answers = AnswerChecker()
     private var faults: Disturbances
     private var overdue = OverdueResponses()
@@ -41,6 +42,7 @@ final class RunJudge {
         audit = Audit(keyCount: workload.history.keys.count)
         faults = Disturbances(run.plan)
         memoryLimit = run.memoryLimit
+        redis = RedisJudge(run.options.redisWorkloads)
         answers.hidesExpiredValues = true
         if run.options.isAtomic { atomic = AtomicJudge(run.options, in: cluster) }
     }
@@ -124,6 +126,8 @@ final class RunJudge {
             disksLost = max(disksLost, disks)
             hasLoss = hasLoss || disks > 0
             if hasLapse { noteLapse() }
+        case .redis(let call):
+            return redis.add(call, at: cluster.now)
         case .diskWentBack:
             break
         }
@@ -217,7 +221,7 @@ final class RunJudge {
             return checkGoodput()
         case .audit:
             workload.isStopped = true
-            return readNext()
+            return redis.check(faultsEnded: phases[.recovery] ?? 0) ?? readNext()
         }
         return nil
     }

@@ -21,10 +21,12 @@ public struct RunOptions: Equatable, Sendable {
     public var command = ""
     /// Whether further clients send atomic operations, which only Toystore has.
     package var isAtomic = false
+    /// What further clients do at Toystore's atomic Redis port. No workload occurs twice.
+    package var redisWorkloads: [RedisWorkload] = []
 
     /// Whether nodes stop waiting for a holder that is down, as they do by default, and trust their own disks. In runs
-    /// with atomic operations and an odd seed, they never do.
-    package var trustsDisks: Bool { !isAtomic || seed.isMultiple(of: 2) }
+    /// with an odd seed, and atomic operations or Redis workloads, they never do.
+    package var trustsDisks: Bool { (!isAtomic && redisWorkloads.isEmpty) || seed.isMultiple(of: 2) }
 
     /// The possible numbers of nodes: the rules assume three copies.
     public static let nodeCounts = 3...12

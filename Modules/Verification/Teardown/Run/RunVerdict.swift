@@ -24,6 +24,8 @@ public struct RunVerdict: Sendable {
     public let seconds: Double
     /// How the atomic operations have ended, if the run had any.
     let atomicCalls: AtomicTally?
+    /// How the calls of each Redis workload have ended.
+    let redisCalls: [String]
 
     /// The line of a ``report`` after which the story begins.
     static let storyHeading = "what happened before (\(Story.mark): the requests involved):"
@@ -38,6 +40,7 @@ public struct RunVerdict: Sendable {
         successes = judge.workload.history.operations.count { $0.outcome == .done }
         seconds = Double(judge.now) / 1e9
         atomicCalls = judge.atomic?.tally
+        redisCalls = judge.redis.tallies
     }
 
     /// The verdict as text: what was broken, what happened before, the command that makes the same run again, and the
@@ -64,6 +67,6 @@ public struct RunVerdict: Sendable {
             "seed \(description.options.seed): \(description.system) with \(description.options.nodes) nodes, "
                 + "\(Int(seconds)) seconds, \(requests) requests, \(successes) of them successful"
                 + (atomicCalls.map { "; atomic operations: \($0)" } ?? ""))
-        return lines.joined(separator: "\n")
+        return ([lines.joined(separator: "\n")] + redisCalls).joined(separator: "; ")
     }
 }

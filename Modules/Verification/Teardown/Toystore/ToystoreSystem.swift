@@ -6,10 +6,12 @@ package struct ToystoreSystem: SystemUnderTest {
     /// The path of `toystore-node`.
     private let program: String
     private let trustsDisks: Bool
+    private let hasAtomicPort: Bool
 
     /// Creates the system. `program` is the path of `toystore-node`; `nil` for the one in the folder of this program.
     /// Without `trustsDisks`, a node that starts waits for all other holders before its votes count.
-    package init(program: String?, trustsDisks: Bool = true) {
+    package init(program: String?, trustsDisks: Bool = true, hasAtomicPort: Bool = false) {
+        self.hasAtomicPort = hasAtomicPort
         self.trustsDisks = trustsDisks
         self.program = program ?? OwnProgram.neighbour("toystore-node")
     }
@@ -26,7 +28,16 @@ package struct ToystoreSystem: SystemUnderTest {
     package var name: String { "toystore" }
     package var replicas: Int { 3 }
     package var uses: Set<KeyUse> { Set(KeyUse.allCases) }
-    package var faults: Set<FaultKind> { Set(FaultKind.allCases) }
+
+    /// All classes, except those after which a database of the atomic port may have lost votes. Unlike a key, a
+    /// database cannot be replaced by a new one again and again.
+    package var faults: Set<FaultKind> {
+        let losingVotes: [FaultKind] = trustsDisks ? [.clone, .rot, .restoredBackup] : [.clone]
+        return Set(FaultKind.allCases).subtracting(hasAtomicPort ? losingVotes : [])
+    }
+
+    /// Returns the atomic Redis port of a host.
+    static func atomicPort(of host: TestHost) -> Int { host.port + 3 }
 
     package func command(for host: TestHost, among hosts: [TestHost]) -> NodeCommand {
         var arguments = [
@@ -36,6 +47,7 @@ package struct ToystoreSystem: SystemUnderTest {
         for other in hosts where other.index != host.index {
             arguments += ["--seed", "\(other.address):\(other.port)"]
         }
+        if hasAtomicPort { arguments += ["--redis-atomic-port", "\(Self.atomicPort(of: host))"] }
         if !trustsDisks { arguments += ["--trust-disk-after", "never"] }
         if let member = host.replacedMember { arguments += ["--replace", member] }
         return NodeCommand(program: program, arguments: arguments)

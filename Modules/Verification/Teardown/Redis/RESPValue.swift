@@ -1,7 +1,7 @@
 import NIOCore
 
 /// A reply of Redis, in version 2 of its protocol.
-enum RESPValue: Equatable, Sendable {
+package enum RESPValue: Equatable, Sendable {
     case text(String)
     case error(String)
     case number(Int)
@@ -21,7 +21,7 @@ enum RESPValue: Equatable, Sendable {
     }
 
     /// The text of a string of either kind.
-    var string: String? {
+    package var string: String? {
         switch self {
         case .text(let text): text
         case .bytes(let bytes): String(buffer: bytes)

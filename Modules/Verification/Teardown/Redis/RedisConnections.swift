@@ -2,15 +2,20 @@ import NIOCore
 import NIOPosix
 
 /// Connections to Redis servers. Each one carries one exchange at a time, and is kept for the next.
-actor RedisConnections {
+package actor RedisConnections {
     /// The address of a server.
-    struct Place: Hashable, Sendable {
-        var host: String
-        var port: Int
+    package struct Place: Hashable, Sendable {
+        package var host: String
+        package var port: Int
+
+        package init(host: String, port: Int) {
+            self.host = host
+            self.port = port
+        }
     }
 
     /// Why there are no replies.
-    enum Failure: Error {
+    package enum Failure: Error {
         /// Nothing was sent.
         case unreachable
         /// The connection broke or the deadline passed after the commands had been sent.
@@ -21,8 +26,10 @@ actor RedisConnections {
     private var busy: [ObjectIdentifier: any Channel] = [:]
     private var isClosed = false
 
+    package init() {}
+
     /// Sends commands in one go, at most once, and returns their replies in the same order.
-    func replies(
+    package func replies(
         to commands: [[ByteBuffer]], from place: Place, by deadline: NIODeadline
     ) async throws(Failure) -> [RESPValue] {
         let channel = try await connection(to: place, by: deadline)
@@ -49,7 +56,7 @@ actor RedisConnections {
     }
 
     /// Closes all connections. Exchanges in progress fail, and so do later ones.
-    func close() {
+    package func close() {
         isClosed = true
         for channel in idle.values.joined() + Array(busy.values) {
             channel.close(promise: nil)

@@ -1,7 +1,7 @@
 import NIOCore
 import Testing
 
-@testable import toystore_teardown
+@testable import Teardown
 
 @Suite struct RESPValueTests {
     @Test func `a command is an array of its words, whatever bytes they have`() {
