@@ -73,15 +73,35 @@ struct Verify: Verb {
 struct Explain: Verb {
     static let configuration = CommandConfiguration(
         abstract: "Show which versions of a key each member has.",
-        usage: "toystore explain [<options>] <key>",
+        usage: "toystore explain [<options>] <key>\ntoystore explain [<options>] --atomic-db <number>",
         discussion: "Does not repair any copy. Exits with 3 if the copy of some owner cannot be read.")
 
-    @OptionGroup var keyOptions: KeyOptions
+    @Argument(help: "The key, 1 to 4096 bytes.") var key: String?
+    @Option(help: ArgumentHelp("How the key is written.", valueName: "encoding")) var keyEncoding: KeyEncoding = .text
+    @Option(
+        help: ArgumentHelp(
+            "Instead, locate this database of the atomic Redis port, and read all of it.", valueName: "number"),
+        transform: AtomicDatabase.parse)
+    var atomicDb: Int?
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
+    func validate() throws {
+        guard (key == nil) != (atomicDb == nil) else { throw ValidationError("Give either a key or --atomic-db.") }
+    }
+
     func run(on console: Console) async throws(CommandFailure) {
-        let key = try keyOptions.decoded()
+        guard let atomicDb else { return try await explain(keyEncoding.decode(key ?? ""), on: console) }
+        let report: DatabaseExplanation = try await cluster.withMembers(
+            on: console, to: "explain atomic database \(atomicDb)"
+        ) {
+            try await DatabaseExplanation(of: atomicDb, through: $0)
+        }
+        try console.write(cluster.json ? report.json : report.text)
+        if let problem = report.problem { throw CommandFailure(.cannotServe, problem) }
+    }
+
+    private func explain(_ key: Key, on console: Console) async throws(CommandFailure) {
         let json = try await cluster.withClient(on: console, to: "explain \(key.quoted)") {
             (client) async throws(ClientFailure) in
             try await client.explain(key.bytes)

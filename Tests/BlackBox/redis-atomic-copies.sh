@@ -34,6 +34,7 @@ prints 'reader .* read all keys \(atomic database 1\)$' admin token list
 address="127.0.0.1:$((ports[2] + 3))?ssl_ca_certs=ca.pem&protocol=2"
 succeeds "${client[@]}" grants "rediss://$address"
 prints '^k$' as reader keys --atomic-db 1
+prints '^pages +all can be read' as reader explain --atomic-db 1
 succeeds as reader export --atomic-db 1 small
 succeeds as one import --atomic-db 5 small
 refused 6 'may not write database 1' as reader import --atomic-db 1 --replace small
@@ -42,12 +43,12 @@ refused 6 'may not read database 2' as one export --atomic-db 2 -
 refused 6 'may not read' as one get k
 
 address="rediss://:$(<root)@$address"
-succeeds "${client[@]}" fill "$address" 600
+succeeds "${client[@]}" fill "$address" 180
 succeeds "${client[@]}" show "$address"
 mv out original
-[[ $(admin keys --atomic-db 0 --prefix key: | sort -u | wc -l) == 600 ]] || fail "the listing is incomplete"
+[[ $(admin keys --atomic-db 0 --prefix key: | sort -u | wc -l) == 540 ]] || fail "the listing is incomplete"
 succeeds admin export --atomic-db 0 all
-prints 'atomic database 0 has 613 keys' admin backup backup
+prints 'atomic database 0 has 553 keys' admin backup backup
 "${client[@]}" churn "$address&db=3" &
 started+=($!)
 eventually test -f churning

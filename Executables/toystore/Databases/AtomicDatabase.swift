@@ -61,10 +61,11 @@ struct AtomicDatabase: Sendable {
         }
     }
 
-    /// Sends a request, and makes it anew a few times while it is interrupted.
+    /// Sends a request, and makes it anew a few times if it is interrupted early.
     @discardableResult
     func send(_ request: @autoclosure () -> CopyRequest) async throws -> CopyAnswer {
         var pauses: ArraySlice<Duration> = BulkClient.pauses[...]
+        let end: ContinuousClock.Instant = .now + timeout / 2
         while true {
             let output: ByteBuffer = try await BulkClient(client: client).attempt(to: "use \(name)") {
                 (client) async throws(ClientFailure) in
@@ -79,7 +80,7 @@ struct AtomicDatabase: Sendable {
             }
             let answer: CopyAnswer = try CopyAnswer(decoding: output)
             guard answer.status != .done else { return answer }
-            guard answer.status == .interrupted, let pause = pauses.popFirst() else {
+            guard answer.status == .interrupted, .now < end, let pause = pauses.popFirst() else {
                 let reason: String = String(decoding: answer.bytes.readableBytesView, as: UTF8.self)
                 throw CommandFailure(answer.status == .invalid ? .usage : .cannotServe, "\(name): \(reason).")
             }

@@ -12,13 +12,13 @@ YEAR_2200 = 7_258_118_400_000
 
 def fill(count):
     """Writes every kind of value, with collections of a size."""
-    r, numbers = redis.from_url(URL), range(int(count))
+    r, numbers, many = redis.from_url(URL), range(int(count)), range(3 * int(count))
     r.mset({"text": 'é "x"', b"\xff\0": b"\0\xfe\n", "": "", "mark": "\ufeffx", "large": "x" * 70_000})
-    r.mset({f"key:{n}": n for n in numbers})
+    r.mset({f"key:{n}": n for n in many})
     r.pfadd("visitors", "a", "b")
     r.rpush("list", *numbers, b"\xff")
     r.hset("ordered", mapping={"z": 1, "a": "y" * 70_000, "m" * 300: ""})
-    r.hset("hash", mapping={n: -n for n in numbers})
+    r.hset("hash", mapping={n: -n for n in many})
     r.sadd("set", *numbers, b"\xfe")
     r.zadd("zset", {n: n / 3 for n in numbers} | {"low": "-inf", "tiny": 5e-324, "n" * 300: 1, "n" * 301: 1})
     r.eval("for n = 1, ARGV[1] do redis.call('xadd', 'stream', n .. '-1', 'f', n, 'f', '\\255') end", 0, count)

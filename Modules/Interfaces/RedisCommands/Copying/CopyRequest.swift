@@ -28,6 +28,10 @@ package struct CopyRequest: Equatable, Sendable {
         case install
         /// Does the same even if it has keys.
         case replace
+        /// Reads current rows from the cursor on, and returns only the next cursor.
+        case checkRows
+        /// Returns the ID of the runner, or zeros, and those of the replicas. The client's node answers it.
+        case locate
     }
 
     /// The size from which no more is added to a request or an answer, because clients wait while it runs.
@@ -70,7 +74,7 @@ package struct CopyRequest: Equatable, Sendable {
     }
 
     /// Whether it leaves the group's head as it is.
-    package var isRead: Bool { [.survey, .readRows, .listKeys, .readKeys].contains(action) }
+    package var isRead: Bool { [.survey, .readRows, .checkRows, .listKeys, .readKeys].contains(action) }
 }
 
 /// The answer to a ``CopyRequest``.
@@ -94,7 +98,7 @@ package struct CopyAnswer: Equatable, Sendable {
     /// What was read, or the reason of a failure.
     package var bytes: ByteBuffer = ByteBuffer()
 
-    init() {}
+    package init() {}
 
     package init(_ status: Status, because reason: String) {
         (self.status, bytes) = (status, ByteBuffer(string: reason))

@@ -36,13 +36,19 @@ struct CopyRun {
 
     private func answer() throws -> CopyAnswer {
         switch request.action {
-        case .survey: return try survey()
+        case .survey, .locate: return try survey()
         case .pin:
             try rows.pin(as: request.copy)
             return try survey()
         case .draft: try rows.beginDraft(as: request.copy)
         case .release: try rows.release(request.copy)
-        case .readRows: return try readRows()
+        case .readRows:
+            try rows.select(request.copy)
+            return try readRows()
+        case .checkRows:
+            var answer: CopyAnswer = CopyAnswer()
+            answer.next = try readRows().next
+            return answer
         case .writeRows: try writeRows()
         case .listKeys, .readKeys:
             if request.action == .readKeys { try rows.select(request.copy) }
@@ -63,7 +69,6 @@ struct CopyRun {
     }
 
     private func readRows() throws -> CopyAnswer {
-        try rows.select(request.copy)
         var (answer, rest, count): (CopyAnswer, KeyRange, Int) = (
             CopyAnswer(), Section.everything.from(request.cursor), 0
         )

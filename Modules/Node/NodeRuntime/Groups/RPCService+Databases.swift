@@ -1,7 +1,10 @@
 import NIOCore
+import NodeCore
 import NodeGate
 import RedisCommands
+import Ring
 import RowGroups
+import StateMachines
 
 extension RPCService {
     /// Runs a client's request on a database of the atomic Redis port. Passes an encoded `CopyAnswer`, on any thread.
@@ -11,7 +14,7 @@ extension RPCService {
     ) throws(GateRefusal) {
         let operation: ClientOperation =
             switch request.action {
-            case .survey, .pin, .release, .listKeys, .readKeys:
+            case .survey, .pin, .release, .listKeys, .readKeys, .checkRows, .locate:
                 ClientOperation(.get, of: .atomicDatabase(request.database))
             case .draft, .writeKeys, .install, .replace:
                 ClientOperation(.put, of: .atomicDatabase(request.database), alsoReads: true)
@@ -19,6 +22,10 @@ extension RPCService {
             // Rows are not checked, so only an administrator may write them.
             case .writeRows: ClientOperation(.restore, of: .atomicDatabase(request.database))
             }
+        guard request.action != .locate else {
+            try gate.admit(operation, in: client)
+            return node.readView { completion(Self.locate(request.database, in: $0).encoded) }
+        }
         try gate.perform(
             GroupRequest(program: request.encoded, isRead: request.isRead, timeout: timeout),
             on: DatabaseStep.groups[request.database], as: operation, in: client
@@ -36,5 +43,14 @@ extension RPCService {
                 completion(CopyAnswer(status, because: failure.reason).encoded)
             }
         }
+    }
+
+    private static func locate(_ database: Int, in view: ClusterView) -> CopyAnswer {
+        let head: ByteBuffer = GroupKeys.standard.head(of: DatabaseStep.groups[database])
+        let replicas: ReplicaSet = view.ring.replicas(of: view.ring.partition(of: view.ring.tokenSpace.token(of: head)))
+        var answer: CopyAnswer = CopyAnswer()
+        answer.bytes.writeNodeID(view.runners(forHead: head).first ?? .zero)
+        for index in replicas.indices { answer.bytes.writeNodeID(view.id(of: replicas[index])) }
+        return answer
     }
 }

@@ -13,7 +13,7 @@ import WireFormat
 struct RPCService: Sendable {
     let gate: Gate
     /// Performs the operations that only RPC has.
-    private let node: LocalNodeService
+    let node: LocalNodeService
     /// `nil` if the node has no secret.
     let security: NodeGuard?
 
