@@ -144,6 +144,8 @@ final class GroupClients {
             try orders[request.group].note(run, since: request.start)
         case .notApplied(let failure) where failure.kind == .damaged:
             throw Violation(.headsHaveTheirPages, "request \(number), \(oracle.programs[number]), lacks a page")
+        case .notApplied(GroupOracle.incompleteDraft):
+            throw Violation(.groupsAreLinearizable, "the draft of request \(number) has lost rows")
         case .notApplied:
             try orders[request.group].noteUnapplied(number)
         case .unknown(let failure) where failure.kind == .tooLarge:

@@ -25,6 +25,7 @@ final class GroupOracle {
         let made: Int?
     }
 
+    static let incompleteDraft: GroupFailure = GroupFailure(.invalid, "the draft lacks rows")
     private static let stateKey: ByteBuffer = ByteBuffer(string: "state")
 
     /// The program of each request.
@@ -97,6 +98,8 @@ final class GroupOracle {
             try real.select(nil)
         case .install(let id, let draft):
             try real.install(draft: id)
+            // An outdated head may lack a part of the draft. Such a run must never reach the client.
+            guard try draft.matches(real) else { throw Self.incompleteDraft }
             model = draft
         }
         if !isWiped { try real.set(Self.stateKey, to: ByteBuffer(integer: states.count)) }
