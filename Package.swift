@@ -322,7 +322,7 @@ let package = Package(
             [
                 "StateMachines", "Causality", "Coordinator", "NodeCore", "ConnectionAdmission", nioCore, nioEmbedded,
                 "RequestTracing", tracing, inMemoryTracing, "NodeGate", "Consensus", "RedisCommands", "RedisScripts",
-                "KeyQueries", "AccessControl",
+                "KeyQueries", "AccessControl", "RowGroups",
             ], excluding: ["Cases"]),
         module("ProcessOutput", in: "Foundation", ["JSONText", deque, logging]),
         tests("ProcessOutput", [logging]),

@@ -18,7 +18,8 @@ final class TestConnection {
         to node: FakeNode = FakeNode(), configuration: RedisAPIConfiguration = RedisAPIConfiguration(),
         budget: ConnectionBudget = ConnectionBudget(limit: 8), tracer: RequestTracer? = nil,
         observer: RedisObserver? = nil, isOfAnotherProgram: Bool = false, reception: (any Reception)? = nil,
-        policy: Gate.Policy? = nil, otherThread: @escaping @Sendable (@escaping @Sendable () -> Void) -> Void = { $0() }
+        policy: Gate.Policy? = nil, groups: (any GroupService)? = nil,
+        otherThread: @escaping @Sendable (@escaping @Sendable () -> Void) -> Void = { $0() }
     ) throws {
         self.node = node
         var configuration = configuration
@@ -26,7 +27,7 @@ final class TestConnection {
         configuration.performWithoutKey = otherThread
         let gate = Gate(
             before: node, policy: policy, reception: reception,
-            writeTerms: { WriteTerms(owners: 3, write: .quorum, timeout: 1) })
+            writeTerms: { WriteTerms(owners: 3, write: .quorum, timeout: 1) }, groups: groups)
         api = RedisAPI(
             service: isOfAnotherProgram ? node : GatedService(gate), configuration: configuration, connections: budget,
             wallClock: { node.wall }, tracer: tracer,

@@ -50,7 +50,8 @@ import Testing
     }
 
     @Test(arguments: [
-        ("PING", "SET k 1, DEL k", false), ("PING", "SET other 1, DEL other, DEL k, FLUSHDB", true),
+        ("PING", "SET k 1, DEL k", false), ("PING", "SET k 1 PX 5", false),
+        ("PING", "SET other 1, DEL other, DEL k, FLUSHDB", true),
         ("SET k 1", "SET k 1", false),
         ("SET k 1", "RENAME k j, RENAME j k", false), ("SET k 1", "FLUSHDB", false), ("SET k 1 PX 5", "PING", false),
         ("SADD k a", "SADD k a, SREM k b", true), ("HSET k f 1", "HSET k f 2", false),
@@ -64,6 +65,16 @@ import Testing
         // Another client's watch changes nothing.
         database.perform(.watch(arguments("k")))
         #expect(execute("INCR done", watching: "k", stamp: stamp) == (runs ? "*1|:1" : "*-1"))
+    }
+
+    @Test func `a group that is made again has no pending entries`() {
+        database.run("XADD k 1 f v, XGROUP CREATE k g 0, XREADGROUP GROUP g c STREAMS k >, XGROUP DESTROY k g")
+        #expect(database.run("XGROUP CREATE k g $, XPENDING k g") == "*4|:0|$-1|$-1|*-1")
+    }
+
+    @Test func `an approximate trim ends at a hundredth entry`() {
+        for _ in 0..<250 { database.run("XADD k * f v") }
+        #expect(["230", "~ 160", "~ 120"].map { database.run("XTRIM k MAXLEN \($0)") } == [":20", ":0", ":80"])
     }
 
     @Test func `what has expired goes without a read, and is announced`() {

@@ -60,12 +60,19 @@ import Testing
         #expect(leftovers.isEmpty)
     }
 
-    @Test func `a list takes any number of insertions at one place`() {
-        database.run("RPUSH k a b c x y z")
+    @Test(arguments: [["x"], ["x", "y", "z"]])
+    func `a list takes any number of insertions at one place`(end: [String]) {
+        database.run("RPUSH k a b c " + end.joined(separator: " "))
         for number in 0..<120 { database.run("LINSERT k BEFORE x \(number)") }
         database.run("LPUSH k <, RPUSH k >")
-        let expected = ["<", "a", "b", "c"] + (0..<120).map(String.init) + ["x", "y", "z", ">"]
+        let expected: [String] = [["<", "a", "b", "c"], (0..<120).map { "\($0)" }, end, [">"]].flatMap(\.self)
         #expect(database.run(arguments("LRANGE k 0 -1")) == .array(expected.map(Reply.string)))
+    }
+
+    @Test func `insertions behind the first elements keep their order too`() {
+        database.run("RPUSH k a b u v w x y z")
+        for number in 0..<120 { database.run("LINSERT k AFTER b \(number)") }
+        #expect(database.run(arguments("LRANGE k 2 -7")) == .array((0..<120).reversed().map { .string("\($0)") }))
     }
 
     @Test func `ranks, renaming and deletion read few of a large collection's pages`() {

@@ -8,6 +8,7 @@ package enum CountedEvent: Int, CaseIterable, Sendable {
     case httpConnectionRejected, rpcConnectionRejected, peerConnectionLost, malformedMessage
     case redisConnection, redisConnectionRejected, redisError, redisMalformed, redisOutOfMemory, redisTimeout
     case redisRefusal
+    case groupDone, groupNotApplied, groupUnknown, groupBatch
 
     // Atomic operations
     case atomicDone, atomicConditionFailed, atomicNotApplied, atomicUnknown, atomicFallback

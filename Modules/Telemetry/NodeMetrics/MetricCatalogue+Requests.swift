@@ -104,6 +104,14 @@ extension MetricCatalogue {
             "toystore_redis_refused_commands_total",
             "Redis commands that are unknown or left out. The log has the first of each kind.", of: .redisRefusal),
         .counter(
+            "toystore_group_requests_total",
+            "Requests of this node to databases of the atomic Redis port. The commands of a pipeline share one.",
+            by: "outcome", [("done", .groupDone), ("not_applied", .groupNotApplied), ("unknown", .groupUnknown)]),
+        .counter(
+            "toystore_group_batches_total",
+            "Batches of such requests that this node has run. Their heads and pages count as requests of Redis.",
+            of: .groupBatch),
+        .counter(
             "toystore_lost_peer_connections_total",
             "Connections to other nodes that were lost. Each event loop has its own.", of: .peerConnectionLost),
         .counter(

@@ -173,7 +173,9 @@ private struct Trimming {
             case .id(let id): try stream.count(before: id)
             }
         if isApproximate, limit != 0 { excess = min(excess, limit ?? 100 * Self.step) }
-        if isApproximate, excess < stream.count { excess -= excess % Self.step }
+        if isApproximate, excess < stream.count {
+            excess = max(excess - Int((stream.addedCount &- stream.count &+ excess).magnitude % Self.step.magnitude), 0)
+        }
         try stream.removeFirst(excess)
         return excess
     }

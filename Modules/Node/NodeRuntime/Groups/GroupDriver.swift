@@ -4,6 +4,7 @@ import Hashing
 import NIOCore
 import NodeCore
 import NodeGate
+import NodeMetrics
 import RPC
 import RedisCommands
 import RedisScripts
@@ -132,7 +133,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
             plane.receive(event, at: now, into: &effects)
         case .view(let next):
             view = next
-            refusal = Capabilities.groups.refusal(by: next.ring.members).map { GroupFailure(.invalid, "\($0)") }
+            refusal = next.refusalOfGroups.map { GroupFailure(.invalid, $0) }
             endpoints.update(from: next, on: peers)
             plane.receive(
                 .placementChanged { next.runners(forHead: GroupKeys.standard.head(of: $0)) }, at: now, into: &effects)
@@ -145,6 +146,11 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     private func carryOut(_ effect: GroupEffect, at now: Instant) {
         switch effect {
         case .reply(let outcome, let client):
+            switch outcome {
+            case .done: control.observers.count(.groupDone)
+            case .notApplied: control.observers.count(.groupNotApplied)
+            case .unknown: control.observers.count(.groupUnknown)
+            }
             clients.removeValue(forKey: client)?(outcome)
         case .ask(let question, let node):
             if peers?.send(to: node, kind: .group, requestID: question.call, question.encode) != .queued {
@@ -153,6 +159,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         case .answer(let answer, let caller):
             answers[caller.connection, default: []].append((answer, caller.requestID))
         case .run(let batch):
+            control.observers.count(.groupBatch)
             run(batch)
         case .store(let call, let group, let number, let usesReserve):
             if case .swapHead = call, let database = DatabaseStep.groups.firstIndex(of: group) {

@@ -1,0 +1,112 @@
+import NIOCore
+import NIOEmbedded
+import NodeGate
+import RowGroups
+import Synchronization
+import Testing
+
+@testable import NodeRedisAPI
+@testable import RedisCommands
+
+/// Groups that hold each request until the test gives it an outcome.
+private final class HeldGroups: GroupService {
+    let held = Mutex<[(request: GroupRequest, completion: @Sendable (GroupOutcome) -> Void)]>([])
+    let withdrawals = Atomic(0)
+
+    func perform(_ request: GroupRequest, on group: ByteBuffer, completion: @escaping @Sendable (GroupOutcome) -> Void)
+        -> OpenQuery
+    {
+        held.withLock { $0.append((request, completion)) }
+        return OpenQuery { self.withdrawals.add(1, ordering: .relaxed) }
+    }
+}
+
+/// What a connection of the atomic port sends to its groups, and makes of their outcomes.
+@Suite struct DatabaseLineTests {
+    private let groups = HeldGroups()
+    private let client: TestConnection
+
+    init() throws {
+        var configuration = RedisAPIConfiguration()
+        configuration.isAtomic = true
+        client = try TestConnection(configuration: configuration, groups: groups)
+    }
+
+    /// The names of the steps of each request that is held.
+    private var sent: [[String]] {
+        groups.held.withLock { $0.map(\.request.program) }.map { program in
+            var (rest, names) = (program, [String]())
+            while let work = try? DatabaseStep(decoding: &rest).work {
+                if case .call(.command(let arguments)) = work {
+                    names.append(arguments[0].keyword)
+                } else {
+                    names.append("\(work)")
+                }
+            }
+            return names
+        }
+    }
+
+    private func end(_ outcome: GroupOutcome) -> String {
+        groups.held.withLock { $0.popLast() }?.completion(outcome)
+        return client.replies()
+    }
+
+    private func reply(_ numbers: Int...) -> String {
+        var (bytes, output) = (ByteBuffer(), StepOutput())
+        for number in numbers {
+            output.reply = .integer(number)
+            bytes.writeImmutableBuffer(output.encoded)
+        }
+        return end(.done(bytes))
+    }
+
+    @Test func `a pipeline shares one request at a time, and repeats only the steps that have not run`() {
+        client.send("INCR a", "PING", "DECR a", "DEL a", "BLPOP q 0", "GET a")
+        #expect(sent == [["incr", "decr", "del"]])
+        #expect(reply(1) == ":1|+PONG|" && sent == [["decr", "del"]])
+        #expect(end(.notApplied(GroupFailure(.full, "full"))) == "-REFUSED not applied: full|" && sent == [["del"]])
+        #expect(reply(2) == ":2|" && sent == [["blpop"]])
+        #expect(reply(3) == ":3|" && sent == [["get"]])
+    }
+
+    @Test(arguments: [
+        (false, ["-CLUSTERDOWN", "-CLUSTERDOWN", "-TRYAGAIN"]), (true, ["-UNCERTAIN", "-CLUSTERDOWN", "-REFUSED"]),
+    ])
+    func `nothing that was sent behind a failed write overtakes it`(isUnknown: Bool, codes: [Substring]) {
+        client.send("INCR a", "GET a")
+        client.send("DEL a")
+        let failure = GroupFailure(.unavailable, "no majority")
+        let replies = end(isUnknown ? .unknown(failure) : .notApplied(failure))
+        #expect(replies.split(separator: "|").map { $0.prefix { $0 != " " } } == codes && sent.isEmpty)
+        client.send("DEL a")
+        #expect(sent == [["del"]])
+    }
+
+    @Test func `a script fails as it would in Redis`() {
+        client.send("EVAL return 0")
+        #expect(end(.notApplied(GroupFailure(.unavailable, "down"))) == "-LOADING not applied: down|")
+        client.send("EVAL return 0", "PING")
+        #expect(end(.unknown(GroupFailure(.unavailable, "down"))) == "")
+        client.wait(.seconds(2))
+        #expect(!client.channel.isActive)
+    }
+
+    @Test func `a node that stops withdraws a blocked command, and delivers what that has taken meanwhile`() {
+        client.send("BLPOP q 0")
+        client.channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent())
+        let (replies, withdrawals) = (client.replies(), groups.withdrawals.load(ordering: .relaxed))
+        #expect(replies == "" && withdrawals == 1)
+        #expect(reply(7) == ":7|" && !client.channel.isActive)
+    }
+
+    @Test func `a transaction does not run after a watch that has failed`() {
+        client.send("WATCH a", "MULTI", "INCR a", "EXEC")
+        #expect(end(.notApplied(GroupFailure(.busy, "busy"))) == "-TRYAGAIN not applied: busy|+OK|+QUEUED|*-1|")
+    }
+
+    @Test func `a damaged database can be flushed`() {
+        client.send("FLUSHDB")
+        #expect(end(.notApplied(GroupFailure(.damaged, "lost"))) == "" && sent == [["clear"]])
+    }
+}
