@@ -47,7 +47,7 @@ import Testing
     @Test(arguments: [
         "RPUSH k * * *, LPOP k, RPOP k 2", "RPUSH k * *, LSET k 0 a, LREM k 0 a, LTRIM k 1 0", "HSET k * *, HDEL k *",
         "ZADD k 1 *, ZADD k 2 *, ZPOPMIN k", "SADD k a *, SPOP k 2", "SADD k *, SET k *, SET k a, GETDEL k",
-        "SET k * PXAT 1",
+        "SET k * PXAT 1, EXISTS k",
         "SADD k *, SUNIONSTORE k k, SINTERSTORE k none", "RPUSH k *, SETEX j 9 *, FLUSHDB",
     ])
     func `a value that ends leaves no row behind`(lines: String) {

@@ -1,8 +1,11 @@
 import RedisCommands
 
-/// What a script at the atomic port gets for a command that is not about its database.
+/// What a script at the atomic port gets for a command that it cannot run.
 enum CommandsOutsideScripts {
+    static let notAllowed: Reply = .error("ERR This Redis command is not allowed from script")
     static let unknown: Reply = .error("ERR Unknown Redis command called from script")
+    /// The commands of a database that Redis keeps from scripts.
+    static let blocking: Set<String> = ["blpop", "brpop", "blmove", "brpoplpush", "bzpopmin", "bzpopmax"]
     /// Those that Redis does not allow in a script either.
     private static let forbidden: [Substring] = """
         acl auth bgrewriteaof bgsave client config debug discard eval eval_ro evalsha evalsha_ro exec failover fcall \
@@ -19,7 +22,7 @@ enum CommandsOutsideScripts {
             throw .refused("a script cannot call \(name.uppercased()), because it has only the keys of its database")
         }
         return forbidden.contains(name[...])
-            ? .error("ERR This Redis command is not allowed from script")
+            ? notAllowed
             : unknown
     }
 }

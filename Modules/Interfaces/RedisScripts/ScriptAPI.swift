@@ -135,6 +135,7 @@ struct ScriptAPI {
         let name: String = arguments[0].keyword
         guard let command = DatabaseCommand.named(name) else { return try CommandsOutsideScripts.reply(to: name) }
         guard command.accepts(argumentCount: arguments.count) else { return Self.wrongArgumentCount }
+        if CommandsOutsideScripts.blocking.contains(name) { return CommandsOutsideScripts.notAllowed }
         if command.isWrite, isReadOnly { return Self.writeInReadOnlyScript }
         do { try command.checkSubcommand(in: arguments) } catch {
             return error == .argumentCount(of: "\(name)|\(arguments[1].keyword)")

@@ -26,10 +26,7 @@ enum PopCommands {
     private static func blocking(
         _ name: String, _ arity: Int, lastKey: Int = -2, _ function: @escaping DatabaseCommand.Function
     ) -> DatabaseCommand {
-        .write(name, arity, keys: (1, lastKey, 1)) { call in
-            guard !call.database.isInScript else { throw CommandError("This Redis command is not allowed from script") }
-            return try function(call)
-        }.blocking { try $0.last.map(patience) }
+        .write(name, arity, keys: (1, lastKey, 1), function).blocking { try $0.last.map(patience) }
     }
 
     private static func patience(_ seconds: ByteBuffer) throws -> Duration {

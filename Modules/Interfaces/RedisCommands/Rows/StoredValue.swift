@@ -44,7 +44,8 @@ final class StoredValue: KeyValue {
     func delete() { (record, collection) = (nil, nil) }
 
     func expire(at time: UInt64) {
-        guard time == 0 || time > wall else { return delete() }
+        // As in Redis, a `SET` with a time that has passed is announced, and then expires.
+        guard time == 0 || time > wall || changedKind != nil else { return delete() }
         record?.expiry = time
         isExpiryChanged = true
     }
