@@ -69,10 +69,21 @@ import Testing
         #expect(database.run(arguments("LRANGE k 0 -1")) == .array(expected.map(Reply.string)))
     }
 
-    @Test func `insertions behind the first elements keep their order too`() {
-        database.run("RPUSH k a b u v w x y z")
-        for number in 0..<120 { database.run("LINSERT k AFTER b \(number)") }
-        #expect(database.run(arguments("LRANGE k 2 -7")) == .array((0..<120).reversed().map { .string("\($0)") }))
+    @Test func `insertions between close neighbours near an end keep their order too`() throws {
+        var list = ["a", "b", "y", "z"]
+        database.run("RPUSH k a b y z")
+        for number in 0..<80 {
+            database.run("LINSERT k AFTER \(list[1]) \(number)")
+            list.insert("\(number)", at: 2)
+            try #require(database.run(arguments("LRANGE k 0 -1")) == .array(list.map(Reply.string)))
+            if number % 2 == 0 { database.run("LREM k 1 \(list.removeFirst())") }
+        }
+    }
+
+    @Test func `members that begin each other are in order around the length of a key`() {
+        func name(_ length: Int) -> String { String(repeating: "x", count: length) }
+        for length in [256, 258, 255, 257] { #expect(database.run("ZADD k 1 \(name(length))") == ":1") }
+        #expect((255...258).map { database.run("ZRANK k \(name($0))") } == [":0", ":1", ":2", ":3"])
     }
 
     @Test func `ranks, renaming and deletion read few of a large collection's pages`() {
