@@ -6,7 +6,8 @@ import StateMachines
 /// The way to the groups of a cluster.
 package protocol GroupService: Sendable {
     /// Runs a program. Calls `completion` once, on any thread, even if the request is withdrawn by a cancellation.
-    func perform(_ request: GroupRequest, on group: ByteBuffer, completion: @escaping @Sendable (GroupOutcome) -> Void) -> OpenQuery
+    func perform(_ request: GroupRequest, on group: ByteBuffer, completion: @escaping @Sendable (GroupOutcome) -> Void)
+        -> OpenQuery
 }
 
 extension Gate {
@@ -14,17 +15,26 @@ extension Gate {
     ///
     /// A request that may wait for rows takes no room in the node's ``Traffic``. Only such a one can be withdrawn.
     @discardableResult
-    package func perform(_ request: GroupRequest, on group: ByteBuffer, as operation: ClientOperation, in context: RequestContext, completion: @escaping @Sendable (GroupOutcome) -> Void) throws(GateRefusal) -> OpenQuery? {
+    package func perform(
+        _ request: GroupRequest, on group: ByteBuffer, as operation: ClientOperation, in context: RequestContext,
+        completion: @escaping @Sendable (GroupOutcome) -> Void
+    ) throws(GateRefusal) -> OpenQuery? {
         try admit(operation, in: context)
         guard let groups else { throw .unsupported("the service behind this port does not have groups") }
-        guard request.patience == .zero, let line = context.line else { return groups.perform(request, on: group, completion: completion) }
+        guard request.patience == .zero, let line = context.line else {
+            return groups.perform(request, on: group, completion: completion)
+        }
         line.enter(programOf: request.program.readableBytes, isRead: request.isRead, in: context) { passage in
             switch passage {
             case .refused(let failure):
                 completion(.notApplied(GroupFailure(.busy, failure.description)))
             case .open(let pass):
                 _ = groups.perform(request, on: group) { outcome in
-                    if case .done(let output) = outcome { pass.finish(reading: output.readableBytes) } else { pass.finish(reading: 0) }
+                    if case .done(let output) = outcome {
+                        pass.finish(reading: output.readableBytes)
+                    } else {
+                        pass.finish(reading: 0)
+                    }
                     completion(outcome)
                 }
             }

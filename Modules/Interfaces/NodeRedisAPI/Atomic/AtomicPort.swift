@@ -17,7 +17,9 @@ final class AtomicPort: Sendable {
 
         var channel: ByteBuffer { ByteBuffer(string: rawValue) }
 
-        func message(_ content: Reply = .null) -> ChannelMessage { ChannelMessage(channel: channel, payload: content.packed, for: .atomicPorts) }
+        func message(_ content: Reply = .null) -> ChannelMessage {
+            ChannelMessage(channel: channel, payload: content.packed, for: .atomicPorts)
+        }
     }
 
     /// The time after which a monitor repeats its notice. The commands are reported for three times as long.
@@ -42,16 +44,21 @@ final class AtomicPort: Sendable {
 
     var blockedCount: Int { blocked.withLock { $0.count } }
 
-    func noteBlocked(_ client: Int, until unblock: (@Sendable (Reply) -> Void)?) { blocked.withLock { $0[client] = unblock } }
+    func noteBlocked(_ client: Int, until unblock: (@Sendable (Reply) -> Void)?) {
+        blocked.withLock { $0[client] = unblock }
+    }
 
     /// Takes a notice, and returns the number of the clients that it concerns.
     func receive(_ notice: ChannelMessage) -> Int {
         var content: [Reply] { (try? Reply(unpacking: notice.payload))?.elements ?? [] }
         switch Notice(rawValue: String(buffer: notice.channel)) {
-        case .monitor: monitoredUntil.store((NIODeadline.now() + 3 * Self.monitorInterval).uptimeNanoseconds, ordering: .relaxed)
+        case .monitor:
+            monitoredUntil.store((NIODeadline.now() + 3 * Self.monitorInterval).uptimeNanoseconds, ordering: .relaxed)
         case .line: return monitors.deliver(notice)
         case .unblock:
-            guard case .integer(let client) = content.first, let reply = content.last, let unblock = blocked.withLock({ $0.removeValue(forKey: client) }) else { break }
+            guard case .integer(let client) = content.first, let reply = content.last,
+                let unblock = blocked.withLock({ $0.removeValue(forKey: client) })
+            else { break }
             unblock(reply)
             return 1
         case .slowCommand: slowLog.add(notice.payload.detached)
@@ -66,12 +73,15 @@ final class AtomicPort: Sendable {
 
     /// Publishes the messages of some steps in their order, and puts the numbers of subscribers into their replies.
     func publishMessages(of outputs: [StepOutput], completion: @escaping @Sendable ([StepOutput]) -> Void) {
-        let state: Mutex<(outputs: [StepOutput], open: Int)> = Mutex((outputs, outputs.reduce(0) { $0 + $1.messages.count }))
+        let state: Mutex<(outputs: [StepOutput], open: Int)> = Mutex(
+            (outputs, outputs.reduce(0) { $0 + $1.messages.count }))
         for (index, output) in outputs.enumerated() {
             for message in output.messages {
                 gate.relay(ChannelMessage(channel: message.channel, payload: message.payload, for: .atomic)) { result in
                     let counted: [StepOutput]? = state.withLock { state in
-                        if let call = message.call { state.outputs[index].reply.set(element: call, to: Reply(published: result)) }
+                        if let call = message.call {
+                            state.outputs[index].reply.set(element: call, to: Reply(published: result))
+                        }
                         state.open -= 1
                         return state.open == 0 ? state.outputs : nil
                     }
@@ -85,7 +95,10 @@ final class AtomicPort: Sendable {
     func record(_ output: StepOutput, of operation: DatabaseOperation, by client: @autoclosure () -> Client) {
         for command in output.scriptCommands { report(command, in: operation.step.database, from: "lua") }
         for (command, time) in zip(operation.commands, output.microseconds) where slowLog.takes(microseconds: time) {
-            gate.relay(Notice.slowCommand.message(SlowLog.entry(for: command, of: client(), microseconds: time, at: wallClock()))) { _ in }
+            gate.relay(
+                Notice.slowCommand.message(
+                    SlowLog.entry(for: command, of: client(), microseconds: time, at: wallClock()))
+            ) { _ in }
         }
     }
 
@@ -99,7 +112,8 @@ final class AtomicPort: Sendable {
     /// Sends a command to all monitors: at most 64 KiB of it, and never a token.
     func report(_ arguments: [ByteBuffer], in database: Int, from origin: String) {
         let (now, name): (UInt64, String) = (wallClock(), arguments[0].keyword)
-        var line: ByteBuffer = ByteBuffer(string: "\(now / 1000).\(String(1000 + now % 1000).dropFirst())000 [\(database) \(origin)]")
+        var line: ByteBuffer = ByteBuffer(
+            string: "\(now / 1000).\(String(1000 + now % 1000).dropFirst())000 [\(database) \(origin)]")
         let login: Int? = name == "auth" || name == "hello" ? arguments.firstIndex { $0.keyword == "auth" } : nil
         for (index, argument) in arguments.enumerated() where line.readableBytes < 64 << 10 {
             line.write(quoted: index > login ?? .max ? ByteBuffer(string: "(redacted)") : argument, byteLimit: 64 << 10)
@@ -111,10 +125,12 @@ final class AtomicPort: Sendable {
 extension Reply {
     /// Creates the reply to a `PUBLISH` whose transaction has been applied, and must not be repeated.
     fileprivate init(published result: Result<Int, KeyFailure>) {
-        self = switch result {
-        case .success(let count): .integer(count)
-        case .failure(let failure): Reply(.uncertain, "the transaction was applied, but its message was not published: \(failure)")
-        }
+        self =
+            switch result {
+            case .success(let count): .integer(count)
+            case .failure(let failure):
+                Reply(.uncertain, "the transaction was applied, but its message was not published: \(failure)")
+            }
     }
 
     fileprivate mutating func set(element index: Int, to new: Reply) {
@@ -136,7 +152,9 @@ extension ByteBuffer {
                 writeString("...")
                 break
             }
-            let escape: String? = Self.escapes[byte] ?? ((32..<127).contains(byte) ? nil : "x" + String(256 + Int(byte), radix: 16).dropFirst())
+            let escape: String? =
+                Self.escapes[byte]
+                ?? ((32..<127).contains(byte) ? nil : "x" + String(256 + Int(byte), radix: 16).dropFirst())
             if let escape { writeString("\\" + escape) } else { writeInteger(byte) }
         }
         writeString("\"")

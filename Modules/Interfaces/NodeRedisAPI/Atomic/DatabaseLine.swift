@@ -37,7 +37,8 @@ final class DatabaseLine {
     func advance(_ connection: RedisConnection, on loop: any EventLoop) {
         if connection.isLeaving { interrupt(.disconnected) }
         guard !isBusy, connection.unsentBytes < Pipeline.byteTarget else { return }
-        let flight: Flight = Flight(connection: connection, commands: connection.pipeline.nextDatabaseOperations(), sent: loop.now)
+        let flight: Flight = Flight(
+            connection: connection, commands: connection.pipeline.nextDatabaseOperations(), sent: loop.now)
         guard let (pending, first) = flight.commands.first else { return }
         if first.patience != nil, connection.isLeaving {
             pending.endsConnection = true
@@ -62,10 +63,14 @@ final class DatabaseLine {
     private func send(_ flight: Flight, on loop: any EventLoop) throws(GateRefusal) {
         let (pending, first): (PendingCommand, DatabaseOperation) = flight.commands[0]
         let request: GroupRequest = GroupRequest(
-            program: flight.commands.dropFirst().reduce(into: first.program) { $0.writeImmutableBuffer($1.operation.program) },
-            isRead: !flight.commands.contains { $0.operation.isWrite }, patience: first.patience ?? .zero, timeout: first.timeout ?? port.timeout)
+            program: flight.commands.dropFirst().reduce(into: first.program) {
+                $0.writeImmutableBuffer($1.operation.program)
+            },
+            isRead: !flight.commands.contains { $0.operation.isWrite }, patience: first.patience ?? .zero,
+            timeout: first.timeout ?? port.timeout)
         let writes: Bool = !request.isRead && !first.step.options.contains(.readOnly)
-        let open: OpenQuery? = try port.gate.perform(request, on: DatabaseStep.groups[first.step.database],
+        let open: OpenQuery? = try port.gate.perform(
+            request, on: DatabaseStep.groups[first.step.database],
             as: ClientOperation(writes ? .put : .get, of: .atomicDatabase(first.step.database), alsoReads: writes),
             in: RequestContext(via: .redis, by: pending.caller, in: flight.connection.line)
         ) { outcome in
@@ -83,9 +88,13 @@ final class DatabaseLine {
         switch outcome {
         case .done(let bytes):
             guard let outputs = try? StepOutput.all(in: bytes) else {
-                return fail(flight, GroupFailure(.invalid, "the database's runner has sent a malformed reply"), isUncertain: true)
+                return fail(
+                    flight, GroupFailure(.invalid, "the database's runner has sent a malformed reply"),
+                    isUncertain: true)
             }
-            guard outputs.contains(where: { !$0.messages.isEmpty }) else { return finish(flight, with: outputs, at: loop.now) }
+            guard outputs.contains(where: { !$0.messages.isEmpty }) else {
+                return finish(flight, with: outputs, at: loop.now)
+            }
             // Even if the connection has ended, because the writes must not go unannounced.
             port.publishMessages(of: outputs) { counted in
                 loop.execute { flight.connection.databaseLine?.finish(flight, with: counted, at: loop.now) }
@@ -114,7 +123,9 @@ final class DatabaseLine {
     }
 
     private func fail(_ flight: Flight, _ failure: GroupFailure, isUncertain: Bool) {
-        let (connection, (first, operation)): (RedisConnection, (PendingCommand, DatabaseOperation)) = (flight.connection, flight.commands[0])
+        let (connection, (first, operation)): (RedisConnection, (PendingCommand, DatabaseOperation)) = (
+            flight.connection, flight.commands[0]
+        )
         switch end(flight) {
         case .disconnected: return first.endsConnection = true
         case .unblocked(let reply) where !isUncertain: return connection.pipeline.finish(first, with: .reply(reply))
@@ -125,15 +136,19 @@ final class DatabaseLine {
             if failure.kind == .damaged, operation.isFlush {
                 first.databaseOperation?.replace(work: .clear)
             } else {
-                connection.api.refusals.note(Refusal("a command at the atomic port (\(failure.kind))", because: failure.reason), of: connection.session.client)
-                connection.pipeline.finish(first, with: operation.command(after: operation.error(for: failure, isUncertain: false)))
+                connection.api.refusals.note(
+                    Refusal("a command at the atomic port (\(failure.kind))", because: failure.reason),
+                    of: connection.session.client)
+                connection.pipeline.finish(
+                    first, with: operation.command(after: operation.error(for: failure, isUncertain: false)))
             }
             return
         }
         for (pending, operation) in flight.commands {
             if operation.isWrite { connection.pipeline.noteUnsettledWrite(of: pending, isUncertain: isUncertain) }
             pending.endsConnection = isUncertain && operation.isScript
-            connection.pipeline.finish(pending, with: operation.command(after: operation.error(for: failure, isUncertain: isUncertain)))
+            connection.pipeline.finish(
+                pending, with: operation.command(after: operation.error(for: failure, isUncertain: isUncertain)))
         }
     }
 

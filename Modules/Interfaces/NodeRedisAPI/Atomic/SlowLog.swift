@@ -23,7 +23,10 @@ final class SlowLog: Sendable {
 
     /// The settings by name.
     var parameters: [String: String] {
-        [Self.thresholdName: "\(threshold.load(ordering: .relaxed))", Self.lengthName: "\(state.withLock { $0.length })"]
+        [
+            Self.thresholdName: "\(threshold.load(ordering: .relaxed))",
+            Self.lengthName: "\(state.withLock { $0.length })",
+        ]
     }
 
     var count: Int { state.withLock { $0.entries.count } }
@@ -37,8 +40,13 @@ final class SlowLog: Sendable {
             if argument.readableBytes > 128 { start.writeString("... (\(argument.readableBytes - 128) more bytes)") }
             return .bulk(start)
         }
-        if shown.count < arguments.count { shown.append(.string("... (\(arguments.count - shown.count) more arguments)")) }
-        return .array([.integer(Int(wall / 1000)), .integer(microseconds), .array(shown), .string("\(client.origin)"), .string(client.name ?? "")])
+        if shown.count < arguments.count {
+            shown.append(.string("... (\(arguments.count - shown.count) more arguments)"))
+        }
+        return .array([
+            .integer(Int(wall / 1000)), .integer(microseconds), .array(shown), .string("\(client.origin)"),
+            .string(client.name ?? ""),
+        ])
     }
 
     func add(_ entry: ByteBuffer) {
@@ -51,14 +59,23 @@ final class SlowLog: Sendable {
 
     /// Takes the name of a setting, and its value.
     func change(_ setting: [Reply]) {
-        guard case .status(let name) = setting.first, case .integer(let value) = setting.last, Self.settings[name]?.contains(value) == true else { return }
-        if name == Self.lengthName { state.withLock { $0.length = value } } else { threshold.store(value, ordering: .relaxed) }
+        guard case .status(let name) = setting.first, case .integer(let value) = setting.last,
+            Self.settings[name]?.contains(value) == true
+        else { return }
+        if name == Self.lengthName {
+            state.withLock { $0.length = value }
+        } else {
+            threshold.store(value, ordering: .relaxed)
+        }
     }
 
     func reset() { state.withLock { $0.entries = [] } }
 
     func latest(_ count: Int) -> Reply {
         let known: State = state.withLock { $0 }
-        return .array(known.entries.prefix(count).enumerated().map { .array([.integer(known.addedCount - 1 - $0)] + Reply(output: $1).elements) })
+        return .array(
+            known.entries.prefix(count).enumerated().map {
+                .array([.integer(known.addedCount - 1 - $0)] + Reply(output: $1).elements)
+            })
     }
 }

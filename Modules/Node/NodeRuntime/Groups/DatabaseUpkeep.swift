@@ -45,9 +45,12 @@ struct DatabaseUpkeep {
     mutating func endVisit(of database: Int, with reply: Reply?, at now: Instant) {
         times[database].isVisited = false
         guard case .integer(let milliseconds) = reply ?? .integer(1000) else { return }
-        let wait: Duration = milliseconds == 0 ? .zero : min(max(.milliseconds(milliseconds), Self.delay), Self.interval)
+        let wait: Duration =
+            milliseconds == 0 ? .zero : min(max(.milliseconds(milliseconds), Self.delay), Self.interval)
         visit(database, by: now.advanced(by: wait))
     }
 
-    private mutating func visit(_ database: Int, by time: Instant) { times[database].visit = min(times[database].visit, time) }
+    private mutating func visit(_ database: Int, by time: Instant) {
+        times[database].visit = min(times[database].visit, time)
+    }
 }
