@@ -96,4 +96,10 @@ succeeds other restore earlier/backup --atomic-db 9
 has 9 earlier/shown
 succeeds other import --atomic-db 10 earlier/export.jsonl
 has 10 earlier/shown
+succeeds tar xf "$root/Tests/EarlierReleases/atomic-data-directory.tar.gz"
+new_port
+other_port=$port
+start rows --port "$port" --data-dir rows
+says rows '^ready ' 60
+has 9 earlier/shown
 echo "atomic databases are backed up, restored, exported, imported and guarded"
