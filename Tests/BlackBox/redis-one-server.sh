@@ -8,4 +8,5 @@ require_packages curl python3 python3-redis || exit 1
 with_atomic_port=1 TOYSTORE_REDIS_FLUSH=all TOYSTORE_TIMEOUT=30s start_cluster 3 0
 /usr/bin/python3 -B "$root/Tests/BlackBox/redis-clients/one_server.py" "${started[-1]}" "${ports[@]}" ||
     fail "the atomic Redis ports are not one server" "$folder/n1.log"
-prints '^toystore_group_requests_total.outcome="done". [1-9]' curl -s "http://127.0.0.1:$((ports[1] + 1))/metrics"
+curl -s -o "$folder/metrics" "http://127.0.0.1:$((ports[1] + 1))/metrics"
+grep -q '^toystore_group_requests_total.outcome="done". [1-9]' "$folder/metrics" || fail "the requests are not counted"

@@ -119,10 +119,11 @@ struct ScriptAPI {
         if command.isWrite, isReadOnly { return Self.writeInReadOnlyScript }
         for index in stride(from: 1, to: command.keyStep > 0 ? arguments.count : 2, by: max(command.keyStep, 1)) {
             guard arguments[index] == key else {
-                throw .refused(
-                    "except at the atomic port (--redis-atomic-port), "
-                        + "a script can use only the one key that it is given as KEYS[1], "
-                        + "and '\(arguments[index].excerpt)' is not that key")
+                throw .ended(
+                    .invalid(
+                        "a script can use only the one key that it is given as KEYS[1], "
+                            + "and '\(arguments[index].excerpt)' is not that key. The script had no effect. "
+                            + "It can use any keys at the atomic port (--redis-atomic-port)"))
             }
         }
         let reply = command.run(arguments, on: context.value)
