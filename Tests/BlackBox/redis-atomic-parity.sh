@@ -13,7 +13,7 @@ for index in 1 2 3; do
     new_port
     ports[index]=$port
     # A debug build on a busy machine can take seconds for a large command.
-    TOYSTORE_REDIS_FLUSH=all TOYSTORE_TIMEOUT=30s start "n$index" --port "$port" --data-dir "$folder/n$index" \
+    TOYSTORE_SCRIPT_TIME_LIMIT=20s TOYSTORE_TIMEOUT=30s start "n$index" --port "$port" --data-dir "$folder/n$index" \
         --redis-atomic-port "${atomic_ports[-1]}" --partitions 64 "${cluster_options[@]}" "${seed[@]}"
     says "n$index" '^ready ' 60
     seed=(--seed "127.0.0.1:${ports[1]}")
