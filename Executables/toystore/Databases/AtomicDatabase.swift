@@ -84,6 +84,7 @@ struct AtomicDatabase: Sendable {
                 let reason: String = String(decoding: answer.bytes.readableBytesView, as: UTF8.self)
                 throw CommandFailure(answer.status == .invalid ? .usage : .cannotServe, "\(name): \(reason).")
             }
+            // The database needs a moment to get another runner, or its majority back.
             try await Task.sleep(for: pause)
         }
     }

@@ -16,7 +16,7 @@ import Synchronization
 import WireFormat
 
 /// Drives the `GroupPlane` on one event loop. It has connections of its own, so transfers do not delay its questions.
-// Unchecked, because all but the inbox is only used on that event loop.
+// Unchecked, because its variables are only used on that event loop. Other threads go through the inbox.
 final class GroupDriver: GroupService, @unchecked Sendable {
     typealias Completion = @Sendable (GroupOutcome) -> Void
 

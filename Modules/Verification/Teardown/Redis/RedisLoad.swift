@@ -74,6 +74,7 @@ actor RedisLoad {
             let call: RedisCall = await send(page, to: members[attempt % members.count], over: connections)
             await connections.close()
             if call.outcome == .done { return call.values }
+            // A node that has just started may still be catching up.
             try await Task.sleep(for: .seconds(2))
         }
         input.yield(.broken(.goodput, what: "database \(page.database) cannot be read after the faults"))
