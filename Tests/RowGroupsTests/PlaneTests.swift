@@ -146,6 +146,20 @@ import Testing
         #expect([nodes.send("get job").text, nodes.send("get b").text] == ["a", "nil"])
     }
 
+    @Test(arguments: [true, false])
+    func `a waiter that is withdrawn as its runner dies learns whether it has taken the row`(wasServed: Bool) {
+        nodes.send("take job", at: 1, patience: 60)
+        nodes.holding = ["0 answers"]
+        if wasServed { nodes.send("set job a") }
+        nodes.holding = ["0 ", "1 asks 0"]
+        nodes.withdraw(0, at: 1)
+        nodes.tell(2, .placementChanged { _ in [Nodes.id(2)] })
+        nodes.send("set job b", at: 2)
+        nodes.wait(seconds: 3)
+        #expect(nodes.outcomes[0].text == (wasServed ? "a" : "not applied: withdrawn"))
+        #expect(nodes.send("get job", at: 2).text == "b")
+    }
+
     @Test func `without a majority, reads, writes and waiters fail with the reason`() {
         nodes.send("take job", at: 1, patience: 600)
         nodes.isStoreDown = true
@@ -156,7 +170,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("nonsense", "invalid"), ("careless 524289", "tooLarge"), ("fill 1000", "tooLarge"),
+        ("nonsense", "invalid"), ("careless 2097153", "tooLarge"), ("fill 1000", "tooLarge"),
         ("set \(String(repeating: "k", count: 8193))", "tooLarge"), ("pin 1, select 1, set a 3", "invalid"),
         ("pin 1, install 1", "invalid"), ("pin 1, draft 1", "invalid"), ("select 1", "expired"),
         ("pin 1, pin 2, pin 3, pin 4, pin 5", "busy"),

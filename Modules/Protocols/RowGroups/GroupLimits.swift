@@ -2,7 +2,7 @@
 package struct GroupLimits: Sendable {
     package static let nameBytes: Int = 3 << 10
     package static let keyBytes: Int = 8 << 10
-    package static let valueBytes: Int = 512 << 10
+    package static let valueBytes: Int = 2 << 20
     /// The size of a program, and of its output.
     package static let messageBytes: Int = 16 << 20
     /// The requests for one group that a sender or a runner has at a time.

@@ -100,6 +100,7 @@ struct Execution {
                 return error.kind == .damaged ? .outputIsLost : .interrupted(error)
             }
         }
+        if attempt.isWithdrawn { return .failed(.withdrawn) }
         return head.sessions.receiptCount < GroupLimits.requests - 1 ? nil : .declined(.busy)
     }
 
@@ -149,7 +150,7 @@ struct Execution {
         guard outputBytes + end.output.readableBytes <= GroupLimits.messageBytes else {
             throw .tooLarge("the reply", limit: GroupLimits.messageBytes)
         }
-        if let shortage = batch.shortage, rows.growth > 0, end.awaited.isEmpty { throw shortage }
+        if let shortage = batch.shortage, rows.growth > 0, !end.usesReserve, end.awaited.isEmpty { throw shortage }
         byteCount += end.output.readableBytes
         proposal.usedCopies += rows.usedCopies
         return (end, rows)

@@ -6,10 +6,12 @@ package typealias GroupInterpreter = (_ program: ByteBuffer, GroupRows) throws(G
 
 /// What a program returns.
 package struct ProgramEnd {
-    let output: ByteBuffer
-    let awaited: [ByteBuffer]
+    package let output: ByteBuffer
+    package let awaited: [ByteBuffer]
     /// Whether the removal of an awaited row wakes the program too.
     package var wakesAtRemoval: Bool = false
+    /// Whether the program may add to the rows although the disks are full, because it leads to a removal.
+    package var usesReserve: Bool = false
     /// A further step, which runs like another program, after the waiters that this one has woken. Its output is added
     /// to this one. It is left out if it fails or waits, or if the batch is full.
     package var rest: ByteBuffer?

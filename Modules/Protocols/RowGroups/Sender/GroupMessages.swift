@@ -13,6 +13,8 @@ package struct GroupQuestion: Equatable, Sendable {
         /// What is left of its patience, and of all of its time.
         let patience: Duration
         let lifetime: Duration
+        /// Whether the client is gone, so that the attempt only fetches the receipt of an earlier one.
+        var isWithdrawn: Bool = false
     }
 
     enum Kind: Equatable, Sendable {
@@ -66,17 +68,19 @@ extension GroupQuestion {
         sender = try buffer.decodeInteger("sender")
         call = try buffer.decodeInteger("call")
         acknowledged = try buffer.decodeNumbers()
-        switch try buffer.decodeInteger(as: UInt8.self, "question") {
+        let tag: UInt8 = try buffer.decodeInteger("question")
+        switch tag {
         case 0: kind = .ping
         case 1: kind = try .renew(epoch: buffer.decodeVarint("epoch"), keeping: buffer.decodeNumbers())
-        case 2:
+        case 2, 4:
             // A request may wait for long, and must not keep the connection's buffer alive.
             kind = try .run(
                 Attempt(
                     number: buffer.decodeVarint("request"),
                     ticket: buffer.decodeFlag("ticket") ? Ticket(decoding: &buffer) : nil,
                     program: buffer.decodePrefixed(limit: GroupLimits.messageBytes, "program").detached,
-                    age: buffer.decodeTime(), patience: buffer.decodeTime(), lifetime: buffer.decodeTime()))
+                    age: buffer.decodeTime(), patience: buffer.decodeTime(), lifetime: buffer.decodeTime(),
+                    isWithdrawn: tag == 4))
         case 3: kind = try .withdraw(number: buffer.decodeVarint("request"))
         default: throw .invalid("question")
         }
@@ -95,7 +99,7 @@ extension GroupQuestion {
             buffer.writeVarint(epoch)
             buffer.write(numbers: keeping)
         case .run(let attempt):
-            buffer.writeInteger(UInt8(2))
+            buffer.writeInteger(UInt8(attempt.isWithdrawn ? 4 : 2))
             buffer.writeVarint(attempt.number)
             buffer.writeFlag(attempt.ticket != nil)
             attempt.ticket?.encode(into: &buffer)

@@ -70,9 +70,12 @@ struct GroupSender {
     /// Ends a client's request as soon as possible. O(requests).
     mutating func withdraw(client: UInt64, _ context: inout GroupContext) {
         guard let (number, entry) = pending.first(where: { $0.value.client == client }) else { return }
-        guard entry.attempt != nil else { return giveUp(number, .withdrawn, &context) }
         pending[number]?.isWithdrawn = true
-        ask(.withdraw(number: number), &context)
+        if entry.attempt != nil {
+            ask(.withdraw(number: number), &context)
+        } else if entry.doubt == nil {
+            giveUp(number, .withdrawn, &context)
+        }
     }
 
     mutating func adopt(candidates: [NodeID]) { choice.candidates = candidates }
@@ -155,7 +158,8 @@ struct GroupSender {
         let age: Duration = entry.arrival.duration(to: context.now)
         let attempt: GroupQuestion.Attempt = GroupQuestion.Attempt(
             number: number, ticket: own, program: entry.request.program, age: age,
-            patience: max(entry.request.patience - age, .zero), lifetime: context.now.duration(to: entry.end))
+            patience: max(entry.request.patience - age, .zero), lifetime: context.now.duration(to: entry.end),
+            isWithdrawn: entry.isWithdrawn)
         let call: UInt64 = ask(.run(attempt), &context)
         pending[number]?.attempt = (call, own)
         calls[call] = number
@@ -220,7 +224,7 @@ struct GroupSender {
         if let attempt = entry.attempt.take() { calls[attempt.call] = nil }
         entry.heldSince = context.now
         pending[number] = entry
-        guard !entry.isWithdrawn else { return giveUp(number, .withdrawn, &context) }
+        guard !entry.isWithdrawn || entry.doubt != nil else { return giveUp(number, .withdrawn, &context) }
         held.append(number)
         alarm = alarm.orEarlier(entry.deadline)
     }
