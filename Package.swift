@@ -185,6 +185,7 @@ let package = Package(
             "RowGroups", in: "Protocols",
             ["PlantedBugs", "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat"]),
         tests("RowGroups", ["StateMachines"]),
+        module("TableItems", in: "Tables", ["StateMachines"]),
 
         // Layer 4
         module(

@@ -384,6 +384,47 @@
     /// A waiter is not woken by the write of another runner.
     case foreignWriteWakesNobody
 
+    // MARK: Tables
+
+    /// A transaction prepares its other shards before its record exists.
+    case intentPrecedesRecord
+    /// The record of a committed transaction is removed although a shard has not resolved its intents.
+    case recordEndsBeforeIntents
+    /// A write of one item ignores an intent.
+    case writePassesIntent
+    /// An item that a transaction only checks gets no intent.
+    case checkLeavesNoIntent
+    /// A transaction commits although somebody has aborted it.
+    case abortedAttemptCommits
+    /// A prepare with an unknown outcome is sent again.
+    case unknownPrepareIsRepeated
+    /// A transaction begins again under the ID of its aborted attempt.
+    case attemptIsReused
+    /// The intents are discarded after a commit with an unknown outcome.
+    case unknownCommitAborts
+    /// A reader takes the old row without asking the record.
+    case readerIgnoresIntents
+    /// A reader takes the old row if the record is gone.
+    case absentRecordMeansOldRow
+    /// A read of several items is not confirmed by a second one.
+    case itemsAreReadOnce
+    /// An item that is absent in both reads counts as unchanged.
+    case absentItemIsUnchanged
+    /// The entries of an index are written after the commit, in any order.
+    case entriesFollowTheCommit
+    /// An entry that keeps its key is both removed and written, and the removal wins.
+    case entryRemovalWinsTie
+    /// A delete in a transaction leaves the entries of its item.
+    case transactionLeavesEntries
+    /// A shard accepts a write that does not know of a new index.
+    case outdatedWriterPasses
+    /// A shard accepts an older schema after a write with a newer one.
+    case newerWriterLeavesFence
+    /// A new index passes over an item that has an intent.
+    case backfillSkipsIntents
+    /// A transaction commits although a repetition of it has.
+    case commitIgnoresReceipt
+
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between
     /// runs.

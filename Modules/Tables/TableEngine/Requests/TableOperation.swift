@@ -1,0 +1,78 @@
+import StateMachines
+import TableItems
+
+/// One atomic access to items, or one page of them. It names a table by its place in the request.
+package enum TableOperation: Sendable {
+    /// Reads different items at one instant. Gives `items`.
+    case get([ItemAddress])
+    /// Changes different items, all or none. Gives `written` or `rejected`.
+    case write([(item: ItemAddress, change: ItemChange)], name: RequestName?)
+    /// Gives `page`.
+    case page(PageRequest)
+}
+
+package enum OperationResult: Equatable, Sendable {
+    case items([StoredItem?])
+    /// The report of each change. A repetition gets those of the request that was applied.
+    case written(reports: [ByteBuffer], isRepetition: Bool)
+    /// The error of each change that has one. Nothing was written.
+    case rejected([TableError?])
+    /// A page that is cut has reached one of its limits, and is not empty. Otherwise it is the last.
+    case page([StoredItem], isCut: Bool)
+}
+
+package struct ItemAddress: Hashable, Sendable {
+    package let table: Int
+    package let key: ItemKey
+
+    package init(table: Int, key: ItemKey) {
+        (self.table, self.key) = (table, key)
+    }
+}
+
+/// What the repetitions of a write have in common, so that only one of them is applied within ten minutes.
+package struct RequestName: Equatable, Sendable {
+    package enum Kind: Equatable, Sendable {
+        /// The digest covers the content. If the client has sent it before, a rejection is final too.
+        case invocation(isRetry: Bool)
+        /// The client has chosen the name, and must not use it for another content, of which this is the digest.
+        case token(content: UInt64)
+    }
+
+    /// 16 bytes of a hash.
+    package let digest: ByteBuffer
+    package let kind: Kind
+
+    package init(digest: ByteBuffer, _ kind: Kind) {
+        (self.digest, self.kind) = (digest, kind)
+    }
+}
+
+/// A page of a query or a scan, before any filter. It ends with the item that reaches the limit, or 1 MiB.
+package struct PageRequest: Sendable {
+    package enum Extent: Sendable {
+        /// The items of a partition key whose ``ItemKey/sort`` is in a range.
+        case partition(ByteBuffer, sortKeys: KeyRange, isReversed: Bool)
+        case segment(Int, of: Int)
+    }
+
+    package let table: Int
+    /// The place of an index among those of the table. It must not be in ``Table/building``.
+    package var index: Int?
+    package let extent: Extent
+    /// The last item of the previous page: its key in the table, and in the index if there is one.
+    package var after: (table: ItemKey, index: ItemKey?)?
+    /// At least 1.
+    package var limit: Int = .max
+    /// Whether a local index gives whole items in place of its entries.
+    package var fetchesItems: Bool = false
+
+    package init(table: Int, _ extent: Extent) {
+        (self.table, self.extent) = (table, extent)
+    }
+
+    /// Returns the segment that has a partition key.
+    package static func segment(of partition: ByteBuffer, among count: Int) -> Int {
+        (RowKeys.hash(of: partition) * count) >> 32
+    }
+}

@@ -1,0 +1,53 @@
+import RowGroups
+import StateMachines
+import TableItems
+
+/// What a client asks of the tables. Its functions may be called several times, and must have no effect.
+package enum TableRequest: Sendable {
+    /// Returns independent operations on some tables, which come in the order of their names in the request. It has to
+    /// return the same number at each call. Its error counts only if the tables were not taken from a cache.
+    package typealias Plan = @Sendable ([Table]) throws(TableError) -> [TableOperation]
+    /// Returns what a table is to become. Its name and its key cannot change, nor can an index that has an ID.
+    package typealias Edit = @Sendable (Table?) throws(TableError) -> Table
+
+    /// Answered by `performed`. A table that is being deleted is not found.
+    case perform(tables: [String], Plan)
+    /// Answered by `table`, with sizes if they are asked for and all shards answer.
+    case describe(String, withSizes: Bool)
+    /// Creates, changes or deletes a table. Answered by `table`, with what the edit has returned, its IDs and its time.
+    case edit(String, Edit)
+    /// Answered by `names`, which are all, in their order.
+    case list
+}
+
+package enum TableAnswer: Sendable {
+    case performed([Table], [Result<OperationResult, TableFailure>])
+    /// The sizes are those of the table, and then of each index.
+    case table(Table, sizes: [TableSize]?)
+    case names([String])
+}
+
+package typealias TableOutcome = Result<TableAnswer, TableFailure>
+
+/// Why a request or one of its operations has no result. Only after `unknown` may it have had an effect.
+package enum TableFailure: Error, Equatable, Sendable {
+    /// The error of a plan or an edit.
+    case refused(TableError)
+    case notFound(table: String)
+    /// The cluster has ``Table/countLimit`` tables.
+    case tooManyTables
+    /// Other transactions have held the items at these places of the operation for all of its time.
+    case conflict([Int])
+    /// The items of a transaction have more than 4 MB, before or after it.
+    case transactionIsTooLarge
+    /// A request with the same token and another content was applied.
+    case tokenIsUsed
+    case notApplied(GroupFailure)
+    case unknown(GroupFailure)
+}
+
+package struct TableSize: Equatable, Sendable {
+    package var itemCount: Int = 0
+    /// An estimate from a sample, which is exact for a small table.
+    package var byteCount: Int = 0
+}

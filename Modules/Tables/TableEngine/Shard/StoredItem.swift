@@ -1,0 +1,24 @@
+import StateMachines
+import TableItems
+
+/// The row of an item, or of an entry of an index. A reader decodes the item on its own thread.
+package struct StoredItem: Equatable, Sendable {
+    /// A random number that changes with each write.
+    let stamp: UInt64
+    /// The size by DynamoDB's rules.
+    package let byteCount: Int
+    /// The packed `Item`.
+    package let bytes: ByteBuffer
+
+    init(_ item: Item, stamp: UInt64) {
+        (self.stamp, byteCount, bytes) = (stamp, item.byteCount, item.packed)
+    }
+}
+
+extension StoredItem: Packable {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        (stamp, byteCount, bytes) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
+    }
+
+    package func encode(into buffer: inout ByteBuffer) { buffer.pack(stamp, byteCount, bytes) }
+}

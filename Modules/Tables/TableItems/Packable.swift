@@ -1,0 +1,97 @@
+import StateMachines
+
+/// A value with one binary encoding, for the rows of tables and the programs that work on them.
+///
+/// An `Int` is a varint, a `UInt64` has 8 bytes, a flag 1. Bytes, text and lists begin with their length, and an
+/// optional value with a flag.
+@usableFromInline
+package protocol Packable {
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure)
+    func encode(into buffer: inout ByteBuffer)
+}
+
+extension Packable {
+    /// Decodes a value that fills some bytes.
+    package init(packed bytes: ByteBuffer) throws(DecodingFailure) {
+        var rest: ByteBuffer = bytes
+        try self.init(decoding: &rest)
+        try rest.decodeEnd("end")
+    }
+
+    package var packed: ByteBuffer {
+        var bytes: ByteBuffer = ByteBuffer(capacity: 256)
+        encode(into: &bytes)
+        return bytes
+    }
+}
+
+extension ByteBuffer: Packable {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        self = try buffer.decodePrefixed(limit: .max, "bytes")
+    }
+
+    package func encode(into buffer: inout ByteBuffer) { buffer.writePrefixed(self) }
+
+    @inlinable package mutating func pack<each Value: Packable>(_ values: repeat each Value) {
+        repeat (each values).encode(into: &self)
+    }
+
+    @inlinable package mutating func unpack<Value: Packable>() throws(DecodingFailure) -> Value {
+        try Value(decoding: &self)
+    }
+}
+
+extension Int: Packable {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        // Sums of such numbers cannot overflow.
+        self = try buffer.decodeCount(limit: 1 << 48, "number")
+    }
+
+    package func encode(into buffer: inout ByteBuffer) {
+        buffer.writeVarint(UInt64(clamping: Swift.min(self, 1 << 48)))
+    }
+}
+
+extension UInt64: Packable {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) { self = try buffer.decodeInteger("word") }
+    package func encode(into buffer: inout ByteBuffer) { buffer.writeInteger(self) }
+}
+
+extension Bool: Packable {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        self = try buffer.decodeCount(limit: 1, "flag") == 1
+    }
+
+    package func encode(into buffer: inout ByteBuffer) { buffer.writeInteger(UInt8(self ? 1 : 0)) }
+}
+
+extension String: Packable {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        self = try buffer.decodePrefixedString(limit: .max, "text")
+    }
+
+    package func encode(into buffer: inout ByteBuffer) { buffer.writePrefixed(self) }
+}
+
+extension Optional: Packable where Wrapped: Packable {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        self = try Bool(decoding: &buffer) ? Wrapped(decoding: &buffer) : nil
+    }
+
+    package func encode(into buffer: inout ByteBuffer) {
+        (self != nil).encode(into: &buffer)
+        if let wrapped = self { wrapped.encode(into: &buffer) }
+    }
+}
+
+extension Array: Packable where Element: Packable {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        self = []
+        for _ in 0..<(try Int(decoding: &buffer)) { append(try Element(decoding: &buffer)) }
+    }
+
+    package func encode(into buffer: inout ByteBuffer) {
+        count.encode(into: &buffer)
+        for element in self { element.encode(into: &buffer) }
+    }
+}
