@@ -26,11 +26,11 @@ extension Packable {
 }
 
 extension ByteBuffer: Packable {
-    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    @usableFromInline package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         self = try buffer.decodePrefixed(limit: .max, "bytes")
     }
 
-    package func encode(into buffer: inout ByteBuffer) { buffer.writePrefixed(self) }
+    @usableFromInline package func encode(into buffer: inout ByteBuffer) { buffer.writePrefixed(self) }
 
     @inlinable package mutating func pack<each Value: Packable>(_ values: repeat each Value) {
         repeat (each values).encode(into: &self)
@@ -42,56 +42,67 @@ extension ByteBuffer: Packable {
 }
 
 extension Int: Packable {
-    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    @usableFromInline package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         // Sums of such numbers cannot overflow.
         self = try buffer.decodeCount(limit: 1 << 48, "number")
     }
 
-    package func encode(into buffer: inout ByteBuffer) {
+    @usableFromInline package func encode(into buffer: inout ByteBuffer) {
         buffer.writeVarint(UInt64(clamping: Swift.min(self, 1 << 48)))
     }
 }
 
 extension UInt64: Packable {
-    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) { self = try buffer.decodeInteger("word") }
-    package func encode(into buffer: inout ByteBuffer) { buffer.writeInteger(self) }
+    @usableFromInline package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        self = try buffer.decodeInteger("word")
+    }
+    @usableFromInline package func encode(into buffer: inout ByteBuffer) { buffer.writeInteger(self) }
 }
 
 extension Bool: Packable {
-    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    @usableFromInline package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         self = try buffer.decodeCount(limit: 1, "flag") == 1
     }
 
-    package func encode(into buffer: inout ByteBuffer) { buffer.writeInteger(UInt8(self ? 1 : 0)) }
+    @usableFromInline package func encode(into buffer: inout ByteBuffer) { buffer.writeInteger(UInt8(self ? 1 : 0)) }
 }
 
 extension String: Packable {
-    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    @usableFromInline package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         self = try buffer.decodePrefixedString(limit: .max, "text")
     }
 
-    package func encode(into buffer: inout ByteBuffer) { buffer.writePrefixed(self) }
+    @usableFromInline package func encode(into buffer: inout ByteBuffer) { buffer.writePrefixed(self) }
 }
 
 extension Optional: Packable where Wrapped: Packable {
-    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    @usableFromInline package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         self = try Bool(decoding: &buffer) ? Wrapped(decoding: &buffer) : nil
     }
 
-    package func encode(into buffer: inout ByteBuffer) {
+    @usableFromInline package func encode(into buffer: inout ByteBuffer) {
         (self != nil).encode(into: &buffer)
         if let wrapped = self { wrapped.encode(into: &buffer) }
     }
 }
 
 extension Array: Packable where Element: Packable {
-    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    @usableFromInline package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         self = []
         for _ in 0..<(try Int(decoding: &buffer)) { append(try Element(decoding: &buffer)) }
     }
 
-    package func encode(into buffer: inout ByteBuffer) {
+    @usableFromInline package func encode(into buffer: inout ByteBuffer) {
         count.encode(into: &buffer)
         for element in self { element.encode(into: &buffer) }
     }
+}
+
+extension Packable where Self: RawRepresentable, RawValue: Packable {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        guard let known = Self(rawValue: try buffer.unpack()) else { throw .invalid("\(Self.self)") }
+        self = known
+    }
+
+    package func encode(into buffer: inout ByteBuffer) { rawValue.encode(into: &buffer) }
 }

@@ -1,0 +1,45 @@
+import StateMachines
+
+/// The parts of an item that a reader asks for.
+package struct Projection: Sendable {
+    private typealias Part = (steps: [Path.Step], value: Value)
+
+    /// In ascending order.
+    package let paths: [Path]
+
+    /// Creates the projection of paths, none of which is a part of another.
+    package init(_ paths: [Path]) {
+        self.paths = paths.sorted()
+    }
+
+    package init(parsing text: ByteBuffer, with substitutions: Substitutions) throws(TableError) {
+        self = try ExpressionReader.read(text, as: "ProjectionExpression", substitutions) { reader throws(TableError) in
+            var paths: [Path] = []
+            repeat { paths.append(try reader.path()) } while reader.skip(",")
+            try Path.checkDisjoint(paths)
+            return Projection(paths)
+        }
+    }
+
+    package func apply(to item: Item) -> Item {
+        Self.item(of: paths.compactMap { path in path.value(in: item).map { (path, $0) } })
+    }
+
+    /// Returns the item that has only some values, whose paths ascend. Its lists have no gaps.
+    static func item(of values: [(Path, Value)]) -> Item {
+        if case .map(let item) = join(values.map { ($0.steps, $1) }[...], at: 0) { item } else { Item() }
+    }
+
+    /// Returns the value that consists of parts whose first steps are the same.
+    private static func join(_ parts: ArraySlice<Part>, at depth: Int) -> Value {
+        if let whole = parts.first(where: { $0.steps.count == depth }) { return whole.value }
+        var (rest, attributes, elements): (ArraySlice<Part>, [Item.Attribute], [Value]) = (parts, [], [])
+        while let step = rest.first?.steps[depth] {
+            let group: ArraySlice<Part> = rest.prefix { $0.steps[depth] == step }
+            let value: Value = join(group, at: depth + 1)
+            if case .name(let name) = step { attributes.append(.init(name, value)) } else { elements.append(value) }
+            rest = rest.dropFirst(group.count)
+        }
+        return elements.isEmpty ? .map(Item(attributes)) : .list(elements)
+    }
+}
