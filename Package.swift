@@ -189,6 +189,9 @@ let package = Package(
 
         // Layer 4
         module(
+            "TableEngine", in: "Tables",
+            ["PlantedBugs", "StateMachines", "Hashing", "Causality", "RowGroups", "TableItems", heap]),
+        module(
             "NodeCore", in: "Node",
             [
                 "KeyQueries", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
@@ -336,7 +339,7 @@ let package = Package(
                 "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore", "Backup",
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
-                "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands", "RowGroups",
+                "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands", "RowGroups", "TableEngine",
             ]),
         tests(
             "NodeRuntime",

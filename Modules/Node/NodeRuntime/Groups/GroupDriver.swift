@@ -13,6 +13,7 @@ import RowGroups
 import StateMachines
 import Storage
 import Synchronization
+import TableEngine
 import WireFormat
 
 /// Drives the `GroupPlane` on one event loop. It has connections of its own, so transfers do not delay its questions.
@@ -29,8 +30,9 @@ final class GroupDriver: GroupService, @unchecked Sendable {
 
     /// The time after which a batch begins no further program.
     private static let batchTime: Duration = .milliseconds(50)
-    private static let stopped: GroupFailure = GroupFailure(.unavailable, "this node is stopping: use another one")
+    static let stopped: GroupFailure = GroupFailure(.unavailable, "this node is stopping: use another one")
 
+    let tables: TableDriver
     /// What other threads have left; `nil` once the driver has stopped.
     private let inbox: Mutex<[Input]?> = Mutex([])
     private let lastClient: Atomic<UInt64> = Atomic(0)
@@ -56,6 +58,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     {
         (self.view, self.shards, self.control, self.limits) = (view, shards, control, limits)
         shard = shards[shards.count - 1]
+        tables = TableDriver(on: shard.eventLoop)
         var own: GroupLimits = GroupLimits()
         own.cacheBytes = min(own.cacheBytes, (memoryLimit ?? .max) / 32)
         plane = GroupPlane(own: view.own, limits: own, seed: .random(in: 0 ... .max))
@@ -68,6 +71,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
             self.peers = PeerConnections(
                 with: dialer, on: self.shard.eventLoop, delegate: self, seed: .random(in: 0 ... .max))
             self.handle(.view(self.view), at: Clock.now())
+            self.tables.start(with: self)
             self.takeTurn()
         }
     }
@@ -88,6 +92,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     func stop() async {
         try? await shard.eventLoop.submit {
             self.timer.cancel()
+            self.tables.stop()
             self.peers.take()?.close()
             for case .request(_, _, _, let completion) in self.inbox.withLock({ $0.take() }) ?? [] {
                 completion(.notApplied(Self.stopped))
@@ -134,6 +139,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         case .view(let next):
             view = next
             refusal = next.refusalOfGroups.map { GroupFailure(.invalid, $0) }
+            tables.adopt(next)
             endpoints.update(from: next, on: peers)
             plane.receive(
                 .placementChanged { next.runners(forHead: GroupKeys.standard.head(of: $0)) }, at: now, into: &effects)
@@ -181,7 +187,9 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         control.storage.programs.perform { [view, limits, storage = control.storage] in
             let end: Instant = Clock.now().advanced(by: Self.batchTime)
             let result: BatchResult = batch.perform { (program, rows) throws(GroupFailure) in
-                try RedisInterpreter.run(program, on: rows, at: storage.time.read(), within: limits)
+                try batch.group.begins(with: TableGroup.prefix)
+                    ? TableInterpreter.run(program, on: rows, at: storage.time.read())
+                    : RedisInterpreter.run(program, on: rows, at: storage.time.read(), within: limits)
             } load: { name in
                 let key: ByteBuffer = GroupKeys.standard.page(name, of: batch.group)
                 return (try? storage.reader.read(token: view.ring.tokenSpace.token(of: key).value, key: key)).flatMap(
@@ -193,16 +201,22 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         }
     }
 
-    /// Frees what has expired in a database, if that exists and this node is its runner.
-    private func maintain(_ database: Int, at now: Instant) {
-        let group: ByteBuffer = DatabaseStep.groups[database]
+    /// Returns whether a group exists, and this node is its runner.
+    func isRunner(of group: ByteBuffer) -> Bool {
         let head: ByteBuffer = GroupKeys.standard.head(of: group)
-        guard view.runners(forHead: head).first == view.own else { return }
+        guard view.runners(forHead: head).first == view.own else { return false }
         if case .absent? = try? control.storage.reader.readIfCached(
             token: view.ring.tokenSpace.token(of: head).value, key: head)
         {
-            return
+            return false
         }
+        return true
+    }
+
+    /// Frees what has expired in a database that this node runs.
+    private func maintain(_ database: Int, at now: Instant) {
+        let group: ByteBuffer = DatabaseStep.groups[database]
+        guard isRunner(of: group) else { return }
         if upkeep.beginVisit(of: database, at: now) { receive(.sweepIsDue(group: group)) }
         var program: ByteBuffer = ByteBuffer()
         DatabaseStep(.expire, in: database).encode(into: &program)

@@ -1,0 +1,112 @@
+import NIOCore
+import NodeCore
+import Ring
+import RowGroups
+import StateMachines
+import Synchronization
+import TableEngine
+
+/// Drives the `TablePlane` on the event loop of the ``GroupDriver``, which runs its steps.
+// Unchecked, because its variables are only used on that event loop. Other threads go through the inbox.
+final class TableDriver: @unchecked Sendable {
+    typealias Completion = @Sendable (TableOutcome) -> Void
+
+    private static let visitInterval: Duration = .seconds(5)
+    /// The visits from one full sweep of a group to the next: an hour.
+    private static let sweepVisits: Int = 720
+
+    /// The requests that other threads have left; `nil` once the driver has stopped.
+    private let inbox: Mutex<[(TableRequest, Completion)]?> = Mutex([])
+    private let eventLoop: any EventLoop
+    private let plane: TablePlane = TablePlane(seed: .random(in: 0 ... .max))
+    private var groups: GroupDriver?
+    /// Why the cluster cannot have tables yet.
+    private var refusal: GroupFailure?
+    private var effects: Effects<TableEffect> = Effects()
+    private var clients: [UInt64: Completion] = [:]
+    private var lastClient: UInt64 = 0
+    private var visits: (count: Int, next: Instant) = (0, Clock.now().advanced(by: visitInterval))
+    private var timer: DeadlineTimer = DeadlineTimer()
+
+    init(on eventLoop: any EventLoop) {
+        self.eventLoop = eventLoop
+    }
+
+    /// Serves a request from any thread. Calls `completion` once, on any thread.
+    func perform(_ request: TableRequest, completion: @escaping Completion) {
+        let isTaken: Bool = inbox.withLock { inbox in
+            if inbox?.isEmpty == true { eventLoop.execute { self.takeTurn() } }
+            return inbox?.append((request, completion)) != nil
+        }
+        if !isTaken { completion(.failure(.notApplied(GroupDriver.stopped))) }
+    }
+
+    // MARK: - On the event loop
+
+    func start(with groups: GroupDriver) {
+        self.groups = groups
+        takeTurn()
+    }
+
+    func adopt(_ view: ClusterView) {
+        refusal = Capabilities.tables.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
+    }
+
+    func stop() {
+        timer.cancel()
+        groups = nil
+        for (_, completion) in inbox.withLock({ $0.take() }) ?? [] {
+            completion(.failure(.notApplied(GroupDriver.stopped)))
+        }
+        for completion in exchange(&clients, with: [:]).values { completion(.failure(.unknown(GroupDriver.stopped))) }
+    }
+
+    private func takeTurn() {
+        guard let groups else { return }
+        let now: Instant = Clock.now()
+        for (request, completion) in inbox.withLock({ exchange(&$0, with: []) }) ?? [] {
+            if let refusal {
+                completion(.failure(.notApplied(refusal)))
+                continue
+            }
+            lastClient += 1
+            clients[lastClient] = completion
+            plane.receive(.requested(request, client: lastClient), at: now, into: &effects)
+        }
+        plane.expire(at: now, into: &effects)
+        if visits.next <= now { visit(groups, at: now) }
+        carryOutEffects(through: groups, at: now)
+    }
+
+    private func receive(_ outcome: GroupOutcome, of call: UInt64) {
+        guard let groups else { return }
+        let now: Instant = Clock.now()
+        plane.receive(.answered(outcome, call: call), at: now, into: &effects)
+        carryOutEffects(through: groups, at: now)
+    }
+
+    private func visit(_ groups: GroupDriver, at now: Instant) {
+        visits = (visits.count + 1, now.advanced(by: Self.visitInterval))
+        for (place, group) in TableLimits().groups.enumerated() where refusal == nil && groups.isRunner(of: group.name)
+        {
+            plane.receive(.visitIsDue(group), at: now, into: &effects)
+            if (visits.count + 10 * place).isMultiple(of: Self.sweepVisits) {
+                groups.receive(.sweepIsDue(group: group.name))
+            }
+        }
+    }
+
+    private func carryOutEffects(through groups: GroupDriver, at now: Instant) {
+        for effect in effects.takeAll() {
+            switch effect {
+            case .reply(let outcome, let client): clients.removeValue(forKey: client)?(outcome)
+            case .perform(let request, let group, let call):
+                _ = groups.perform(request, on: group) { self.receive($0, of: call) }
+            }
+        }
+        timer.arm(at: plane.nextDeadline.orEarlier(visits.next), now: now, on: eventLoop) {
+            self.timer.cancel()
+            self.takeTurn()
+        }
+    }
+}

@@ -1,0 +1,127 @@
+import StateMachines
+import TableItems
+
+/// A node's way to the catalogue, with the tables that it has read at the latest version.
+final class Catalogue {
+    let calls: Calls
+    /// Neither is iterated.
+    private var cache: (version: Int, tables: [String: Table]) = (0, [:])
+    private var building: Set<[UInt64]> = []
+
+    init(_ calls: Calls) {
+        self.calls = calls
+    }
+
+    func cached(_ names: [String]) -> Excerpt? {
+        let tables: [Table] = names.compactMap { cache.tables[$0] }
+        return cache.version == calls.latestVersion && tables.count == names.count
+            ? Excerpt(version: cache.version, tables: tables) : nil
+    }
+
+    func lookUp(_ wanted: LookUp, then next: @escaping Completion<Excerpt>) {
+        var step: LookUp = wanted
+        step.leastVersion = calls.latestVersion
+        calls.send(step, to: .catalogue) { result in
+            if case .success(let excerpt) = result { self.remember(excerpt) }
+            next(result)
+        }
+    }
+
+    /// Swaps an entry, and passes `nil` if that has changed.
+    func replace(_ name: String, _ old: Table?, by new: Table?, then next: @escaping Completion<Excerpt?>) {
+        calls.send(ReplaceTable(name: name, old: old, new: new), to: .catalogue) { result in
+            switch result {
+            case .success(.replaced(let excerpt)):
+                self.remember(excerpt)
+                next(.success(excerpt))
+            case .success(.outdated): next(.success(nil))
+            case .success(.tooManyTables): next(.failure(.failed(.tooManyTables)))
+            case .failure(let setback): next(.failure(setback))
+            }
+        }
+    }
+
+    func describe(_ name: String, withSizes: Bool, then next: @escaping Completion<TableAnswer>) {
+        lookUp(LookUp(names: [name])) { [calls] result in
+            guard let excerpt = result.value(else: next) else { return }
+            guard let table = excerpt.tables.first else { return next(.failure(.failed(.notFound(table: name)))) }
+            guard withSizes else { return next(.success(.table(table, sizes: nil))) }
+            let step: Measure = Measure(spaces: [table.schema.id] + table.schema.indexes.map(\.id))
+            gatherAll(Array(0..<calls.limits.shardCount)) {
+                calls.send(step, to: .shard($0), then: $1)
+            } then: { result in
+                let sums: [TableSize]? = try? result.get().reduce(step.spaces.map { _ in TableSize() }) { sums, sizes in
+                    zip(sums, sizes).map {
+                        TableSize(itemCount: $0.itemCount + $1.itemCount, byteCount: $0.byteCount + $1.byteCount)
+                    }
+                }
+                next(.success(.table(table, sizes: sums?.count == step.spaces.count ? sums : nil)))
+            }
+        }
+    }
+
+    /// Changes a table, and answers once the shards have been told, or the upkeep has to do that.
+    func edit(
+        _ name: String, by change: @escaping TableRequest.Edit, until deadline: Instant,
+        then next: @escaping Completion<TableAnswer>
+    ) {
+        guard calls.now < deadline else { return next(.failure(.timeout)) }
+        lookUp(LookUp(names: [name])) { [self] result in
+            guard let excerpt = result.value(else: next) else { return }
+            let (old, new): (Table?, Table)
+            old = excerpt.tables.first
+            do throws(TableError) { new = withIDs(try change(old)) } catch {
+                return next(.failure(.failed(.refused(error))))
+            }
+            replace(name, old, by: old?.isDeleting == true ? old : new) { [self] result in
+                guard let replaced = result.value(else: next) else { return }
+                guard let replaced, let table = replaced.tables.first else {
+                    return edit(name, by: change, until: deadline, then: next)
+                }
+                complete(table, at: replaced.version) { next(.success(.table(table, sizes: nil))) }
+            }
+        }
+    }
+
+    /// Brings a table's fence to all shards, and then begins to build its new indexes. Several nodes may do so at once.
+    func complete(_ table: Table, at version: Int, then next: @escaping () -> Void) {
+        guard let fence = table.fence else {
+            if !table.building.isEmpty, building.insert(table.building).inserted {
+                Backfill(of: table, at: version, in: self) { self.building.remove(table.building) }.run()
+            }
+            return next()
+        }
+        gatherAll(Array(0..<calls.limits.shardCount)) {
+            calls.send(fence, to: .shard($0), then: $1)
+        } then: { [self] result in
+            guard case .success = result else { return next() }
+            var fenced: Table = table
+            fenced.fence = nil
+            replace(table.schema.name, table, by: table.isDeleting ? nil : fenced) { [self] result in
+                guard case .success(let excerpt?) = result, !table.isDeleting else { return next() }
+                complete(fenced, at: excerpt.version, then: next)
+            }
+        }
+    }
+
+    private func withIDs(_ draft: Table) -> Table {
+        var table: Table = draft
+        func fill(_ id: inout UInt64) { while id == 0 { id = calls.generator.next() } }
+        fill(&table.schema.id)
+        for place in table.schema.indexes.indices { fill(&table.schema.indexes[place].id) }
+        if var expiry = table.schema.expiry {
+            fill(&expiry.id)
+            table.schema.expiry = expiry
+        }
+        return table
+    }
+
+    private func remember(_ excerpt: Excerpt) {
+        calls.latestVersion = max(calls.latestVersion, excerpt.version)
+        if excerpt.version > cache.version { cache = (excerpt.version, [:]) }
+        for var table in excerpt.tables where excerpt.version == cache.version && !table.isDeleting {
+            table.settings = table.settings.detached
+            cache.tables[table.schema.name] = table
+        }
+    }
+}

@@ -1,0 +1,85 @@
+import PlantedBugs
+import StateMachines
+
+/// The way of one operation to the shards: under one version of the catalogue, and until a deadline.
+struct Errand {
+    typealias Rows = (items: [StoredItem?], last: ByteBuffer?)
+
+    let calls: Calls
+    let version: Int
+    let deadline: Instant
+
+    init(_ calls: Calls, version: Int, deadline: Instant? = nil) {
+        (self.calls, self.version) = (calls, version)
+        self.deadline = deadline ?? calls.now.advanced(by: calls.limits.timeout)
+    }
+
+    var isLate: Bool { calls.now >= deadline }
+
+    /// Returns the places of some rows, by shard.
+    func shards(of rows: [ByteBuffer]) -> [(shard: Int, places: [Int])] {
+        let shards: [Int] = rows.map(calls.limits.shard(ofRow:))
+        return shards.distinct.map { shard in (shard, shards.indices.filter { shards[$0] == shard }) }
+    }
+
+    /// Reads rows, each as it was at some instant of the read. It waits for no transaction.
+    func read(_ step: Read, in shard: Int, then next: @escaping Completion<Rows>) {
+        calls.send(step, to: .shard(shard), version: version) { result in
+            guard let answer = result.value(else: next) else { return }
+            let writers: [Attempt] = PlantedBug.readerIgnoresIntents.isPlanted ? [] : answer.rows.compactMap(\.writer)
+            inquire(after: writers.distinct, isImpatient: false) { result in
+                guard let decided = result.value(else: next) else { return }
+                if decided.aborted.isEmpty || PlantedBug.absentRecordMeansOldRow.isPlanted {
+                    let items: [StoredItem?] = answer.rows.map {
+                        $0.writer.map(decided.committed.contains) == true ? $0.next : $0.item
+                    }
+                    return next(.success((items, answer.last)))
+                }
+                // A record is also gone if its attempt has committed and finished since the rows were read.
+                calls.send(decided, to: .shard(shard)) { result in
+                    guard result.mapError(\.withoutEffect).value(else: next) != nil else { return }
+                    if isLate { next(.failure(.timeout)) } else { read(step, in: shard, then: next) }
+                }
+            }
+        }
+    }
+
+    /// Resolves a shard's intents of those attempts that are decided, and tells whether all were.
+    func settle(_ holders: [Attempt], in shard: Int, isImpatient: Bool, then next: @escaping Completion<Bool>) {
+        let attempts: [Attempt] = holders.distinct
+        inquire(after: attempts, isImpatient: isImpatient) { result in
+            guard let decided = result.value(else: next) else { return }
+            let count: Int = decided.committed.count + decided.aborted.count
+            guard count > 0 else { return next(.success(attempts.isEmpty)) }
+            calls.send(decided, to: .shard(shard)) {
+                next($0.map { _ in count == attempts.count }.mapError(\.withoutEffect))
+            }
+        }
+    }
+
+    /// Applies the intents of committed attempts in all of their shards, after which their records can go.
+    func finish(_ attempts: [Attempt], in shards: [Int], then next: @escaping (_ isFinished: Bool) -> Void = { _ in }) {
+        gatherAll(shards) {
+            calls.send(Resolve(committed: attempts), to: .shard($0), then: $1)
+        } then: { result in
+            if case .failure = result, !PlantedBug.recordEndsBeforeIntents.isPlanted { return next(false) }
+            for attempt in attempts { calls.noteFinished(attempt) }
+            next(true)
+        }
+    }
+
+    private func inquire(after attempts: [Attempt], isImpatient: Bool, then next: @escaping Completion<Resolve>) {
+        guard !attempts.isEmpty else { return next(.success(Resolve())) }
+        gatherAll(attempts) {
+            calls.send(Inquire(id: $0.id, isImpatient: isImpatient), to: .shard($0.home), then: $1)
+        } then: { result in
+            guard let records = result.value(else: next) else { return }
+            var decided: Resolve = Resolve()
+            for (attempt, record) in zip(attempts, records) {
+                if record == nil { decided.aborted.append(attempt) }
+                if record?.isCommitted == true { decided.committed.append(attempt) }
+            }
+            next(.success(decided))
+        }
+    }
+}

@@ -1,0 +1,76 @@
+import StateMachines
+import TableItems
+
+/// Fills a page from the shard of a partition key, or from those of a segment in their order.
+final class PageRead {
+    /// The most shards that are read at once.
+    private static let widthLimit: Int = 16
+
+    private let errand: Errand
+    private let completion: Completion<OperationResult>
+    private let isReversed: Bool
+    private let fetched: TableSchema?
+    private var range: KeyRange
+    private var shards: Range<Int>
+    private var room: TableSize
+    private var items: [StoredItem] = []
+
+    init(
+        _ request: PageRequest, of schema: TableSchema, for errand: Errand,
+        then next: @escaping Completion<OperationResult>
+    ) {
+        (self.errand, completion) = (errand, next)
+        let index: IndexSchema? = request.index.map { schema.indexes[$0] }
+        let space: UInt64 = index?.id ?? schema.id
+        fetched = request.fetchesItems && index?.isGlobal == false ? schema : nil
+        room = TableSize(itemCount: request.limit, byteCount: TableLimits.pageBytes)
+        let lastHash: Int
+        switch request.extent {
+        case .partition(let key, let sortKeys, let isReversed):
+            (range, self.isReversed) = (RowKeys.rows(of: key, in: space, sortKeys: sortKeys), isReversed)
+            lastHash = RowKeys.hash(of: key)
+        case .segment(let number, let count):
+            lastHash = RowKeys.firstHash(ofPart: number + 1, among: count) - 1
+            range = RowKeys.rows(withHashes: RowKeys.firstHash(ofPart: number, among: count)..<lastHash + 1, in: space)
+            isReversed = false
+        }
+        if let (item, entry) = request.after {
+            range = range.after(
+                RowKeys.row(entry ?? item, in: space, of: entry == nil ? nil : item), isReversed: isReversed)
+        }
+        // At least one shard is asked, since only a shard can tell that the table is gone.
+        let last: Int = errand.calls.limits.shard(ofHash: lastHash)
+        shards = min(errand.calls.limits.shard(ofRow: range.start), last)..<last + 1
+    }
+
+    func run(width: Int = 1) {
+        let step: Read = .range(range, isReversed: isReversed, limit: room, itemsOf: fetched)
+        gather(Array(shards.prefix(width))) {
+            errand.read(step, in: $0, then: $1)
+        } then: { [self] results in
+            let before: TableSize = room
+            for result in results {
+                guard let rows = result.value(else: completion) else { return }
+                for case let item? in rows.items {
+                    items.append(item)
+                    (room.itemCount, room.byteCount) = (room.itemCount - 1, room.byteCount - item.byteCount)
+                    guard room.itemCount > 0, room.byteCount > 0 else {
+                        return completion(.success(.page(items, isCut: true)))
+                    }
+                }
+                if let last = rows.last {
+                    // Intents have counted towards the limit.
+                    range = range.after(last, isReversed: isReversed)
+                    return run()
+                }
+                shards = shards.dropFirst()
+            }
+            guard !shards.isEmpty else { return completion(.success(.page(items, isCut: false))) }
+            // As many shards as would fill the page if they are like the last ones.
+            let factor: Int = min(
+                room.itemCount / max(before.itemCount - room.itemCount, 1),
+                room.byteCount / max(before.byteCount - room.byteCount, 1))
+            run(width: min(width * min(factor, 3) + 1, Self.widthLimit))
+        }
+    }
+}

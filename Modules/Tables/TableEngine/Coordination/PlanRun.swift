@@ -1,0 +1,89 @@
+import StateMachines
+import TableItems
+
+/// Performs the operations of a plan. Those that meet a later version of the catalogue are planned again.
+final class PlanRun {
+    private let names: [String]
+    private let plan: TableRequest.Plan
+    private let catalogue: Catalogue
+    private let deadline: Instant
+    private let completion: (TableOutcome) -> Void
+    private var tables: [Table] = []
+    private var results: [Result<OperationResult, TableFailure>?] = []
+
+    init(
+        _ plan: @escaping TableRequest.Plan, on names: [String], in catalogue: Catalogue,
+        then next: @escaping (TableOutcome) -> Void
+    ) {
+        (self.plan, self.names, self.catalogue, completion) = (plan, names, catalogue, next)
+        deadline = catalogue.calls.now.advanced(by: catalogue.calls.limits.timeout)
+    }
+
+    func run() {
+        guard let excerpt = catalogue.cached(names), let operations = try? plan(excerpt.tables) else { return lookUp() }
+        perform(operations, on: excerpt)
+    }
+
+    private func lookUp() {
+        catalogue.lookUp(LookUp(names: names)) { [self] result in
+            do throws(TableFailure) {
+                let excerpt: Excerpt = try result.mapError(\.failure).get()
+                let present: [String] = excerpt.tables.filter { !$0.isDeleting }.map(\.schema.name)
+                if let name = names.first(where: { !present.contains($0) }) { throw .notFound(table: name) }
+                do throws(TableError) { perform(try plan(excerpt.tables), on: excerpt) } catch { throw .refused(error) }
+            } catch {
+                end(otherwise: error)
+            }
+        }
+    }
+
+    private func perform(_ operations: [TableOperation], on excerpt: Excerpt) {
+        if results.isEmpty { results = Array(repeating: nil, count: operations.count) }
+        precondition(
+            results.count == operations.count, "a plan had \(results.count) operations, and now \(operations.count)")
+        tables = excerpt.tables
+        let errand: Errand = Errand(catalogue.calls, version: excerpt.version, deadline: deadline)
+        let open: [Int] = results.indices.filter { results[$0] == nil }
+        gather(open) {
+            perform(operations[$0], for: errand, then: $1)
+        } then: { [self] answers in
+            for (place, answer) in zip(open, answers) {
+                if case .failure(.outdated) = answer { continue }
+                results[place] = answer.mapError(\.failure)
+            }
+            if errand.isLate || results.allSatisfy({ $0 != nil }) {
+                end(otherwise: Setback.timeout.failure)
+            } else {
+                run()
+            }
+        }
+    }
+
+    private func perform(
+        _ operation: TableOperation, for errand: Errand, then next: @escaping Completion<OperationResult>
+    ) {
+        switch operation {
+        case .get(let items):
+            ItemsRead(items: items, tables: tables, errand: errand).run { next($0.map { .items($0) }) }
+        case .page(let request):
+            PageRead(request, of: tables[request.table].schema, for: errand, then: next).run()
+        case .write(let actions, let name):
+            Transaction.run(
+                WritePlan(actions.map { ($0.item, $0.change) }, on: tables, name: name, for: errand), for: errand
+            ) { result in
+                guard let (results, isRepetition) = result.value(else: next) else { return }
+                let reports: [ByteBuffer] = results.compactMap(\.report)
+                next(
+                    .success(
+                        reports.count == results.count
+                            ? .written(reports: reports, isRepetition: isRepetition) : .rejected(results.map(\.error))))
+            }
+        }
+    }
+
+    /// Ends with a failure for each operation that has no result, or for the whole request if none has one.
+    private func end(otherwise failure: TableFailure) {
+        guard results.contains(where: { $0 != nil }) else { return completion(.failure(failure)) }
+        completion(.success(.performed(tables, results.map { $0 ?? .failure(failure) })))
+    }
+}

@@ -1,0 +1,183 @@
+import PlantedBugs
+import StateMachines
+import TableItems
+
+/// Coordinates a write by two-phase commit, and begins again after a conflict. Most writes end with their first step.
+final class Transaction {
+    typealias Outcome = (results: [ActionResult], isRepetition: Bool)
+
+    private let plan: WritePlan
+    private let errand: Errand
+    private let completion: Completion<Outcome>
+    private var attempt: Attempt
+    private var start: UInt64?
+    /// The shards besides its home to which the attempt has sent work.
+    private var others: [Int] = []
+    private var backoff: Backoff = Backoff()
+
+    static func run(_ plan: WritePlan, for errand: Errand, then next: @escaping Completion<Outcome>) {
+        guard !plan.parts.isEmpty else { return next(.success(([], false))) }
+        Transaction(plan, errand, next).open()
+    }
+
+    /// Runs work of the upkeep, and passes its report.
+    static func run<Report: Packable>(
+        _ work: Work, in shard: Int, for errand: Errand, then next: @escaping Completion<Report>
+    ) {
+        run(WritePlan(work, in: shard), for: errand) { result in
+            guard let outcome = result.value(else: next) else { return }
+            next(
+                Result { try Report(packed: outcome.results.first?.report ?? ByteBuffer()) }.mapError { _ in .malformed
+                })
+        }
+    }
+
+    private init(_ plan: WritePlan, _ errand: Errand, _ completion: @escaping Completion<Outcome>) {
+        (self.plan, self.errand, self.completion) = (plan, errand, completion)
+        attempt = Attempt(home: plan.home, id: errand.calls.generator.next())
+    }
+
+    private var calls: Calls { errand.calls }
+
+    private func open() {
+        let rest: [WritePlan.Part] = Array(plan.parts.dropFirst())
+        guard PlantedBug.intentPrecedesRecord.isPlanted else { return openHome(before: rest, after: []) }
+        collectPromises(of: rest) { self.openHome(before: [], after: $0) }
+    }
+
+    private func openHome(before rest: [WritePlan.Part], after early: [Prepare.Promise]) {
+        let opening: Prepare.Opening = Prepare.Opening(
+            name: plan.name, isSole: plan.parts.count == 1, finished: calls.takeFinished(in: plan.home))
+        prepare(plan.parts[0], opening: opening) { [self] result in
+            switch result {
+            case .success(.ended(let results)):
+                end(with: results, isRepetition: false)
+            case .success(.repeated(let receipt)):
+                end(with: receipt)
+            case .success(.promised(let promise)):
+                start = promise.start
+                collectPromises(of: rest) { self.judge([promise] + early + $0) }
+            case .success:
+                completion(.failure(.malformed))
+            case .failure(let setback):
+                if case .failed(.unknown) = setback { calls.send(abortion, to: .shard(plan.home)) { _ in } }
+                completion(.failure(opening.isSole ? setback : setback.withoutEffect))
+            }
+        }
+    }
+
+    /// Goes on once all items are held. Only they tell which entries of indexes change.
+    private func judge(_ promises: [Prepare.Promise]) {
+        let results: [ActionResult] = zip(plan.places, promises.flatMap(\.results)).sorted { $0.0 < $1.0 }.map(\.1)
+        guard results.count == plan.places.count else { return abort(.failure(.malformed)) }
+        guard results.allSatisfy({ $0.error == nil }) else { return abort(.success((results, false))) }
+        guard promises.reduce(0, { $0 + $1.itemBytes }) <= TableLimits.transactionBytes else {
+            return abort(.failure(.failed(.transactionIsTooLarge)))
+        }
+        let entries: [RowChange] = promises.flatMap(\.entries)
+        let parts: [WritePlan.Part] = errand.shards(of: entries.map(\.key)).map { shard, places in
+            WritePlan.Part(shard: shard, work: .entries(places.map { entries[$0] }), places: [])
+        }
+        guard !PlantedBug.entriesFollowTheCommit.isPlanted else { return commit(results, before: parts) }
+        collectPromises(of: parts) { _ in self.commit(results, before: []) }
+    }
+
+    private func commit(_ results: [ActionResult], before late: [WritePlan.Part]) {
+        let step: Decide = Decide(
+            attempt: attempt, name: plan.name, shards: others, results: plan.name == nil ? [] : results)
+        calls.send(step, to: .shard(plan.home)) { [self] result in
+            switch result {
+            case .success(let answer) where answer.isCommitted:
+                errand.finish([attempt], in: others)
+                for part in late { Self.run(WritePlan(part.work, in: part.shard), for: errand) { _ in } }
+                end(with: results, isRepetition: false)
+            case .success(let answer):
+                discardIntents()
+                if let receipt = answer.receipt { end(with: receipt) } else { beginAgain(after: plan.places) }
+            case .failure(.failed(.unknown(let failure))):
+                // Only the record tells what has become of it, to whoever meets an intent.
+                if PlantedBug.unknownCommitAborts.isPlanted { discardIntents() }
+                completion(.failure(.failed(.unknown(failure))))
+            case .failure(let setback):
+                abort(.failure(setback))
+            }
+        }
+    }
+
+    private var abortion: Decide { Decide(attempt: attempt, name: plan.name, shards: nil, results: []) }
+
+    /// Ends an attempt that cannot commit any more.
+    private func abort(_ reason: Result<Outcome, Setback>) {
+        discardIntents()
+        calls.send(abortion, to: .shard(plan.home)) { [self] result in
+            // A condition may have failed only because a repetition of this request was faster.
+            if let receipt = try? result.get().receipt { return end(with: receipt) }
+            switch (reason, result) {
+            case (.failure(.failed(.conflict(let places))), _): beginAgain(after: places)
+            case (.success, .failure(let setback)) where plan.name != nil: completion(.failure(setback.withoutEffect))
+            default: completion(reason.mapError(\.withoutEffect))
+            }
+        }
+    }
+
+    private func discardIntents() {
+        for shard in exchange(&others, with: []) { calls.send(Resolve(aborted: [attempt]), to: .shard(shard)) { _ in } }
+    }
+
+    /// The next attempt keeps the start, so it is soon the oldest, and gives way to nobody.
+    private func beginAgain(after conflicts: [Int]) {
+        guard !errand.isLate else { return completion(.failure(.failed(.conflict(conflicts)))) }
+        if !PlantedBug.attemptIsReused.isPlanted { attempt = Attempt(home: plan.home, id: calls.generator.next()) }
+        calls.pause(&backoff, then: open)
+    }
+
+    private func end(with receipt: Receipt) {
+        guard receipt.content == plan.name?.content else { return completion(.failure(.failed(.tokenIsUsed))) }
+        end(with: receipt.results, isRepetition: true)
+    }
+
+    private func end(with results: [ActionResult], isRepetition: Bool) {
+        completion(results.count == plan.places.count ? .success((results, isRepetition)) : .failure(.malformed))
+    }
+
+    /// Prepares some parts in parallel, and aborts unless all of them promise.
+    private func collectPromises(of parts: [WritePlan.Part], then next: @escaping ([Prepare.Promise]) -> Void) {
+        others = (others + parts.map(\.shard)).distinct.filter { $0 != plan.home }
+        gatherAll(parts) { part, next in
+            prepare(part, opening: nil) { result in
+                next(
+                    result.flatMap {
+                        if case .promised(let promise) = $0 { .success(promise) } else { .failure(.malformed) }
+                    })
+            }
+        } then: { (result: Result<[Prepare.Promise], Setback>) in
+            if let promises = result.value(else: self.abort) { next(promises) }
+        }
+    }
+
+    /// Sends a part until no intent is in its way, or it has to give way itself.
+    private func prepare(
+        _ part: WritePlan.Part, opening: Prepare.Opening?, then next: @escaping Completion<Prepare.Answer>
+    ) {
+        let step: Prepare = Prepare(attempt: attempt, start: start, opening: opening, work: part.work)
+        calls.send(step, to: .shard(part.shard), version: errand.version) { [self] result in
+            switch result {
+            case .success(.blocked(let holders, let blocked, let mayWait)):
+                errand.settle(holders, in: part.shard, isImpatient: true) { [self] result in
+                    guard let isFree = result.value(else: next) else { return }
+                    guard errand.isLate || !isFree && !mayWait else {
+                        return prepare(part, opening: opening, then: next)
+                    }
+                    let places: [Int] = blocked.filter(part.places.indices.contains).map { part.places[$0] }
+                    next(.failure(.failed(.conflict(places.isEmpty ? plan.places : places))))
+                }
+            case .success(.tooLarge):
+                next(.failure(.failed(.transactionIsTooLarge)))
+            case .failure(.failed(.unknown)) where opening == nil && PlantedBug.unknownPrepareIsRepeated.isPlanted:
+                prepare(part, opening: nil, then: next)
+            default:
+                next(result)
+            }
+        }
+    }
+}

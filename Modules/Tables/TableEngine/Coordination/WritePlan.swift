@@ -1,0 +1,50 @@
+import StateMachines
+import TableItems
+
+/// The parts of a write, by shard. The first goes to its home, which keeps its record and its receipt.
+struct WritePlan {
+    struct Part {
+        let shard: Int
+        let work: Work
+        /// The places of its results among those of the write.
+        let places: [Int]
+    }
+
+    let parts: [Part]
+    let name: RequestName?
+
+    /// Plans work of the upkeep.
+    init(_ work: Work, in shard: Int) {
+        (parts, name) = ([Part(shard: shard, work: work, places: [0])], nil)
+    }
+
+    /// Plans some actions, of which those without a change are reads.
+    init(
+        _ actions: [(item: ItemAddress, change: ItemChange?)], on tables: [Table], name: RequestName?,
+        for errand: Errand
+    ) {
+        let rows: [ByteBuffer] = actions.map { $0.item.row(in: tables) }
+        var shards: [(shard: Int, places: [Int])] = errand.shards(of: rows)
+        // A token that is used again for other items has to find its receipt too.
+        if let name, name.content != nil {
+            let home: Int = errand.calls.limits.shard(ofHash: RowKeys.hash(of: name.digest))
+            shards = [shards.first { $0.shard == home } ?? (home, [])] + shards.filter { $0.shard != home }
+        }
+        self.name = name
+        parts = shards.map { shard, places in
+            let used: [Int] = places.map { actions[$0].item.table }.distinct
+            let own: [Work.Action] = places.map {
+                Work.Action(
+                    table: used.firstIndex(of: actions[$0].item.table) ?? 0, row: rows[$0], change: actions[$0].change)
+            }
+            return Part(shard: shard, work: .items(used.map { tables[$0].schema }, own), places: places)
+        }
+    }
+
+    var home: Int { parts[0].shard }
+    var places: [Int] { parts.flatMap(\.places) }
+}
+
+extension ItemAddress {
+    func row(in tables: [Table]) -> ByteBuffer { RowKeys.row(key, in: tables[table].schema.id) }
+}

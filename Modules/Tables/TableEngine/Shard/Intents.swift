@@ -1,0 +1,97 @@
+import RowGroups
+import StateMachines
+import TableItems
+
+/// One try of a transaction. Its record is in its home shard, under its random ID.
+struct Attempt: Hashable, Packable {
+    let home: Int
+    let id: UInt64
+
+    init(home: Int, id: UInt64) {
+        (self.home, self.id) = (home, id)
+    }
+
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        (home, id) = try (buffer.unpack(), buffer.unpack())
+    }
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(home, id) }
+}
+
+/// What a write does to a row.
+struct RowChange: Packable {
+    let key: ByteBuffer
+    /// The row's next value, which may be none; `nil` if the row is only held.
+    let next: ByteBuffer??
+
+    init(_ key: ByteBuffer, next: ByteBuffer??) {
+        (self.key, self.next) = (key, next)
+    }
+
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        (key, next) = try (buffer.unpack(), buffer.unpack())
+    }
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(key, next) }
+
+    var isSetting: Bool { next.map { $0 != nil } ?? false }
+
+    func apply(to rows: GroupRows) throws(GroupFailure) {
+        guard let next else { return }
+        if let next { try rows.set(key, to: next) } else { try rows.remove(key) }
+    }
+}
+
+/// A change that takes effect if its attempt commits. No other write passes it.
+struct Intent: Packable {
+    let attempt: Attempt
+    /// When the transaction's first attempt has begun.
+    let start: UInt64
+    let next: ByteBuffer??
+
+    init(of attempt: Attempt, start: UInt64, next: ByteBuffer??) {
+        (self.attempt, self.start, self.next) = (attempt, start, next)
+    }
+
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        (attempt, start, next) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
+    }
+
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(attempt, start, next) }
+}
+
+/// The intents of a shard. They lie side by side, apart from their rows, so that all of them are found at once.
+struct Intents {
+    typealias Held = (row: ByteBuffer, intent: Intent)
+
+    let context: StepContext
+
+    static func key(on row: ByteBuffer) -> ByteBuffer { RowKeys.key(.intent, rest: row) }
+
+    static func keys(on rows: KeyRange) -> KeyRange {
+        KeyRange(start: key(on: rows.start), end: rows.end.map(key) ?? RowKeys.all(.intent).end)
+    }
+
+    func intent(on row: ByteBuffer) throws(GroupFailure) -> Intent? { try context.value(for: Self.key(on: row)) }
+
+    func all(on rows: KeyRange = KeyRange(start: ByteBuffer(), end: nil), limit: Int = .max) throws(GroupFailure)
+        -> [Held]
+    {
+        var held: [Held] = []
+        try context.scan(Self.keys(on: rows), expecting: limit) { key, value throws(GroupFailure) in
+            held.append((RowKeys.rest(of: key, afterNumbers: 0), try Intent(stored: value)))
+            return held.count < limit
+        }
+        return held
+    }
+
+    func add(_ change: RowChange, of attempt: Attempt, start: UInt64) throws(GroupFailure) {
+        try context.rows.set(Self.key(on: change.key), to: Intent(of: attempt, start: start, next: change.next).packed)
+    }
+
+    /// Removes the intents of some attempts, and applies those of the committed ones.
+    func resolve(committed: [Attempt], aborted: [Attempt]) throws(GroupFailure) {
+        for (row, intent) in try all() where committed.contains(intent.attempt) || aborted.contains(intent.attempt) {
+            try context.rows.remove(Self.key(on: row))
+            if committed.contains(intent.attempt) { try RowChange(row, next: intent.next).apply(to: context.rows) }
+        }
+    }
+}

@@ -1,0 +1,164 @@
+import PlantedBugs
+import RowGroups
+import StateMachines
+import TableItems
+
+/// The changes that some ``Work`` asks for, from the rows as they are. Drafting changes nothing.
+struct WriteDraft {
+    /// As in DynamoDB, a time more than five years ago is taken for a mistake, and deletes nothing.
+    private static let oldestExpiry: UInt64 = 5 * 365 * 86_400
+
+    private(set) var own: [RowChange] = []
+    /// The entries that belong into other shards.
+    private(set) var foreign: [RowChange] = []
+    private(set) var results: [ActionResult] = []
+    /// The intents in the way, with the places of their actions. If there are any, all else is void.
+    private(set) var obstacles: [(place: Int, held: Intents.Held)] = []
+    /// The size of the items that actions have read or made.
+    private(set) var itemBytes: Int = 0
+    private var entryBytes: Int = 0
+    private let context: StepContext
+    private let isSole: Bool
+
+    /// Drafts some work, which may be the sole part of its write.
+    init(_ work: Work, isSole: Bool, in context: StepContext) throws(GroupFailure) {
+        (self.context, self.isSole) = (context, isSole)
+        switch work {
+        case .items(let schemas, let actions):
+            if !(isSole && PlantedBug.writePassesIntent.isPlanted) { try findObstacles(on: actions.map(\.row)) }
+            for action in actions where obstacles.isEmpty && itemBytes <= TableLimits.transactionBytes {
+                results.append(try add(action, in: schemas[action.table]))
+            }
+        case .entries(let changes):
+            try findObstacles(on: changes.map(\.key))
+            own = changes
+        case .backfill(let schema, let row):
+            results = [.done(report: try backfill(schema, from: row).packed)]
+        case .expire(let schema):
+            results = [.done(report: try expire(schema).packed)]
+        }
+    }
+
+    private mutating func findObstacles(on rows: [ByteBuffer]) throws(GroupFailure) {
+        for (place, row) in rows.enumerated() {
+            if let intent = try context.intents.intent(on: row) { obstacles.append((place, (row, intent))) }
+        }
+    }
+
+    private mutating func add(_ action: Work.Action, in schema: TableSchema) throws(GroupFailure) -> ActionResult {
+        let stored: StoredItem? = try context.value(for: action.row)
+        guard let change = action.change else {
+            own.append(RowChange(action.row, next: nil))
+            itemBytes += stored?.byteCount ?? 0
+            return .done(report: stored.packed)
+        }
+        let old: Item? = if let stored { try Item(stored: stored.bytes) } else { nil }
+        let (new, report): (Item?, ByteBuffer)
+        do { (new, report) = try change.apply(to: old, in: schema) } catch { return .rejected(error) }
+        guard !change.isCheck else {
+            if !PlantedBug.checkLeavesNoIntent.isPlanted { own.append(RowChange(action.row, next: nil)) }
+            return .done(report: report)
+        }
+        let next: StoredItem? = new.map { StoredItem($0, stamp: context.rows.seed) }
+        own.append(RowChange(action.row, next: .some(next?.packed)))
+        itemBytes += next?.byteCount ?? 0
+        if new != nil || isSole || !PlantedBug.transactionLeavesEntries.isPlanted {
+            changeEntries(of: action.row, from: old, to: new, in: schema)
+        }
+        return .done(report: report)
+    }
+
+    /// Stops before the first intent, whose writer may not know of the index, and whose item may not exist yet.
+    private mutating func backfill(_ schema: TableSchema, from start: ByteBuffer) throws(GroupFailure) -> ByteBuffer? {
+        let rest: KeyRange = RowKeys.all(.item, in: schema.id).from(start)
+        let held: Intents.Held? = try context.intents.all(on: rest, limit: 1).first
+        if let held, held.row == start {
+            if PlantedBug.backfillSkipsIntents.isPlanted { return rest.after(start, isReversed: false).start }
+            obstacles = [(0, held)]
+            return nil
+        }
+        var (next, count): (ByteBuffer?, Int) = (held?.row, 0)
+        try context.scan(next.map(rest.before) ?? rest) { row, value throws(GroupFailure) in
+            guard hasRoom(after: count) else {
+                next = row
+                return false
+            }
+            let (item, before): (Item, Int) = (try item(in: value), entryBytes)
+            changeEntries(of: row, from: nil, to: item, in: schema)
+            if entryBytes > before { own.append(RowChange(row, next: nil)) }
+            count += 1
+            return true
+        }
+        return next
+    }
+
+    private mutating func expire(_ schema: TableSchema) throws(GroupFailure) -> Bool {
+        guard let expiry = schema.expiry else { return false }
+        let now: UInt64 = context.certainTime / 1000
+        var count: Int = 0
+        try context.scan(RowKeys.all(.expiry, in: expiry.id).before(RowKeys.key(.expiry, expiry.id, now))) {
+            key, _ throws(GroupFailure) in
+            let (time, row): (UInt64, ByteBuffer) = (RowKeys.number(1, in: key), RowKeys.rest(of: key, afterNumbers: 2))
+            guard try context.intents.intent(on: row) == nil else { return true }
+            if time + Self.oldestExpiry > now, let value = try context.rows.value(for: row) {
+                own.append(RowChange(row, next: .some(nil)))
+                changeEntries(of: row, from: try item(in: value), to: nil, in: schema)
+            } else {
+                own += [RowChange(row, next: nil), RowChange(key, next: .some(nil))]
+            }
+            count += 1
+            return hasRoom(after: count)
+        }
+        return !hasRoom(after: count)
+    }
+
+    private func hasRoom(after count: Int) -> Bool {
+        count < context.limits.batchItems && itemBytes + entryBytes < TableLimits.pageBytes
+    }
+
+    private mutating func item(in value: ByteBuffer) throws(GroupFailure) -> Item {
+        let stored: StoredItem = try StoredItem(stored: value)
+        itemBytes += stored.byteCount
+        return try Item(stored: stored.bytes)
+    }
+
+    /// Adds what follows from the change of an item for its indexes and its time to live.
+    private mutating func changeEntries(of row: ByteBuffer, from old: Item?, to new: Item?, in schema: TableSchema) {
+        for index in schema.indexes {
+            func entry(for item: Item?) -> (row: ByteBuffer, item: Item)? {
+                guard let item, let key = index.key.key(of: item) else { return nil }
+                return (
+                    RowKeys.row(key, in: index.id, of: schema.key.key(of: item)), schema.entry(for: item, in: index)
+                )
+            }
+            let (before, after): ((row: ByteBuffer, item: Item)?, (row: ByteBuffer, item: Item)?) = (
+                entry(for: old), entry(for: new)
+            )
+            guard before?.item != after?.item else { continue }
+            let shard: Int = context.limits.shard(ofRow: row)
+            if let after {
+                let value: ByteBuffer = StoredItem(after.item, stamp: context.rows.seed).packed
+                addEntry(after.row, value, isOwn: context.limits.shard(ofRow: after.row) == shard)
+            }
+            if let before, before.row != after?.row || PlantedBug.entryRemovalWinsTie.isPlanted {
+                addEntry(before.row, nil, isOwn: context.limits.shard(ofRow: before.row) == shard)
+            }
+        }
+        guard let expiry = schema.expiry else { return }
+        let (before, after): (UInt64?, UInt64?) = (
+            old?.seconds(in: expiry.attribute), new?.seconds(in: expiry.attribute)
+        )
+        guard before != after else { return }
+        if let before { addEntry(RowKeys.key(.expiry, expiry.id, before, rest: row), nil, isOwn: true) }
+        if let after { addEntry(RowKeys.key(.expiry, expiry.id, after, rest: row), ByteBuffer(), isOwn: true) }
+    }
+
+    private mutating func addEntry(_ key: ByteBuffer, _ value: ByteBuffer?, isOwn: Bool) {
+        entryBytes += key.readableBytes + (value?.readableBytes ?? 0)
+        if isOwn {
+            own.append(RowChange(key, next: .some(value)))
+        } else {
+            foreign.append(RowChange(key, next: .some(value)))
+        }
+    }
+}

@@ -1,0 +1,36 @@
+import RowGroups
+import StateMachines
+import TableItems
+
+/// Counts the rows of some spaces. The first ones are a sample for their size, since they are ordered by a hash.
+struct Measure: Step {
+    static let kind: StepKind = .measure
+    static let isRead: Bool = true
+
+    let spaces: [UInt64]
+
+    func run(in context: StepContext) throws(GroupFailure) -> [TableSize] {
+        try spaces.map { space throws(GroupFailure) in
+            let count: Int = try context.rows.count(in: RowKeys.all(.item, in: space))
+            var sample: TableSize = TableSize()
+            try context.scan(RowKeys.all(.item, in: space), expecting: 1) { _, value throws(GroupFailure) in
+                sample.itemCount += 1
+                sample.byteCount += try StoredItem(stored: value).byteCount
+                return sample.itemCount < 63 && sample.byteCount < 16 << 10
+            }
+            return TableSize(itemCount: count, byteCount: sample.byteCount * count / max(sample.itemCount, 1))
+        }
+    }
+}
+
+extension Measure {
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) { spaces = try buffer.unpack() }
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(spaces) }
+}
+
+extension TableSize: Packable {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        (itemCount, byteCount) = try (buffer.unpack(), buffer.unpack())
+    }
+    package func encode(into buffer: inout ByteBuffer) { buffer.pack(itemCount, byteCount) }
+}

@@ -1,0 +1,118 @@
+import Causality
+import RowGroups
+import StateMachines
+import TableItems
+
+/// Evaluates a shard's part of a write, and leaves intents. A write that needs no other shard is applied at once.
+struct Prepare: Step {
+    /// What the first step of an attempt has, which goes to its home.
+    struct Opening {
+        let name: RequestName?
+        /// Whether all items of the write are in this shard.
+        let isSole: Bool
+        /// The IDs of earlier attempts whose records can go.
+        let finished: [UInt64]
+    }
+
+    struct Promise {
+        let start: UInt64
+        let results: [ActionResult]
+        let entries: [RowChange]
+        let itemBytes: Int
+    }
+
+    enum Answer {
+        /// The shard holds the rows, unless an action is rejected.
+        case promised(Promise)
+        /// The whole write is over, without a record.
+        case ended([ActionResult])
+        case repeated(Receipt)
+        /// Nothing has happened, because these attempts hold the rows of these actions.
+        case blocked(by: [Attempt], places: [Int], mayWait: Bool)
+        case tooLarge
+    }
+
+    static let kind: StepKind = .prepare
+    static let isRead: Bool = false
+
+    let attempt: Attempt
+    /// When the transaction has begun; `nil` if it does so now.
+    let start: UInt64?
+    let opening: Opening?
+    let work: Work
+
+    func run(in context: StepContext) throws(GroupFailure) -> Answer {
+        if let receipt = try context.receipts.receipt(of: opening?.name) { return .repeated(receipt) }
+        let start: UInt64 = start ?? context.time.wall
+        let draft: WriteDraft = try WriteDraft(work, isSole: opening?.isSole ?? false, in: context)
+        if let first = draft.obstacles.first {
+            // An attempt that may hold rows waits only for younger ones, so there is no deadlock ("wait-die":
+            // Rosenkrantz, Stearns and Lewis, 1978).
+            let intents: [Intent] = draft.obstacles.map(\.held.intent)
+            let mayWait: Bool = opening != nil || intents.allSatisfy { (start, attempt.id) < ($0.start, $0.attempt.id) }
+            if mayWait { context.awaited = Intents.key(on: first.held.row) }
+            return .blocked(by: intents.map(\.attempt), places: draft.obstacles.map(\.place), mayWait: mayWait)
+        }
+        guard draft.itemBytes <= TableLimits.transactionBytes else { return .tooLarge }
+        let isRejected: Bool = draft.results.contains { $0.error != nil }
+        let (own, foreign): ([RowChange], [RowChange]) = isRejected ? ([], []) : (draft.own, draft.foreign)
+        context.addsData = own.contains(where: \.isSetting)
+        if let opening {
+            try Record.remove(opening.finished, in: context)
+            if opening.isSole, foreign.isEmpty {
+                for change in own { try change.apply(to: context.rows) }
+                // After the rejection of a retry, the delayed first try must not be applied.
+                if !isRejected || opening.name?.kind == .invocation(isRetry: true) {
+                    try context.receipts.add(draft.results, of: opening.name)
+                }
+                return .ended(draft.results)
+            }
+            try Record(time: context.time.wall, shards: nil).store(as: attempt.id, in: context)
+        }
+        for change in own { try context.intents.add(change, of: attempt, start: start) }
+        return .promised(Promise(start: start, results: draft.results, entries: foreign, itemBytes: draft.itemBytes))
+    }
+}
+
+extension Prepare {
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        (attempt, start, opening, work) = try (buffer.unpack(), buffer.unpack(), buffer.unpack(), buffer.unpack())
+    }
+
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(attempt, start, opening, work) }
+}
+
+extension Prepare.Opening: Packable {
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        (name, isSole, finished) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
+    }
+
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(name, isSole, finished) }
+}
+
+extension Prepare.Answer: Packable {
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        switch try Int(decoding: &buffer) {
+        case 0:
+            self = try .promised(
+                Prepare.Promise(
+                    start: buffer.unpack(), results: buffer.unpack(), entries: buffer.unpack(),
+                    itemBytes: buffer.unpack()))
+        case 1: self = try .ended(buffer.unpack())
+        case 2: self = try .repeated(buffer.unpack())
+        case 3: self = try .blocked(by: buffer.unpack(), places: buffer.unpack(), mayWait: buffer.unpack())
+        case 4: self = .tooLarge
+        default: throw .invalid("answer")
+        }
+    }
+
+    func encode(into buffer: inout ByteBuffer) {
+        switch self {
+        case .promised(let promise): buffer.pack(0, promise.start, promise.results, promise.entries, promise.itemBytes)
+        case .ended(let results): buffer.pack(1, results)
+        case .repeated(let receipt): buffer.pack(2, receipt)
+        case .blocked(let attempts, let places, let mayWait): buffer.pack(3, attempts, places, mayWait)
+        case .tooLarge: buffer.pack(4)
+        }
+    }
+}

@@ -1,0 +1,88 @@
+import Causality
+import PlantedBugs
+import RowGroups
+import StateMachines
+import TableItems
+
+/// A program for one group of tables.
+///
+///     program   kind n · optional version n · the step
+///     output    0 · the answer,   or   1 · the group's later version n
+protocol Step: Packable {
+    associatedtype Answer: Packable
+
+    static var kind: StepKind { get }
+    /// Whether it usually writes nothing.
+    static var isRead: Bool { get }
+
+    func run(in context: StepContext) throws(GroupFailure) -> Answer
+}
+
+/// The numbers travel between nodes.
+enum StepKind: Int {
+    case lookUp = 0
+    case listNames = 1
+    case replaceTable = 2
+    case fence = 3
+    case read = 4
+    case measure = 5
+    case prepare = 6
+    case decide = 7
+    case inquire = 8
+    case resolve = 9
+    case tidy = 10
+}
+
+/// The answer of a step that has nothing to tell.
+struct Done: Packable {
+    init() {}
+    init(decoding buffer: inout ByteBuffer) {}
+    func encode(into buffer: inout ByteBuffer) {}
+}
+
+/// Runs the programs of the groups whose names begin with ``TableGroup/prefix``.
+package enum TableInterpreter {
+    package static func run(
+        _ program: ByteBuffer, on rows: GroupRows, at time: CommonTime, limits: TableLimits = TableLimits()
+    )
+        throws(GroupFailure) -> ProgramEnd
+    {
+        var rest: ByteBuffer = program
+        guard let (number, version): (Int, Int?) = try? (rest.unpack(), rest.unpack()),
+            let kind = StepKind(rawValue: number)
+        else {
+            throw GroupFailure(
+                .invalid, "the node that runs this part of the table cannot read the request: upgrade it")
+        }
+        let context: StepContext = try StepContext(rows, at: time, limits: limits)
+        var output: ByteBuffer = ByteBuffer(capacity: 256)
+        if let version, version < context.state.version, kind != .prepare || !PlantedBug.outdatedWriterPasses.isPlanted
+        {
+            output.pack(true, context.state.version)
+            return ProgramEnd(output)
+        }
+        func run<Own: Step>(_: Own.Type) throws(GroupFailure) {
+            output.pack(false, try Own(stored: rest).run(in: context))
+        }
+        switch kind {
+        case .lookUp: try run(LookUp.self)
+        case .listNames: try run(ListNames.self)
+        case .replaceTable: try run(ReplaceTable.self)
+        case .fence: try run(Fence.self)
+        case .read: try run(Read.self)
+        case .measure: try run(Measure.self)
+        case .prepare: try run(Prepare.self)
+        case .decide: try run(Decide.self)
+        case .inquire: try run(Inquire.self)
+        case .resolve: try run(Resolve.self)
+        case .tidy: try run(Tidy.self)
+        }
+        // An older writer would not remove the entries that this one has added to a new index.
+        if let version, rows.hasWritten, !PlantedBug.newerWriterLeavesFence.isPlanted {
+            try context.raiseVersion(to: version)
+        }
+        var end: ProgramEnd = ProgramEnd(output, awaiting: context.awaited.map { [$0] } ?? [])
+        (end.wakesAtRemoval, end.usesReserve) = (true, !context.addsData)
+        return end
+    }
+}

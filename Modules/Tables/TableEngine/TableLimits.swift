@@ -1,0 +1,44 @@
+import StateMachines
+
+/// The sizes and times of tables. Only tests change them.
+package struct TableLimits: Sendable {
+    /// The size of a transaction's items, and of a page.
+    static let transactionBytes: Int = 4 << 20
+    static let pageBytes: Int = 1 << 20
+
+    /// Stored data depends on it.
+    package var shardCount: Int = 64
+    /// The items that one transaction adds to a new index, or deletes because they have expired.
+    package var batchItems: Int = 256
+    /// The time after which a request begins nothing again.
+    package var timeout: Duration = .seconds(8)
+    /// How long a write waits for an intent before it asks the record.
+    package var patience: Duration = .milliseconds(500)
+    /// The milliseconds after which a blocked write aborts a pending transaction.
+    package var pendingAge: UInt64 = 3000
+    /// The milliseconds after which the upkeep finishes a transaction.
+    package var orphanAge: UInt64 = 10_000
+    package var receiptAge: UInt64 = 600_000
+
+    package init() {}
+
+    package var groups: [TableGroup] { (0..<shardCount).map(TableGroup.shard) + [.catalogue] }
+
+    func shard(ofHash hash: Int) -> Int { (hash * shardCount) >> 32 }
+    func shard(ofRow key: ByteBuffer) -> Int { shard(ofHash: RowKeys.hash(inRow: key)) }
+}
+
+/// One of the groups that all tables share.
+package enum TableGroup: Hashable, Sendable {
+    case catalogue
+    case shard(Int)
+
+    package static let prefix: ByteBuffer = ByteBuffer(string: "tables/")
+
+    package var name: ByteBuffer {
+        switch self {
+        case .catalogue: ByteBuffer(string: "tables/catalogue")
+        case .shard(let number): ByteBuffer(string: "tables/\(number)")
+        }
+    }
+}

@@ -1,0 +1,73 @@
+import RowGroups
+import StateMachines
+
+/// What happens to a ``TablePlane``.
+package enum TableEvent: Sendable {
+    /// A request has arrived. No other one that is in progress has the number `client`.
+    case requested(TableRequest, client: UInt64)
+    case answered(GroupOutcome, call: UInt64)
+    /// Some node has to get this for each group that exists, every few seconds.
+    case visitIsDue(TableGroup)
+}
+
+/// What a ``TablePlane`` wants done.
+package enum TableEffect: Sendable {
+    case reply(TableOutcome, client: UInt64)
+    /// Have ``TableInterpreter`` run a program on a group, and report its outcome.
+    case perform(GroupRequest, group: ByteBuffer, call: UInt64)
+}
+
+/// Serves the requests for tables at one node, by steps on groups. It keeps nothing that has to survive the node.
+package final class TablePlane: StateMachine {
+    private let calls: Calls
+    private let catalogue: Catalogue
+    private let upkeep: Upkeep
+
+    /// Creates the plane of a node. The seed has to differ for each process, because IDs are drawn from it.
+    package init(limits: TableLimits = TableLimits(), seed: UInt64) {
+        calls = Calls(limits: limits, seed: seed)
+        catalogue = Catalogue(calls)
+        upkeep = Upkeep(catalogue)
+    }
+
+    deinit { calls.abandon() }
+
+    package var nextDeadline: Instant? { calls.nextDeadline }
+
+    package func receive(_ event: consuming TableEvent, at now: Instant, into effects: inout Effects<TableEffect>) {
+        calls.now = now
+        switch event {
+        case .requested(let request, let client):
+            serve(request) { [calls] in calls.effects.append(.reply($0, client: client)) }
+        case .answered(let outcome, let call): calls.receive(outcome, of: call)
+        case .visitIsDue(let group): upkeep.visit(group)
+        }
+        pass(into: &effects)
+    }
+
+    package func expire(at now: Instant, into effects: inout Effects<TableEffect>) {
+        calls.now = now
+        calls.expire()
+        pass(into: &effects)
+    }
+
+    private func serve(_ request: TableRequest, then reply: @escaping (TableOutcome) -> Void) {
+        switch request {
+        case .perform(let names, let plan):
+            PlanRun(plan, on: names, in: catalogue, then: reply).run()
+        case .describe(let name, let withSizes):
+            catalogue.describe(name, withSizes: withSizes) { reply($0.mapError(\.failure)) }
+        case .edit(let name, let change):
+            catalogue.edit(name, by: change, until: calls.now.advanced(by: calls.limits.timeout)) {
+                reply($0.mapError(\.failure))
+            }
+        case .list:
+            calls.send(ListNames(), to: .catalogue) { reply($0.map { .names($0) }.mapError(\.failure)) }
+        }
+    }
+
+    private func pass(into effects: inout Effects<TableEffect>) {
+        for effect in calls.effects { effects.emit(effect) }
+        calls.effects.removeAll(keepingCapacity: true)
+    }
+}

@@ -1,0 +1,70 @@
+import Causality
+import RowGroups
+import StateMachines
+
+/// Tables in one process, on groups that answer at once, for tests.
+package final class IdealTables {
+    /// The time at the start, in milliseconds since 1970.
+    package var epoch: UInt64 = 1_800_000_000_000
+    /// Never iterated.
+    var groups: [ByteBuffer: IdealGroup] = [:]
+    /// Sees each program, and may return an outcome in place of its run.
+    var intercept: (GroupRequest, _ group: ByteBuffer) -> GroupOutcome? = { _, _ in nil }
+    private let limits: TableLimits
+    private let planes: [TablePlane]
+    private var generator: SeededGenerator = SeededGenerator(seed: 1)
+    private(set) var now: Instant = .zero
+
+    package init(limits: TableLimits = TableLimits()) {
+        self.limits = limits
+        planes = [2, 3].map { TablePlane(limits: limits, seed: $0) }
+    }
+
+    /// Performs a request at node 0 or 1, and all that follows from it.
+    package func perform(_ request: TableRequest, at node: Int = 0) -> TableOutcome {
+        guard let outcome = handle(.requested(request, client: 0), by: planes[node]) else {
+            preconditionFailure("\(request) has no outcome")
+        }
+        return outcome
+    }
+
+    /// Lets some time pass, and then visits each group.
+    package func wait(_ duration: Duration) {
+        now = now.advanced(by: duration)
+        for group in limits.groups { _ = handle(.visitIsDue(group), by: planes[0]) }
+    }
+
+    private func handle(_ event: TableEvent, by plane: TablePlane) -> TableOutcome? {
+        var effects: Effects<TableEffect> = Effects()
+        var reply: TableOutcome?
+        plane.receive(event, at: now, into: &effects)
+        while let time = effects.isEmpty ? plane.nextDeadline : now {
+            now = max(now, time)
+            plane.expire(at: now, into: &effects)
+            for effect in effects.takeAll() {
+                switch effect {
+                case .reply(let outcome, _):
+                    reply = outcome
+                case .perform(let request, let group, let call):
+                    let outcome: GroupOutcome = intercept(request, group) ?? run(request, on: group)
+                    plane.receive(.answered(outcome, call: call), at: now, into: &effects)
+                }
+            }
+        }
+        return reply
+    }
+
+    func run(_ request: GroupRequest, on group: ByteBuffer) -> GroupOutcome {
+        let time: CommonTime = CommonTime(epoch + UInt64(now.nanoseconds / 1_000_000))
+        do {
+            let end: ProgramEnd = try groups[group, default: IdealGroup()].run(seed: generator.next()) {
+                rows throws(GroupFailure) in
+                try TableInterpreter.run(request.program, on: rows, at: time, limits: limits)
+            }
+            if !end.awaited.isEmpty { now = now.advanced(by: request.patience) }
+            return .done(end.output)
+        } catch {
+            return .notApplied(error)
+        }
+    }
+}

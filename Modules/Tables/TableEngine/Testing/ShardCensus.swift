@@ -1,0 +1,18 @@
+import RowGroups
+import StateMachines
+
+/// What a shard has, for checks.
+package struct ShardCensus: Equatable {
+    package let intents: Int
+    package let records: Int
+    package let receipts: Int
+    /// Items, and the entries of indexes and of times to live.
+    package let rows: Int
+
+    package init(of shard: GroupRows) throws(GroupFailure) {
+        intents = try shard.count(in: RowKeys.all(.intent))
+        records = try shard.count(in: RowKeys.all(.record))
+        receipts = try shard.count(in: RowKeys.all(.receipt))
+        rows = try shard.count(in: RowKeys.all(.item)) + shard.count(in: RowKeys.all(.expiry))
+    }
+}
