@@ -19,7 +19,6 @@ package struct KeyCondition: Sendable {
             guard !terms.contains(where: { $0.attribute == term.attribute }) else {
                 throw .validation("KeyConditionExpressions must only contain one condition per key")
             }
-            guard terms.count < 2 else { throw .validation("Conditions on keys can be of length 1 or 2 only") }
             terms.append(term)
         }
     }
@@ -34,9 +33,11 @@ package struct KeyCondition: Sendable {
         if operands[0].constant != nil, let other = mirrored[test] { (test, operands) = (other, operands.reversed()) }
         let values: [Value] = operands.compactMap(\.constant)
         guard case .path(let path) = operands[0], values.count == operands.count - 1 else {
-            throw .validation(
-                "Invalid condition in KeyConditionExpression: The operator \(test.rawValue) must compare one key "
-                    + "attribute with values")
+            let flaw: String =
+                operands.flatMap(\.paths).count > 1
+                ? "Multiple attribute names used in one condition"
+                : "The operator \(test.rawValue) must compare a key attribute with values"
+            throw .validation("Invalid KeyConditionExpression: Invalid condition in KeyConditionExpression: \(flaw)")
         }
         guard path.rest.isEmpty else {
             throw .validation("KeyConditionExpressions cannot have conditions on nested attributes")
@@ -46,28 +47,46 @@ package struct KeyCondition: Sendable {
 
     /// Returns the keys that it selects in a table or an index.
     package func keys(in schema: KeySchema) throws(TableError) -> (partition: ByteBuffer, sort: KeyRange) {
-        let (equality, partition): (Comparison.Operator, [ByteBuffer]) = try bounds(of: schema.partition, in: schema)
-        guard equality == .equal else { throw Self.unsupported }
-        let all: KeyRange = KeyRange(start: ByteBuffer(), end: nil)
-        guard terms.count == 2 else { return (partition[0], all) }
-        guard let sort = schema.sort else { throw Self.unsupported }
-        let (test, keys): (Comparison.Operator, [ByteBuffer]) = try bounds(of: sort, in: schema)
-        let beyond: KeyRange = all.after(keys[keys.count - 1], isReversed: false)
-        let range: KeyRange =
-            switch test {
-            case .less: all.before(keys[0])
-            case .atMost: all.before(beyond.start)
-            case .greater: beyond
-            case .atLeast: all.from(keys[0])
-            case .beginsWith: KeyRange(prefix: keys[0])
-            default: KeyRange(start: keys[0], end: beyond.start)
+        var partition: ByteBuffer = ByteBuffer()
+        for (place, attribute) in schema.partition.enumerated() {
+            let term: Term = try term(for: attribute)
+            guard term.test == .equal else { throw Self.unsupported }
+            partition = schema.partition.appending(term.values[0], at: place, to: partition)
+        }
+        try KeySchema.checkSizes(partition: partition, sort: nil)
+        // The other terms are for the first attributes of the sort key, and each narrows the range of the one before.
+        let count: Int = terms.count - schema.partition.count
+        guard 0...schema.sort.count ~= count else { throw Self.unsupported }
+        var range: KeyRange = KeyRange(start: ByteBuffer(), end: nil)
+        for place in 0..<count {
+            let term: Term = try term(for: schema.sort[place])
+            guard term.test == .equal || place == count - 1 else { throw Self.unsupported }
+            let keys: [ByteBuffer] = term.values.map {
+                schema.sort.appending($0, at: place, to: range.start, isWhole: term.test != .beginsWith)
             }
-        return (partition[0], range)
+            for key in keys { try KeySchema.checkSizes(partition: nil, sort: key) }
+            range = Self.part(of: range, term.test, keys, areWhole: place == schema.sort.count - 1)
+        }
+        return (partition, range)
     }
 
-    private func bounds(of attribute: KeyAttribute, in schema: KeySchema) throws(TableError)
-        -> (Comparison.Operator, [ByteBuffer])
+    private static func part(of range: KeyRange, _ test: Comparison.Operator, _ keys: [ByteBuffer], areWhole: Bool)
+        -> KeyRange
     {
+        let last: ByteBuffer = keys[keys.count - 1]
+        let beyond: ByteBuffer =
+            (areWhole ? nil : KeyRange(prefix: last).end) ?? range.after(last, isReversed: false).start
+        return switch test {
+        case .less: range.before(last)
+        case .atMost: range.before(beyond)
+        case .greater: range.from(beyond)
+        case .atLeast: range.from(last)
+        case .beginsWith: KeyRange(prefix: last)
+        default: KeyRange(start: keys[0], end: beyond)
+        }
+    }
+
+    private func term(for attribute: KeyAttribute) throws(TableError) -> Term {
         guard let term = terms.first(where: { attribute.isNamed($0.attribute) }) else {
             throw .validation("Query condition missed key schema element: \(attribute.name)")
         }
@@ -75,8 +94,8 @@ package struct KeyCondition: Sendable {
             guard value.kind == attribute.valueKind else {
                 throw .parameter("Condition parameter type does not match schema type")
             }
-            try schema.checkSize(of: value, for: attribute)
+            try attribute.checkIsNotEmpty(value)
         }
-        return (term.test, term.values.compactMap(\.keyBytes))
+        return term
     }
 }

@@ -29,6 +29,7 @@ extension ExpirySchema: Packable {
 extension KeySchema: Packable {
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         (partition, sort) = try (buffer.unpack(), buffer.unpack())
+        guard !partition.isEmpty else { throw .invalid("partition key") }
     }
 
     package func encode(into buffer: inout ByteBuffer) { buffer.pack(partition, sort) }

@@ -36,12 +36,20 @@ package struct ExpirySchema: Equatable, Sendable {
     }
 }
 
+/// The attributes of the two parts of a key. Only in a global index can a part have more than one.
 package struct KeySchema: Equatable, Sendable {
-    package let partition: KeyAttribute
-    package let sort: KeyAttribute?
+    package static let attributeLimit: Int = 4
+
+    /// It is never empty.
+    package let partition: [KeyAttribute]
+    package let sort: [KeyAttribute]
+
+    package init(partition: [KeyAttribute], sort: [KeyAttribute]) {
+        (self.partition, self.sort) = (partition, sort)
+    }
 
     package init(partition: KeyAttribute, sort: KeyAttribute? = nil) {
-        (self.partition, self.sort) = (partition, sort)
+        self.init(partition: [partition], sort: sort.map { [$0] } ?? [])
     }
 }
 

@@ -1,0 +1,94 @@
+import JSONText
+import StateMachines
+import TableEngine
+import TableItems
+
+/// One request in DynamoDB's JSON: what it asks of the tables, and how their outcome is answered.
+package struct DynamoCall: Sendable {
+    package struct Origin: Sendable {
+        /// The scope of tokens and invocation IDs. It is empty without logins.
+        package var caller: String
+        /// The header `amz-sdk-invocation-id`.
+        package var invocation: String?
+        /// Whether the header `amz-sdk-request` has an attempt after the first.
+        package var isRetry: Bool
+        /// The region in ARNs.
+        package var region: String
+        /// The answer to `DescribeEndpoints`.
+        package var host: String
+
+        package init(caller: String, invocation: String? = nil, isRetry: Bool, region: String, host: String) {
+            (self.caller, self.invocation, self.isRetry) = (caller, invocation, isRetry)
+            (self.region, self.host) = (region, host)
+        }
+    }
+
+    /// The grants that a call needs for a table. Without either flag, either grant suffices.
+    package struct Access: Hashable, Sendable {
+        package let table: String
+        package let reads: Bool
+        package let writes: Bool
+
+        package init(table: String, reads: Bool = false, writes: Bool = false) {
+            (self.table, self.reads, self.writes) = (table, reads, writes)
+        }
+    }
+
+    private typealias Reader = @Sendable (Parameters, Origin) throws(TableError) -> Translation
+
+    private static let readers: [String: Reader] = [
+        "CreateTable": TableCalls.create, "DescribeTable": TableCalls.describe, "UpdateTable": TableCalls.update,
+        "DeleteTable": TableCalls.delete, "ListTables": TableCalls.list,
+        "TagResource": TagCalls.tag, "UntagResource": TagCalls.untag, "ListTagsOfResource": TagCalls.list,
+        "UpdateTimeToLive": ExpiryCalls.update, "DescribeTimeToLive": ExpiryCalls.describe,
+        "DescribeLimits": ServiceCalls.limits, "DescribeEndpoints": ServiceCalls.endpoints,
+        "DescribeContinuousBackups": ServiceCalls.backups,
+        "PutItem": ItemCalls.put, "GetItem": ItemCalls.get, "UpdateItem": ItemCalls.update,
+        "DeleteItem": ItemCalls.delete, "BatchGetItem": BatchCalls.get, "BatchWriteItem": BatchCalls.write,
+        "Query": PageCall.query, "Scan": PageCall.scan,
+        "TransactGetItems": TransactionCalls.get, "TransactWriteItems": TransactionCalls.write,
+    ]
+
+    /// The operations that are offered.
+    package static let operations: [String] = readers.keys.sorted()
+    package static let bodyByteLimit: Int = 16 << 20
+
+    private let translation: Translation
+
+    /// Reads a request for an operation such as `PutItem`, and checks all that does not depend on its tables.
+    package init(operation: String, body: ByteBuffer, from origin: Origin) throws(DynamoReply) {
+        guard let read = Self.readers[operation] else { throw Refusals.reply(to: operation) }
+        guard body.readableBytes <= Self.bodyByteLimit else {
+            throw DynamoReply(error: "ValidationException", "The request has more than 16 MB", status: 413)
+        }
+        do {
+            translation = try read(Parameter(body).members(), origin)
+        } catch {
+            throw DynamoReply(error)
+        }
+    }
+
+    package var accesses: [Access] { translation.accesses }
+    /// What the tables have to do, unless the reply needs nothing of them.
+    package var request: TableRequest? { translation.request }
+
+    /// Returns the reply, given the outcome of ``request``. `mayList` selects the tables that the caller may see.
+    package func reply(to outcome: TableOutcome?, mayList: (String) -> Bool) -> DynamoReply {
+        do {
+            var answer: TableAnswer? = try outcome?.get()
+            if case .names(let names) = answer { answer = .names(names.filter(mayList)) }
+            guard let write = translation.write else { return DynamoReply(json: []) }
+            var json: JSONWriter = JSONWriter(escaping: .letters, capacity: 256)
+            try json.object { try write(answer, &$0) }
+            return DynamoReply(json: json.bytes)
+        } catch TableFailure.notFound(let table) {
+            return translation.absence(table)
+        } catch let failure as TableFailure {
+            return DynamoReply(failure)
+        } catch let error as TableError {
+            return DynamoReply(error)
+        } catch {
+            return error as? DynamoReply ?? DynamoReply(TableError(.damaged, "Stored data is damaged: \(error)"))
+        }
+    }
+}

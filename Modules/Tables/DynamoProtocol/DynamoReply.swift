@@ -1,0 +1,77 @@
+import JSONText
+import RowGroups
+import StateMachines
+import TableEngine
+import TableItems
+
+/// The status and the JSON of a response.
+package struct DynamoReply: Error, Sendable {
+    static let conflict: String = "Transaction is ongoing for the item"
+
+    package let status: Int
+    package let body: ByteBuffer
+    /// The name of the error, such as `ValidationException`.
+    package let errorType: String?
+
+    init(json: [UInt8]) {
+        (status, body, errorType) = (200, ByteBuffer(bytes: json), nil)
+    }
+
+    package init(error type: String, _ message: String, status: Int = 400) {
+        self.init(error: type, message, status: status) { _ in }
+    }
+
+    init(error type: String, _ message: String, status: Int, fields: (inout JSONWriter) -> Void) {
+        // The service model has this spelling for these errors, and some SDKs read no other.
+        let isCapital: Bool = type == "TransactionCanceledException" || type == "IdempotentParameterMismatchException"
+        var json: JSONWriter = JSONWriter(escaping: .letters)
+        json.object { json in
+            json.write("__type", "com.amazonaws.dynamodb.v20120810#\(type)")
+            json.write(isCapital ? "Message" : "message", message)
+            fields(&json)
+        }
+        (self.status, body, errorType) = (status, ByteBuffer(bytes: json.bytes), type)
+    }
+
+    init(_ error: TableError) {
+        let type: String =
+            switch error.kind {
+            case .validation: "ValidationException"
+            case .conditionFailed: "ConditionalCheckFailedException"
+            case .serialization: "SerializationException"
+            case .notFound: "ResourceNotFoundException"
+            case .inUse: "ResourceInUseException"
+            case .limitExceeded: "LimitExceededException"
+            case .damaged: "InternalServerError"
+            }
+        self.init(error: type, error.message, status: error.kind == .damaged ? 500 : 400) {
+            $0.write("Item", error.item)
+        }
+    }
+
+    init(_ failure: TableFailure) {
+        switch failure {
+        case .refused(let error): self.init(error)
+        case .notFound(let table): self.init(.absence(of: table))
+        case .tooManyTables:
+            self.init(TableError(.limitExceeded, "The cluster has its limit of \(Table.countLimit) tables"))
+        case .conflict: self.init(error: "TransactionConflictException", Self.conflict)
+        case .transactionIsTooLarge: self.init(TransactionCalls.tooLarge)
+        case .tokenIsUsed:
+            self.init(
+                error: "IdempotentParameterMismatchException",
+                "The ClientRequestToken was used for a request with other parameters in the last ten minutes")
+        case .unknown(let cause):
+            self.init(error: "InternalServerError", "The request may have been applied: \(cause.reason)", status: 500)
+        case .notApplied(let cause):
+            let (type, status): (String, Int) =
+                switch cause.kind {
+                case .busy: ("ThrottlingException", 400)
+                case .tooLarge, .invalid: ("ValidationException", 400)
+                case .damaged, .full: ("InternalServerError", 500)
+                case .unavailable, .expired, .withdrawn: ("ServiceUnavailable", 503)
+                }
+            self.init(error: type, "The request was not applied: \(cause.reason)", status: status)
+        }
+    }
+}

@@ -1,0 +1,49 @@
+import TableItems
+
+/// What DynamoDB has and Toystore does not.
+enum Refusals {
+    private static let streams: String = "tables have no streams"
+    private static let regions: String = "a table is replicated within its cluster, not between regions"
+    private static let policies: String = "use tokens with grants for tables"
+    private static let vectors: String = "tables have no vector indexes"
+
+    /// The reasons, by parts of the names of operations.
+    private static let operations: KeyValuePairs<String, String> = [
+        "Execute": "use the operations for items in place of PartiQL", "Stream": streams, "GetRecords": streams,
+        "GetShardIterator": streams, "Backup": "use `toystore backup`", "Restore": "use `toystore restore`",
+        "Export": "it needs Amazon S3", "Import": "it needs Amazon S3", "Bulk": "use BatchWriteItem",
+        "GlobalTable": regions, "Replica": regions, "ResourcePolicy": policies, "Vectors": vectors,
+        "ContributorInsights": "it needs Amazon CloudWatch",
+    ]
+
+    private static let parameters: KeyValuePairs<String, String> = [
+        "ReplicaUpdates": regions, "MultiRegionConsistency": regions, "GlobalTableWitnessUpdates": regions,
+        "GlobalTableSourceArn": regions, "GlobalTableSettingsReplicationMode": regions,
+        "DisassociationProtectionEnabled": regions, "ResourcePolicy": policies, "VectorIndexes": vectors,
+        "VectorIndexUpdates": vectors,
+    ]
+
+    static func reply(to operation: String) -> DynamoReply {
+        let name: String = String(decoding: operation.utf8.prefix(100), as: UTF8.self)
+        let reason: String? = operations.first { part, _ in name.indices.contains { name[$0...].hasPrefix(part) } }?.1
+        return DynamoReply(
+            error: "UnknownOperationException",
+            "Toystore does not support the operation \(name)" + (reason.map { ": \($0)" } ?? ""))
+    }
+
+    /// Throws if the parameters of a table ask for something that it cannot have.
+    static func check(_ given: Parameters) throws(TableError) {
+        func refusal(_ name: String, _ reason: String) -> TableError {
+            .validation("Toystore does not support \(name): \(reason)")
+        }
+        for (name, reason) in parameters where given[name] != nil { throw refusal(name, reason) }
+        if try given["StreamSpecification"]?.members().required("StreamEnabled").flag() == true {
+            throw refusal("StreamSpecification", streams)
+        }
+        if let encryption = try given["SSESpecification"]?.members(),
+            try encryption["Enabled"]?.flag() ?? (encryption["KMSMasterKeyId"] != nil || encryption["SSEType"] != nil)
+        {
+            throw refusal("SSESpecification", "it needs AWS KMS; encrypt the disks of the nodes")
+        }
+    }
+}

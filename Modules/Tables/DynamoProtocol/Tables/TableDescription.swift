@@ -1,0 +1,85 @@
+import JSONText
+import TableEngine
+import TableItems
+
+/// A table as `DescribeTable` gives it.
+struct TableDescription {
+    private let table: Table
+    private let settings: TableSettings
+    private let sizes: [TableSize]?
+    private let arn: String
+
+    /// Creates a description. The sizes are `nil` if they are unknown, and empty for a new table.
+    init(_ table: Table, sizes: [TableSize]?, region: String) throws(TableError) {
+        (self.table, settings, self.sizes) = (table, try TableSettings(of: table), sizes)
+        arn = "arn:aws:dynamodb:\(region):000000000000:table/\(table.schema.name)"
+    }
+
+    func write(as name: String, to json: inout JSONWriter) {
+        let created: Double = Double(table.creationTime) / 1000
+        json.object(name) { json in
+            json.write("TableName", table.schema.name)
+            json.write("TableStatus", table.isDeleting ? "DELETING" : "ACTIVE")
+            json.write("TableArn", arn)
+            json.write("TableId", uuid)
+            json.write("CreationDateTime", literal: created)
+            json.objects("AttributeDefinitions", table.schema.keyAttributes) { json, attribute in
+                json.write("AttributeName", attribute.name)
+                json.write("AttributeType", attribute.kind.rawValue)
+            }
+            write(table.schema.key, to: &json)
+            writeSize(at: 0, as: "TableSizeBytes", to: &json)
+            json.object("BillingModeSummary") { json in
+                json.write("BillingMode", settings.billingMode)
+                if settings.isOnDemand { json.write("LastUpdateToPayPerRequestDateTime", literal: created) }
+            }
+            settings[index: nil].write(to: &json)
+            json.write("DeletionProtectionEnabled", literal: settings.isProtected)
+            if let name = settings.tableClass { json.object("TableClassSummary") { $0.write("TableClass", name) } }
+            for (member, isGlobal) in IndexSchema.lists {
+                let places: [Int] = table.schema.indexes.indices.filter { table.schema.indexes[$0].isGlobal == isGlobal }
+                if !places.isEmpty { json.objects(member, places) { writeIndex(at: $1, to: &$0) } }
+            }
+        }
+    }
+
+    private var uuid: String {
+        let digits: String = String(UInt128(table.schema.id) << 64 | UInt128(table.creationTime), radix: 16)
+        var text: [Character] = Array(repeating: "0", count: 32 - digits.count) + Array(digits)
+        for place in [20, 16, 12, 8] { text.insert("-", at: place) }
+        return String(text)
+    }
+
+    private func write(_ key: KeySchema, to json: inout JSONWriter) {
+        json.objects("KeySchema", key.names.enumerated()) { json, name in
+            json.write("AttributeName", name.element)
+            json.write("KeyType", name.offset < key.partition.count ? "HASH" : "RANGE")
+        }
+    }
+
+    private func writeSize(at place: Int, as name: String, to json: inout JSONWriter) {
+        guard let sizes else { return }
+        json.write("ItemCount", literal: place < sizes.count ? sizes[place].itemCount : 0)
+        json.write(name, literal: place < sizes.count ? sizes[place].byteCount : 0)
+    }
+
+    private func writeIndex(at place: Int, to json: inout JSONWriter) {
+        let index: IndexSchema = table.schema.indexes[place]
+        json.write("IndexName", index.name)
+        json.write("IndexArn", "\(arn)/index/\(index.name)")
+        write(index.key, to: &json)
+        json.object("Projection") { json in
+            guard let names = index.projected else { return json.write("ProjectionType", "ALL") }
+            json.write("ProjectionType", names.isEmpty ? "KEYS_ONLY" : "INCLUDE")
+            if !names.isEmpty { json.list("NonKeyAttributes", names) { $0.write(string: $1.utf8) } }
+        }
+        writeSize(at: place + 1, as: "IndexSizeBytes", to: &json)
+        guard index.isGlobal else { return }
+        settings[index: index.name].write(to: &json)
+        let isBuilding: Bool = table.building.contains(index.id)
+        json.write("IndexStatus", table.isDeleting ? "DELETING" : isBuilding ? "CREATING" : "ACTIVE")
+        guard isBuilding else { return }
+        json.write("Backfilling", literal: true)
+        json.write("BackfillProgress", literal: table.progress)
+    }
+}

@@ -1,0 +1,71 @@
+import JSONText
+import TableEngine
+import TableItems
+
+/// What the reader of an operation makes of its parameters.
+struct Translation: Sendable {
+    /// The error for an answer of another kind than the request has.
+    static let mismatch: TableError = TableError(.damaged, "The tables have given an answer to another request")
+
+    var accesses: [DynamoCall.Access] = []
+    var request: TableRequest?
+    /// Writes the members of the reply. Without it, the reply has no body.
+    var write: (@Sendable (TableAnswer?, inout JSONWriter) throws -> Void)?
+    /// Returns the reply if a table does not exist.
+    var absence: @Sendable (String) -> DynamoReply = { DynamoReply(.notFound(table: $0)) }
+}
+
+extension Translation {
+    typealias Results = [Result<OperationResult, TableFailure>]
+    typealias TableWriter = @Sendable (Table, [TableSize]?, inout JSONWriter) throws -> Void
+
+    /// Creates a call for items. Its plan gets a table for each access, and returns `count` operations.
+    init(
+        _ accesses: [DynamoCall.Access], count: Int = 1, plan: @escaping TableRequest.Plan,
+        reply: @escaping @Sendable ([Table], Results, inout JSONWriter) throws -> Void
+    ) {
+        self.init(accesses: accesses, request: .perform(tables: accesses.map(\.table), plan))
+        write = { answer, json in
+            guard case .performed(let tables, let results) = answer, tables.count == accesses.count,
+                results.count == count
+            else { throw Self.mismatch }
+            try reply(tables, results, &json)
+        }
+    }
+
+    /// Creates a call whose answer is a table.
+    init(_ access: DynamoCall.Access, _ request: TableRequest, reply: TableWriter?) {
+        self.init(accesses: [access], request: request)
+        guard let reply else { return }
+        write = { answer, json in
+            guard case .table(let table, let sizes) = answer else { throw Self.mismatch }
+            try reply(table, sizes, &json)
+        }
+    }
+
+    init(describing name: String, withSizes: Bool = false, reply: @escaping TableWriter) {
+        self.init(DynamoCall.Access(table: name), .describe(name, withSizes: withSizes), reply: reply)
+    }
+
+    /// Creates a call that changes a table which exists.
+    init(
+        editing name: String, edit: @escaping @Sendable (inout Table, inout TableSettings) throws(TableError) -> Void,
+        reply: TableWriter? = nil
+    ) {
+        let request: TableRequest = .edit(name) { old throws(TableError) in
+            guard var table = old else { throw .absence(of: name) }
+            var settings: TableSettings = try TableSettings(of: table)
+            try edit(&table, &settings)
+            table.settings = settings.packed
+            guard old?.isDeleting == true, table != old else { return table }
+            throw TableError(.inUse, "Attempt to change a resource which is still in use: \(name) is being deleted")
+        }
+        self.init(DynamoCall.Access(table: name, writes: true), request, reply: reply)
+    }
+}
+
+extension TableError {
+    static func absence(of table: String) -> TableError {
+        TableError(.notFound, "Requested resource not found: Table: \(table) not found")
+    }
+}
