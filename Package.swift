@@ -192,6 +192,9 @@ let package = Package(
             "TableEngine", in: "Tables",
             ["PlantedBugs", "StateMachines", "Hashing", "Causality", "RowGroups", "TableItems", heap]),
         module(
+            "DynamoProtocol", in: "Tables",
+            ["StateMachines", "Hashing", "JSONText", "RowGroups", "TableItems", "TableEngine"]),
+        module(
             "NodeCore", in: "Node",
             [
                 "KeyQueries", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",

@@ -67,7 +67,8 @@ struct Expressions: Sendable {
                 let value: Value = try areNames ? .string(entry.bytes()) : entry.value()
                 entries.append(Item.Attribute(ByteBuffer(string: entry.name), value))
             } catch {
-                throw TableError(error.kind, "\(map.name) contains invalid value: \(error.message) for key \(entry.name)")
+                throw TableError(
+                    error.kind, "\(map.name) contains invalid value: \(error.message) for key \(entry.name)")
             }
         }
         guard !entries.isEmpty else { throw .validation("\(map.name) must not be empty") }

@@ -56,7 +56,8 @@ extension DynamoCall.Origin {
         guard let invocation else { return nil }
         let (high, low): (UInt64, UInt64) = Murmur3.hash128(given.json)
         return (0..<count).map { place in
-            RequestName(digest: digest { $0.pack(invocation, operation, high, low, place) }, .invocation(isRetry: isRetry))
+            RequestName(
+                digest: digest { $0.pack(invocation, operation, high, low, place) }, .invocation(isRetry: isRetry))
         }
     }
 

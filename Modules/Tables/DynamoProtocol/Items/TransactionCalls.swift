@@ -88,7 +88,9 @@ enum TransactionCalls {
         let reasons: [Reason]
         switch result {
         case .failure(.conflict(let places)):
-            reasons = (0..<count).map { places.contains($0) ? ("TransactionConflict", DynamoReply.conflict, nil) : none }
+            reasons = (0..<count).map {
+                places.contains($0) ? ("TransactionConflict", DynamoReply.conflict, nil) : none
+            }
         case .success(.rejected(let errors)):
             reasons = errors.map { error in
                 guard let error else { return none }

@@ -31,7 +31,9 @@ struct Parameter: Sendable {
     }
 
     /// Returns the UTF-8 of a string.
-    func bytes() throws(TableError) -> ByteBuffer { try JSONReader.read(json) { reader throws(TableError) in try reader.string() } }
+    func bytes() throws(TableError) -> ByteBuffer {
+        try JSONReader.read(json) { reader throws(TableError) in try reader.string() }
+    }
 
     func text(_ lengths: ClosedRange<Int>) throws(TableError) -> String {
         let text: String = String(buffer: try bytes())
@@ -39,7 +41,9 @@ struct Parameter: Sendable {
         return text
     }
 
-    func flag() throws(TableError) -> Bool { try JSONReader.read(json) { reader throws(TableError) in try reader.flag() } }
+    func flag() throws(TableError) -> Bool {
+        try JSONReader.read(json) { reader throws(TableError) in try reader.flag() }
+    }
 
     func integer(_ range: ClosedRange<Int>) throws(TableError) -> Int {
         guard let number = Int(String(buffer: json)) else {
@@ -54,7 +58,9 @@ struct Parameter: Sendable {
         try choice(among: choices, by: \.key).value
     }
 
-    func choice<Choice>(among choices: some Collection<Choice>, by word: (Choice) -> String) throws(TableError) -> Choice {
+    func choice<Choice>(among choices: some Collection<Choice>, by word: (Choice) -> String) throws(TableError)
+        -> Choice
+    {
         let given: String = String(buffer: try bytes())
         if let choice = choices.first(where: { word($0) == given }) { return choice }
         throw violation("satisfy enum value set: [\(choices.map(word).joined(separator: ", "))]")
@@ -93,7 +99,8 @@ struct Parameter: Sendable {
                     let name: String = String(buffer: try reader.name())
                     if reader.skip("null") { continue }
                     result.all.append(Parameter(try reader.anyValue(), named: name, in: result.path))
-                } while try result.all.count <= counts.upperBound && reader.continues(until: "}")
+                    if result.all.count > counts.upperBound { break }
+                } while try reader.continues(until: "}")
             }
             try check(result.all.count, in: counts)
             return result

@@ -41,7 +41,8 @@ struct ValueReader {
         .validation("Supplied AttributeValue \(flaw), must contain exactly one of the supported datatypes")
     }
 
-    private mutating func content(_ kind: Value.Kind, _ json: inout JSONReader, depth: Int) throws(TableError) -> Value {
+    private mutating func content(_ kind: Value.Kind, _ json: inout JSONReader, depth: Int) throws(TableError) -> Value
+    {
         count += 1
         guard count <= Item.byteLimit else { throw .validation("Item size has exceeded the maximum allowed size") }
         switch kind {

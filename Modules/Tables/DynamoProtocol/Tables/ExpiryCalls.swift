@@ -10,7 +10,8 @@ enum ExpiryCalls {
         let isEnabled: Bool = try wanted.required("Enabled").flag()
         return Translation(editing: try given.tableName()) { table, _ throws(TableError) in
             if let current = table.schema.expiry?.attribute, !current.isSpelled(as: attribute) {
-                throw .validation("TimeToLive is active on a different AttributeName: current AttributeName is \(current)")
+                throw .validation(
+                    "TimeToLive is active on a different AttributeName: current AttributeName is \(current)")
             }
             guard isEnabled == (table.schema.expiry == nil) else {
                 throw .validation("TimeToLive is already \(isEnabled ? "enabled" : "disabled")")

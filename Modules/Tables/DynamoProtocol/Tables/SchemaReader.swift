@@ -68,7 +68,8 @@ struct SchemaReader: Sendable {
             names.append(name)
         }
         guard names.isEmpty != (type == "INCLUDE") else {
-            throw .parameter("ProjectionType is \(type), but NonKeyAttributes is \(names.isEmpty ? "not " : "")specified")
+            throw .parameter(
+                "ProjectionType is \(type), but NonKeyAttributes is \(names.isEmpty ? "not " : "")specified")
         }
         return type == "ALL" ? nil : names
     }

@@ -1,4 +1,5 @@
 import JSONText
+import StateMachines
 import TableEngine
 import TableItems
 

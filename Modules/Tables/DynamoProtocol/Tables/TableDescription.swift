@@ -37,7 +37,9 @@ struct TableDescription {
             json.write("DeletionProtectionEnabled", literal: settings.isProtected)
             if let name = settings.tableClass { json.object("TableClassSummary") { $0.write("TableClass", name) } }
             for (member, isGlobal) in IndexSchema.lists {
-                let places: [Int] = table.schema.indexes.indices.filter { table.schema.indexes[$0].isGlobal == isGlobal }
+                let places: [Int] = table.schema.indexes.indices.filter {
+                    table.schema.indexes[$0].isGlobal == isGlobal
+                }
                 if !places.isEmpty { json.objects(member, places) { writeIndex(at: $1, to: &$0) } }
             }
         }
