@@ -382,7 +382,7 @@ let package = Package(
                 "KeyQueries", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "Consensus", "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
                 "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "Backup", "ProcessOutput", deque,
-                "AccessControl", "LoadControl", "RowGroups",
+                "AccessControl", "LoadControl", "RowGroups", "TableItems", "TableEngine",
             ]),
         tests(
             "ClusterSimulator",

@@ -41,6 +41,9 @@ struct WorldArguments: ParsableArguments {
     @Option(help: "Whether further clients use groups, which implies --atomic true: true or false.")
     var groups: Bool = false
 
+    @Option(help: "Whether those clients use tables instead, which implies --groups true: true or false.")
+    var tables: Bool = false
+
     @Option(parsing: .unconditional, help: "Partition the network once more, for this many simulated days: 0 to 30.")
     var partitionDays = 0
 
@@ -73,8 +76,9 @@ struct WorldArguments: ParsableArguments {
         options.nodes = nodes
         options.isReaping = reaping
         options.isListing = listing
-        options.isAtomic = atomic || groups
-        options.hasGroups = groups
+        options.isAtomic = atomic || groups || tables
+        options.hasGroups = groups || tables
+        options.hasTables = tables
         options.hasFeeds = feeds
         options.partitionDays = partitionDays
         options.seconds = seconds ?? (minutes ?? 1) * 60

@@ -22,6 +22,8 @@ public struct RunOptions: Sendable {
     package var hasFeeds: Bool = false
     /// Whether further clients use groups. It counts only together with ``isAtomic``.
     package var hasGroups: Bool = false
+    /// Whether those clients use tables, in place of bare rows. It counts only together with ``hasGroups``.
+    package var hasTables: Bool = false
     /// The length in days of one more partition, in the middle of the faults; 0 for none. Requests and other faults
     /// pause, except during its first and last 30 seconds.
     public var partitionDays = 0
@@ -59,6 +61,9 @@ public struct RunOptions: Sendable {
         }
         if hasGroups {
             command += " --groups true"
+        }
+        if hasTables {
+            command += " --tables true"
         }
         if partitionDays > 0 {
             command += " --partition-days \(partitionDays)"

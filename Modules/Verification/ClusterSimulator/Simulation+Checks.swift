@@ -18,7 +18,7 @@ extension Simulation {
     /// Checks what must hold at every moment but is too expensive to check after each event.
     func checkRegularly() -> Violation? {
         let keyCount = workload.history.keys.count + (atomic?.workload.keys.count ?? 0)
-        let checker = ClusterChecker(world: world, keyLimit: groups == nil ? keyCount : .max)
+        let checker = ClusterChecker(world: world, keyLimit: world.groups == nil ? keyCount : .max)
         return checker.checkBounds() ?? deaths.check(world)
             ?? (rules.allCopiesCount ? checker.checkIncarnations() : nil)
             ?? checkAnyCopies() ?? checkHints()

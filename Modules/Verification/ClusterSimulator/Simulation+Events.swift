@@ -109,8 +109,10 @@ extension Simulation {
             try endRun(if: check(answer, to: number))
         case .groupTurn(let client):
             groups?.takeTurn(of: client)
+            tables?.takeTurn(client)
         case .groupOutcome(let outcome, let request):
             try groups?.receive(outcome, of: request)
+            tables?.receive(outcome, of: request)
         case .listingTurn:
             requestPage()
         case .listed(let request, let response):

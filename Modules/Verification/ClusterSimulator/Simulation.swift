@@ -30,6 +30,7 @@ public final class Simulation {
     let atomic: AtomicClients?
     let feeds: FeedClients?
     let groups: ClusterGroups?
+    let tables: ClusterTables?
     /// The members that have left or were removed, according to any node at any time.
     var formerMembers: Set<NodeID> = []
     /// A fingerprint of each key's owners and holders at the last check.
@@ -73,10 +74,12 @@ public final class Simulation {
         world = World(options: cluster, seed: generator.next())
         atomic = options.isAtomic ? AtomicClients(options, in: world) : nil
         feeds = options.hasFeeds ? FeedClients(in: world, seed: options.seed) : nil
-        groups =
-            if let atomic, options.hasGroups { ClusterGroups(in: world, beside: atomic, seed: options.seed) } else {
-                nil
-            }
+        switch (options.hasGroups ? atomic : nil, options.hasTables) {
+        case (nil, _): (groups, tables) = (nil, nil)
+        case (let atomic?, false):
+            (groups, tables) = (ClusterGroups(in: world, beside: atomic, seed: options.seed), nil)
+        case (let atomic?, true): (groups, tables) = (nil, ClusterTables(in: world, beside: atomic, seed: options.seed))
+        }
         let omissions = options.omissions
         workload = Workload(load, replicas: cluster.ring.replicas, seed: generator.next()) { client, turn in
             omissions.contains(turn, of: .client(client))
@@ -103,6 +106,7 @@ public final class Simulation {
             try comeToRest()  // 6
             try finishAtomicKeys()
             try groups?.audit(in: self)
+            try tables?.audit(in: self)
             try awaitRepair()
             try readEverything()
             try checkFinalState()  // 7
@@ -119,7 +123,7 @@ public final class Simulation {
         var marks = world.marks
         marks.merge(Marks(workload.counts))
         if let atomic { marks.atomic.count(atomic.workload.keys, judgedUntil: atomic.checker.end) }
-        if let groups { marks.groups = groups.marks }
+        if let own = groups?.marks ?? tables?.marks { marks.groups = own }
         return RunOutcome(
             options: options, faults: injector.options, violation: violation ?? drill?.violation,
             seconds: Double(world.now) / 1e9,
@@ -166,7 +170,7 @@ public final class Simulation {
     private func runLoadWithFaults() throws(Violation) {
         let clients: [(name: String, areOn: Bool)] = [
             ("atomic operations", options.isAtomic), ("listings", options.isListing), ("feeds", options.hasFeeds),
-            ("groups", groups != nil),
+            ("groups", groups != nil), ("tables", tables != nil),
         ]
         furtherChecks = clients.filter(\.areOn).map(\.name)
         workload.start(in: world)
@@ -175,6 +179,7 @@ public final class Simulation {
         if options.isListing { world.after(0, .listingTurn) }
         feeds?.start(keys: workload.history.keys)
         if let groups { groups.clients.start(in: groups) }
+        tables?.clients.start()
         injector.begin(in: world)
         if options.isReaping, injector.options[.replay] > 0 { world.lateCopies = LateCopies(seed: ~options.seed) }
         let began = world.now
@@ -287,6 +292,7 @@ public final class Simulation {
             ),
             ("security", isDrawn, { SecurityDrill(seed: seed, tracer: tracer).run() }),
             ("groups", groups != nil, { GroupDrill(seed: seed).run() }),
+            ("tables", tables != nil, { TableDrill(seed: seed).run() }),
             // The seed also chooses the kind of load, so this period has no factor in common with their number.
             ("load", isDrawn && seed % 7 == 5, { LoadDrill(seed: seed, tracer: tracer).run() }),
             ("backups", isDrawn && seed % 4 == 3, { BackupDrill(seed: seed, tracer: tracer).run() }),

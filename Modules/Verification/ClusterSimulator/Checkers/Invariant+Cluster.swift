@@ -15,10 +15,13 @@ extension Invariant {
             .tokensAreKept, .revocationsHold, .plaintextStaysOff, .nobodyIsLockedOut, .ledgersComeToRest,
             .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds, .stopsFailNoWrite,
             .feedsAreComplete, .feedsResume,
-        ] + ofGroups
+        ] + ofGroups + ofTables
 
     static let ofGroups: [Invariant] = [
         .groupsAreLinearizable, .programsRunOnce, .headsHaveTheirPages, .groupsLeaveNothing, .waitersAreServed,
+    ]
+    static let ofTables: [Invariant] = [
+        .tablesAreSerializable, .repetitionsCountOnce, .indexesEqualTables, .tablesLeaveNothing,
     ]
 
     /// All rules that the simulator checks.
@@ -162,5 +165,13 @@ extension Invariant {
         "groupsLeaveNothing", "in the end a group has no other page, and no session, pin or draft")
     package static let waitersAreServed: Invariant = Invariant(
         "waitersAreServed", "programs that wait for a row get it in the order of their arrival")
+    package static let tablesAreSerializable: Invariant = Invariant(
+        "tablesAreSerializable", "transactions, writes and reads of items and indexes are strictly serializable")
+    package static let repetitionsCountOnce: Invariant = Invariant(
+        "repetitionsCountOnce", "the repetitions of a named write get the reply of the one that was applied")
+    package static let indexesEqualTables: Invariant = Invariant(
+        "indexesEqualTables", "in the end each index has exactly the entries of its table")
+    package static let tablesLeaveNothing: Invariant = Invariant(
+        "tablesLeaveNothing", "in the end there is no intent, record, receipt, expired item or row of a dropped table")
     package static let starts = Invariant("starts", "a node starts on a disk that works")
 }

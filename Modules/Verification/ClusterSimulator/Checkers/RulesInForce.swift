@@ -73,6 +73,7 @@ struct RulesInForce {
                 "a clone, a removed running member or a second lost disk", run.atomic?.checker.end ?? .max < .max,
                 [.atomicsAreLinearizable, .votesAreUnique, .ballotsOutliveReaping]
                     + (run.groups == nil ? [] : Invariant.ofGroups)
+                    + (run.tables == nil ? [] : Invariant.ofTables)
             ),
             ("a damaged store or an earlier release at the end", run.isReapingBlocked, [.tombstonesAreReaped]),
             (

@@ -139,6 +139,12 @@ extension PlantedBug {
             .sweepOnlyReadsHead, .sweepIgnoresDrafts, .oldTicketIsAdmitted, .lostSessionIsIgnored,
             .foreignWriteWakesNobody:
             .groups
+        case .intentPrecedesRecord, .recordEndsBeforeIntents, .writePassesIntent, .checkLeavesNoIntent,
+            .abortedAttemptCommits, .unknownPrepareIsRepeated, .attemptIsReused, .unknownCommitAborts,
+            .readerIgnoresIntents, .absentRecordMeansOldRow, .itemsAreReadOnce, .absentItemIsUnchanged,
+            .entriesFollowTheCommit, .entryRemovalWinsTie, .transactionLeavesEntries, .outdatedWriterPasses,
+            .newerWriterLeavesFence, .backfillSkipsIntents, .commitIgnoresReceipt:
+            .tables
         default: nil
         }
     }

@@ -100,6 +100,9 @@ extension RunOptions {
             case "--groups":
                 guard let hasGroups = Bool(value) else { return nil }
                 self.hasGroups = hasGroups
+            case "--tables":
+                guard let hasTables = Bool(value) else { return nil }
+                self.hasTables = hasTables
             case "--partition-days":
                 guard let days = Int(value) else { return nil }
                 partitionDays = days

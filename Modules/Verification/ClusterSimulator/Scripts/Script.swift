@@ -76,6 +76,8 @@ package enum Script: String, CaseIterable, Sendable {
     case load
     /// Groups on an ideal store, with stalls and several runners (``GroupDrill``).
     case groups
+    /// Tables on ideal groups, with stalls and dead coordinators (``TableDrill``).
+    case tables
 
     /// Returns the first rule that is broken, if any.
     package func run(seed: UInt64) -> Violation? {
@@ -83,6 +85,7 @@ package enum Script: String, CaseIterable, Sendable {
         guard self != .security else { return SecurityDrill(seed: seed).run() }
         guard self != .load else { return LoadDrill(seed: seed).run() }
         guard self != .groups else { return GroupDrill(seed: seed).run() }
+        guard self != .tables else { return TableDrill(seed: seed).run() }
         let cluster = ScriptedCluster(options: options, seed: seed)
         do throws(Violation) {
             try cluster.start(nodes: nodeCount)
@@ -146,7 +149,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .restoredFeed: try FeedScript(key: key).restoreAll()
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
-        case .backup, .security, .load, .groups: break
+        case .backup, .security, .load, .groups, .tables: break
         }
     }
 

@@ -1,0 +1,75 @@
+import StateMachines
+import TableEngine
+import TableItems
+
+/// Creates the tables, and changes them while they are in use: it adds and drops indexes and times to live, and
+/// deletes a third table and makes it again.
+final class TableAdministrator {
+    static let passing: String = "passing"
+
+    var isStopped: Bool = false
+    /// The indexes that it has begun to drop. Their readers may miss writes from then on.
+    private(set) var dropped: Set<String> = []
+    private var added: [(table: String, index: String)] = []
+    private let nodes: TableNodes
+    private var generator: SeededGenerator
+
+    init(of nodes: TableNodes, seed: UInt64) {
+        (self.nodes, generator) = (nodes, SeededGenerator(seed: seed))
+    }
+
+    /// Returns the request that changes a table, which it creates if there is none.
+    static func edit(_ name: String, _ change: @escaping @Sendable (inout Table) -> Void) -> TableRequest {
+        .edit(name) { old in
+            let local: KeySchema = KeySchema(partition: ItemName.keySchema.partition, sort: KeyAttribute("c", .number))
+            let indexes: [IndexSchema] = [
+                IndexSchema(name: "local", key: local, isGlobal: false, projected: []), index(0),
+            ]
+            var table: Table =
+                old
+                ?? Table(
+                    TableSchema(name: name, key: ItemName.keySchema, indexes: name == ItemName.tables[1] ? [] : indexes)
+                )
+            change(&table)
+            return table
+        }
+    }
+
+    func start() {
+        for name in ItemName.tables + [Self.passing] { nodes.send(Self.edit(name) { _ in }) { _ in } }
+        scheduleTurn()
+    }
+
+    private static func index(_ number: Int) -> IndexSchema {
+        let key: KeySchema = KeySchema(
+            partition: KeyAttribute("c", .number), sort: number % 2 == 1 ? KeyAttribute("w", .number) : nil)
+        return IndexSchema(
+            name: "global\(number)", key: key, isGlobal: true, projected: number % 3 == 0 ? nil : ["w", "n", "t"])
+    }
+
+    private func scheduleTurn() {
+        nodes.cluster.after(generator.logUniform(200_000_000...10_000_000_000)) { [unowned self] in
+            guard !isStopped else { return }
+            nodes.send(drawChange()) { _ in }
+            scheduleTurn()
+        }
+    }
+
+    private func drawChange() -> TableRequest {
+        let name: String = ItemName.tables[generator.chance(1, in: 3) ? 0 : 1]
+        switch generator.below(6) {
+        case 0:
+            return Self.edit(name) { $0.schema.expiry = $0.schema.expiry == nil ? ExpirySchema(attribute: "t") : nil }
+        case 1:
+            return Self.edit(Self.passing) { $0.isDeleting = $0.schema.id != 0 }
+        case _ where added.count > 3:
+            let (table, index): (String, String) = added.remove(at: Int(generator.below(UInt64(added.count))))
+            dropped.insert(index)
+            return Self.edit(table) { $0.schema.indexes.removeAll { $0.name == index } }
+        default:
+            let index: IndexSchema = Self.index(added.count + dropped.count + 1)
+            added.append((name, index.name))
+            return Self.edit(name) { $0.schema.indexes.append(index) }
+        }
+    }
+}

@@ -1,0 +1,162 @@
+import Histories
+import StateMachines
+import TableEngine
+import TableItems
+
+/// Clients that write, read and query four items, alone and in transactions, and repeat writes as SDKs do. They move on
+/// to new items after a *round* of some requests, so that each history is short.
+final class TableClients {
+    let nodes: TableNodes
+    let administrator: TableAdministrator
+    var isStopped: Bool = false
+    private(set) var marks: GroupMarks = GroupMarks()
+    /// What the reads of each round have seen.
+    private(set) var histories: [TableHistory] = [TableHistory()]
+    private var writes: [SimulatedWrite] = []
+    /// What is left of the round. A failed write takes more, because it makes the search longer.
+    private var budget: Int = 30
+    private let longestPause: Int64
+    private var generator: SeededGenerator
+
+    init(in cluster: any TableCluster, longestPause: Int64, seed: UInt64) {
+        (self.longestPause, generator) = (longestPause, SeededGenerator(seed: seed ^ 0x7ab1e5))
+        nodes = TableNodes(in: cluster, seed: generator.next())
+        administrator = TableAdministrator(of: nodes, seed: generator.next())
+    }
+
+    private var now: Int64 { nodes.cluster.now }
+
+    func start() {
+        administrator.start()
+        nodes.visit()
+        for _ in 0..<3 + generator.below(4) { scheduleTurn() }
+    }
+
+    /// Notes that some facts have held together, at an instant from some time until now.
+    func note(_ facts: [TableHistory.Fact], in round: Int, since began: Int64) {
+        histories[round].events.append(TableHistory.Event(began: began, ended: now, facts: facts))
+    }
+
+    /// Judges the replies before some time.
+    func judge(before end: Int64) throws(Violation) {
+        var judged: [TableHistory] = histories.map { TableHistory(events: $0.events.filter { $0.ended ?? end < end }) }
+        for write in writes { judged[write.actions[0].name.round].events += try write.events(before: end) }
+        for (round, history) in judged.enumerated() {
+            marks.done += history.events.count { $0.ended != nil }
+            marks.unknown += history.events.count { $0.ended == nil && $0.began < end }
+            guard !history.isSerializable else { continue }
+            var violation: Violation = Violation(
+                .tablesAreSerializable, "no order explains what was seen in round \(round)")
+            violation.story = history.story
+            throw violation
+        }
+    }
+
+    private func scheduleTurn() {
+        nodes.cluster.after(generator.logUniform(1_000_000...longestPause)) { [unowned self] in
+            guard !isStopped else { return }
+            if budget <= 0 {
+                histories.append(TableHistory())
+                budget = 10 + Int(generator.below(40))
+            }
+            budget -= 1
+            let names: [ItemName] = ItemName.places.shuffled(using: &generator).map {
+                ItemName(round: histories.count - 1, place: $0)
+            }
+            switch generator.below(10) {
+            case 0..<5: send(drawWrite(of: names.prefix(max(Int(generator.below(4)), 1))))
+            case 5..<8:
+                get(
+                    Array(names.prefix(1 + Int(generator.below(3)))),
+                    then: waiting { [unowned self] _ in scheduleTurn() })
+            default: page(near: names[0], then: waiting { [unowned self] _ in scheduleTurn() })
+            }
+        }
+    }
+
+    /// Returns a function that calls `next` once. If that takes too long, the client gives up, with `false`.
+    private func waiting(_ next: @escaping (Bool) -> Void) -> (Bool) -> Void {
+        var rest: ((Bool) -> Void)? = next
+        nodes.cluster.after(generator.logUniform(longestPause / 50...10_000_000_000)) { rest.take()?(false) }
+        return { rest.take()?($0) }
+    }
+
+    private func drawColour(in round: Int) -> Int { 2 * round + Int(generator.below(2)) }
+
+    private func drawWrite(of names: ArraySlice<ItemName>) -> SimulatedWrite {
+        let actions: [ModelAction] = names.map { name in
+            let colour: Int? = generator.chance(1, in: 2) ? drawColour(in: name.round) : nil
+            let kinds: [ModelAction.Kind] = [
+                .put(colour: colour, isDoomed: generator.chance(1, in: 4)), .update(colour: colour),
+                .update(colour: colour), .delete, .check,
+            ]
+            return ModelAction(
+                name: name, kind: kinds[Int(generator.below(5))], writer: writes.count,
+                mustExist: generator.chance(1, in: 5) ? generator.chance(2, in: 3) : nil)
+        }
+        let naming: SimulatedWrite.Naming = generator.chance(1, in: 3) ? .none : names.count > 1 ? .token : .invocation
+        writes.append(
+            SimulatedWrite(
+                actions, naming: naming, reachesFurther: names.count > 1 && generator.chance(1, in: 6), at: now))
+        return writes[writes.count - 1]
+    }
+
+    private func send(_ write: SimulatedWrite) {
+        let next: (Bool) -> Void = waiting { [unowned self, unowned write] hasResult in
+            let isLost: Bool = !hasResult || generator.chance(1, in: 10)
+            if isLost, write.naming != .none, write.tries.count < 3, !isStopped { return send(write) }
+            if !hasResult { budget -= 12 }
+            scheduleTurn()
+        }
+        write.send(to: nodes, then: next)
+    }
+
+    private func get(_ names: [ItemName], then next: @escaping (Bool) -> Void) {
+        nodes.send(.perform(tables: ItemName.tables) { _ in [.get(names.map(\.address))] }) {
+            [unowned self, now] outcome in
+            guard case .success(.items(let rows)) = outcome.firstResult else { return next(false) }
+            note(
+                zip(names, rows).map { .equals($0.place, $1.map { ModelItem(Item(row: $0)) }) }, in: names[0].round,
+                since: now)
+            next(true)
+        }
+    }
+
+    /// Queries the table or any of its indexes, also for items of earlier rounds.
+    private func page(near item: ItemName, then next: @escaping (Bool) -> Void) {
+        let name: ItemName = ItemName(round: max(item.round - Int(generator.below(4)) / 2, 0), place: item.place)
+        let (colour, choice): (Int, Int) = (drawColour(in: name.round), Int(generator.below(1 << 16)))
+        let query: @Sendable (Table) -> PageRequest = { table in
+            let indexes: [IndexSchema] = table.schema.indexes
+            let ready: [Int?] = [nil] + indexes.indices.filter { !table.building.contains(indexes[$0].id) }
+            let index: Int? = ready[choice / 8 % ready.count]
+            let partition: ByteBuffer =
+                index.map { indexes[$0].isGlobal } == true ? Number(colour).keyBytes : name.partition
+            var request: PageRequest = PageRequest(
+                table: 0, .partition(partition, sortKeys: KeyRange(prefix: ByteBuffer()), isReversed: choice % 2 == 0))
+            (request.index, request.fetchesItems, request.limit) = (
+                index, true, choice % 8 < 2 && index == nil ? 1 : .max
+            )
+            return request
+        }
+        nodes.send(.perform(tables: [ItemName.tables[name.table]]) { [.page(query($0[0]))] }) {
+            [unowned self, now] outcome in
+            guard case .success(.performed(let tables, _)) = outcome,
+                case .success(.page(let rows, let isCut)) = outcome.firstResult
+            else { return next(false) }
+            let index: IndexSchema? = query(tables[0]).index.map { tables[0].schema.indexes[$0] }
+            guard index.map({ administrator.dropped.contains($0.name) }) != true else { return next(true) }
+            let found: [Item] = rows.map(Item.init(row:))
+            for item in found { note([.equals(item.name.place, ModelItem(item))], in: item.name.round, since: now) }
+            for other in ItemName.places.map({ ItemName(round: name.round, place: $0) })
+            where !isCut && other.table == name.table && !found.contains(where: { $0.name == other }) {
+                if let index {
+                    note([.lacks(other.place, colour: index.isGlobal ? colour : nil)], in: name.round, since: now)
+                } else if other.partition == name.partition {
+                    note([.equals(other.place, nil)], in: name.round, since: now)
+                }
+            }
+            next(true)
+        }
+    }
+}
