@@ -194,6 +194,8 @@ public final class Simulation {
     private func recover() throws(Violation) {
         injector.end(in: world)
         world.lateCopies = nil
+        // With pages, the slowest stores are overloaded, and each step of a recovery waits a second in their queues.
+        if options.hasGroups { world.speedUpSmallCommits() }
         faultsEnded = world.now
         feeds?.isHurried = true
         try run(for: Self.recoveryTime)

@@ -185,7 +185,7 @@ package final class GroupRows {
             throw fail(GroupFailure(.invalid, "the group has a pin or a draft with this ID"))
         }
         guard trees.copies.count < GroupLimits.copies else {
-            throw fail(GroupFailure(.busy, "the group has \(GroupLimits.copies) pins and drafts: try again later"))
+            throw fail(GroupFailure(.busy, "too many backups, exports, restores and imports use it: try again later"))
         }
         trees.copies.append(copy)
         hasWritten = true

@@ -23,7 +23,7 @@ final class World {
     /// The time on the wall clocks at the beginning, in milliseconds since 1970.
     static let firstWall: Int64 = 1_700_000_000_000
 
-    let options: WorldOptions
+    private(set) var options: WorldOptions
     let ring: RingConfiguration
     var schedule = Schedule<Int64, WorldEvent>()
     /// Nanoseconds since the beginning.
@@ -225,6 +225,12 @@ final class World {
         }
         armTimer(of: host, node)
         scheduleCommitIfNeeded(of: host, node)
+    }
+
+    /// Shortens the commits of stores that take only a few operations in each, until they manage 1,000 a second.
+    func speedUpSmallCommits() {
+        guard let operations = options.storeLimits?.commit else { return }
+        options.commitDelay.spread = min(options.commitDelay.spread, UInt64(operations) * 2_000_000)
     }
 
     /// Schedules the commit of what a node has written. Until then, a crash loses those writes.
