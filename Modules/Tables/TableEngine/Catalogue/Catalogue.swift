@@ -52,7 +52,9 @@ final class Catalogue {
             } then: { result in
                 let sums: [TableSize]? = try? result.get().reduce(step.spaces.map { _ in TableSize() }) { sums, sizes in
                     zip(sums, sizes).map {
-                        TableSize(itemCount: $0.itemCount + $1.itemCount, byteCount: $0.byteCount + $1.byteCount)
+                        TableSize(
+                            itemCount: $0.itemCount + $1.itemCount, byteCount: $0.byteCount + $1.byteCount,
+                            intentCount: $0.intentCount + $1.intentCount)
                     }
                 }
                 next(.success(.table(table, sizes: sums?.count == step.spaces.count ? sums : nil)))

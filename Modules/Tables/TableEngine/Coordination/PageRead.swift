@@ -12,7 +12,7 @@ final class PageRead {
     private let fetched: TableSchema?
     private var range: KeyRange
     private var shards: Range<Int>
-    private var room: TableSize
+    private var room: Read.Limit
     private var items: [StoredItem] = []
 
     init(
@@ -23,7 +23,7 @@ final class PageRead {
         let index: IndexSchema? = request.index.map { schema.indexes[$0] }
         let space: UInt64 = index?.id ?? schema.id
         fetched = request.fetchesItems && index?.isGlobal == false ? schema : nil
-        room = TableSize(itemCount: request.limit, byteCount: TableLimits.pageBytes)
+        room = (itemCount: request.limit, byteCount: TableLimits.pageBytes)
         let lastHash: Int
         switch request.extent {
         case .partition(let key, let sortKeys, let isReversed):
@@ -48,7 +48,7 @@ final class PageRead {
         gather(Array(shards.prefix(width))) {
             errand.read(step, in: $0, then: $1)
         } then: { [self] results in
-            let before: TableSize = room
+            let before: Read.Limit = room
             for result in results {
                 guard let rows = result.value(else: completion) else { return }
                 for case let item? in rows.items {

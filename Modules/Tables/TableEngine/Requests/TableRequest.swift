@@ -50,4 +50,6 @@ package struct TableSize: Equatable, Sendable {
     package var itemCount: Int = 0
     /// An estimate from a sample, which is exact for a small table.
     package var byteCount: Int = 0
+    /// The rows that transactions hold.
+    package var intentCount: Int = 0
 }

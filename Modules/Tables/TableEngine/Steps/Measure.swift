@@ -18,7 +18,9 @@ struct Measure: Step {
                 sample.byteCount += try StoredItem(stored: value).byteCount
                 return sample.itemCount < 63 && sample.byteCount < 16 << 10
             }
-            return TableSize(itemCount: count, byteCount: sample.byteCount * count / max(sample.itemCount, 1))
+            return TableSize(
+                itemCount: count, byteCount: sample.byteCount * count / max(sample.itemCount, 1),
+                intentCount: try context.rows.count(in: Intents.keys(on: RowKeys.all(.item, in: space))))
         }
     }
 }
@@ -30,7 +32,7 @@ extension Measure {
 
 extension TableSize: Packable {
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        (itemCount, byteCount) = try (buffer.unpack(), buffer.unpack())
+        (itemCount, byteCount, intentCount) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
     }
-    package func encode(into buffer: inout ByteBuffer) { buffer.pack(itemCount, byteCount) }
+    package func encode(into buffer: inout ByteBuffer) { buffer.pack(itemCount, byteCount, intentCount) }
 }

@@ -4,6 +4,8 @@ import TableItems
 
 /// Reads items or entries of a shard, each with the intent that would change it.
 enum Read: Step {
+    typealias Limit = (itemCount: Int, byteCount: Int)
+
     struct Row {
         var item: StoredItem?
         /// The attempt that changes the row, and what that would leave.
@@ -20,7 +22,7 @@ enum Read: Step {
     /// One row for each key.
     case keys([ByteBuffer])
     /// With a schema, the rows are entries of a local index, and their items are wanted.
-    case range(KeyRange, isReversed: Bool, limit: TableSize, itemsOf: TableSchema?)
+    case range(KeyRange, isReversed: Bool, limit: Limit, itemsOf: TableSchema?)
 
     static let kind: StepKind = .read
     static let isRead: Bool = true
@@ -42,7 +44,7 @@ enum Read: Step {
     }
 
     private static func read(
-        _ range: KeyRange, isReversed: Bool, limit: TableSize, itemsOf schema: TableSchema?, in context: StepContext
+        _ range: KeyRange, isReversed: Bool, limit: Limit, itemsOf schema: TableSchema?, in context: StepContext
     )
         throws(GroupFailure) -> Answer
     {
@@ -88,7 +90,9 @@ enum Read: Step {
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         self =
             try buffer.unpack()
-            ? .range(buffer.unpack(), isReversed: buffer.unpack(), limit: buffer.unpack(), itemsOf: buffer.unpack())
+            ? .range(
+                buffer.unpack(), isReversed: buffer.unpack(), limit: (buffer.unpack(), buffer.unpack()),
+                itemsOf: buffer.unpack())
             : .keys(buffer.unpack())
     }
 
@@ -96,7 +100,7 @@ enum Read: Step {
         switch self {
         case .keys(let keys): buffer.pack(false, keys)
         case .range(let range, let isReversed, let limit, let schema):
-            buffer.pack(true, range, isReversed, limit, schema)
+            buffer.pack(true, range, isReversed, limit.itemCount, limit.byteCount, schema)
         }
     }
 }

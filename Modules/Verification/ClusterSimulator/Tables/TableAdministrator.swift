@@ -21,7 +21,7 @@ final class TableAdministrator {
     /// Returns the request that changes a table, which it creates if there is none.
     static func edit(_ name: String, _ change: @escaping @Sendable (inout Table) -> Void) -> TableRequest {
         .edit(name) { old in
-            let local: KeySchema = KeySchema(partition: ItemName.keySchema.partition, sort: KeyAttribute("c", .number))
+            let local: KeySchema = KeySchema(partition: KeyAttribute("p", .string), sort: KeyAttribute("c", .number))
             let indexes: [IndexSchema] = [
                 IndexSchema(name: "local", key: local, isGlobal: false, projected: []), index(0),
             ]
