@@ -186,6 +186,7 @@ let package = Package(
             ["PlantedBugs", "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat"]),
         tests("RowGroups", ["StateMachines"]),
         module("TableItems", in: "Tables", ["StateMachines"]),
+        tests("TableItems", ["StateMachines"]),
 
         // Layer 4
         module(
@@ -194,6 +195,7 @@ let package = Package(
         module(
             "DynamoProtocol", in: "Tables",
             ["StateMachines", "Hashing", "JSONText", "RowGroups", "TableItems", "TableEngine"]),
+        tests("DynamoProtocol", ["StateMachines", "RowGroups", "TableItems", "TableEngine"]),
         module(
             "NodeCore", in: "Node",
             [
