@@ -44,7 +44,8 @@ import Testing
         let legacy = "AttributeUpdates:{v:{Action:'ADD',Value:{N:'2'}},w:{Action:'DELETE'},x:{Value:{N:'1'}}}"
         for update in ["UpdateExpression:'SET v = v + w, x = v REMOVE w'", legacy] {
             client.expect("PutItem", "Item:" + book(1, "v:{N:'1'},w:{N:'2'}"))
-            client.expect("UpdateItem", "\(key),\(update),ReturnValues:'\(choice)'", values == "" ? "" : "Attributes:\(values)")
+            client.expect(
+                "UpdateItem", "\(key),\(update),ReturnValues:'\(choice)'", values == "" ? "" : "Attributes:\(values)")
         }
     }
 
@@ -53,7 +54,8 @@ import Testing
         let error = "ConditionalCheckFailedException"
         client.expect("PutItem", put)
         client.expect("PutItem", put, "…message:'The conditional request failed'", error: error)
-        client.expect("PutItem", put + ",ReturnValuesOnConditionCheckFailure:'ALL_OLD'", "…Item:\(book(1))", error: error)
+        client.expect(
+            "PutItem", put + ",ReturnValuesOnConditionCheckFailure:'ALL_OLD'", "…Item:\(book(1))", error: error)
     }
 
     @Test(arguments: [
@@ -88,7 +90,9 @@ import Testing
     }
 
     @Test func aRepeatedInvocationCountsOnceForItsCallerAndItsBody() {
-        let cases = [("ann", "1", 1, 1), ("ann", "1", 1, 1), ("bob", "1", 1, 2), ("ann", "2", 1, 3), ("ann", "1", 2, 5)]
+        let cases = [
+            ("ann", "1", 1, 1), ("ann", "1", 1, 1), ("bob", "1", 1, 2), ("ann", "2", 1, 3), ("ann", "1", 2, 5),
+        ]
         for (caller, invocation, step, sum) in cases {
             (client.origin.caller, client.origin.invocation) = (caller, invocation)
             let add = "\(key),AttributeUpdates:{v:{Action:'ADD',Value:{N:'\(step)'}}},ReturnValues:'UPDATED_NEW'"

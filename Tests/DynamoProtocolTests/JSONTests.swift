@@ -25,11 +25,14 @@ import Testing
 
     @Test func anItemHasAtMost32Levels() {
         func nested(_ count: Int) -> String {
-            book(1, "v:" + String(repeating: "{M:{v:", count: count) + "{SS:['']}" + String(repeating: "}}", count: count))
+            book(
+                1,
+                "v:" + String(repeating: "{M:{v:", count: count) + "{SS:['']}" + String(repeating: "}}", count: count))
         }
         client.expect("BatchWriteItem", "RequestItems:{books:[{PutRequest:{Item:\(nested(31))}}]}", "…")
         client.expect("GetItem", "Key:\(book(1))", "Item:" + nested(31))
-        client.refuses("PutItem", [nested(32): "Nesting", String(repeating: "[", count: 99_999): "Nesting"], after: "Item:")
+        client.refuses(
+            "PutItem", [nested(32): "Nesting", String(repeating: "[", count: 99_999): "Nesting"], after: "Item:")
     }
 
     @Test func base64AgreesWithFoundation() {

@@ -24,6 +24,8 @@ import Testing
             c:{ComparisonOperator:'GE',AttributeValueList:[{N:'2'}]}},QueryFilter:{g:{ComparisonOperator:'NULL'}}
             """
         client.expect("Query", legacy, "Items:[\(book(2))],Count:1,ScannedCount:2")
+        client.expect(
+            "Query", legacy.replacing("QueryFilter", with: "Unknown") + ",FilterExpression:'v = w'", "…,Count:1,…")
     }
 
     @Test func anIndexGivesItsProjectionAndALocalOneFetchesTheRest() {
@@ -36,7 +38,10 @@ import Testing
         client.expect("Scan", "IndexName:'global'", "…{\(keys),v:{N:'1'}}…ScannedCount:2")
         client.refuses(
             "PutItem",
-            [book(1, "g:{N:'1'}"): "mismatch", book(1, "g:{S:''}"): "empty", book(1, "g:{S:'\(letters(1025))'}"): "1024"],
+            [
+                book(1, "g:{N:'1'}"): "mismatch", book(1, "g:{S:''}"): "empty",
+                book(1, "g:{S:'\(letters(1025))'}"): "1024",
+            ],
             after: "Item:")
         client.refuses("UpdateItem", ["Key:\(book(2)),UpdateExpression:'SET g = c'": "mismatch"])
     }
@@ -53,7 +58,8 @@ import Testing
             [
                 "'p > :p'": "not supported", "'v = :p'": "missed key", "'p = :p AND v = :p'": "missed key",
                 "'p = :p OR c = :p'": "OR", "'p = :p AND c = :p'": "type", "'p = :p AND p = :p'": "one condition",
-                "'p.x = :p'": "nested", "'p <> :p'": "Invalid operator", "'p = :p',FilterExpression:'c = v'": "non-primary",
+                "'p.x = :p'": "nested", "'p <> :p'": "Invalid operator",
+                "'p = :p',FilterExpression:'c = v'": "non-primary",
                 "'p = :p',ExclusiveStartKey:{p:{S:'b'},c:{N:'1'}}": "outside",
             ], after: query + "KeyConditionExpression:")
         client.refuses(

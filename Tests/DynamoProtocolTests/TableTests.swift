@@ -12,14 +12,18 @@ import Testing
 
     @Test func aTableIsDescribedProtectedAndDeleted() {
         client.expect("PutItem", "Item:\(book(1))")
-        client.expect("DescribeTable", "", "…north:000000000000:table/books'…\(Client.keys),ItemCount:1,TableSizeBytes:5…")
+        client.expect(
+            "DescribeTable", "",
+            "…'arn:aws:dynamodb:north:000000000000:table/books'…ItemCount:1,TableSizeBytes:5,PendingIntents:0…\(Client.keys)}"
+        )
         client.refuses("CreateTable", [Client.table(): "already exists"], as: "ResourceInUse")
         client.refuses("UpdateTable", ["": "at least one", units: "Neither", "BillingMode:'PROVISIONED'": "both"])
         client.expect(
             "UpdateTable", "BillingMode:'PROVISIONED',\(units),DeletionProtectionEnabled:true",
             "…'PROVISIONED'…ReadCapacityUnits:3,WriteCapacityUnits:4…DeletionProtectionEnabled:true…")
         client.refuses("DeleteTable", ["": "protected"])
-        client.expect("UpdateTable", "BillingMode:'PAY_PER_REQUEST',DeletionProtectionEnabled:false", "…ReadCapacityUnits:0…")
+        client.expect(
+            "UpdateTable", "BillingMode:'PAY_PER_REQUEST',DeletionProtectionEnabled:false", "…ReadCapacityUnits:0…")
         client.expect("DescribeContinuousBackups", "", "…'DISABLED'…'DISABLED'}}")
         client.expect("DeleteTable", "", "…TableStatus:'DELETING'…")
         client.refuses("DescribeTable", ["": "books"], as: "ResourceNotFound")
@@ -27,7 +31,9 @@ import Testing
     }
 
     @Test func aListingHasOnlyWhatTheCallerMaySee() {
-        for name in ["hidden", "other", "zoo"] { client.expect("CreateTable", Client.table() + ",TableName:'\(name)'", "…") }
+        for name in ["hidden", "other", "zoo"] {
+            client.expect("CreateTable", Client.table() + ",TableName:'\(name)'", "…")
+        }
         client.expect("ListTables", "Limit:2", "TableNames:['books','other'],LastEvaluatedTableName:'other'")
         client.expect("ListTables", "Limit:1,ExclusiveStartTableName:'other'", "TableNames:['zoo']")
         client.expect("DescribeEndpoints", "", "Endpoints:[{Address:'node:1',CachePeriodInMinutes:1440}]")
@@ -69,7 +75,7 @@ import Testing
         #expect(error?.message.contains("backfilling") == true)
 
         let delete = "GlobalSecondaryIndexUpdates:[{Delete:{IndexName:'global'}}]"
-        client.expect("UpdateTable", delete, "…DeletionProtectionEnabled:false}")
+        client.expect("UpdateTable", delete, "…\(Client.keys)}")
         client.refuses("UpdateTable", [delete: "global"], as: "ResourceNotFound")
     }
 
@@ -78,7 +84,8 @@ import Testing
         #expect(client.send("TagResource", arn + ",Tags:[{Key:'a',Value:'2'}]").status == 200)
         #expect(client.send("UntagResource", arn + ",TagKeys:['b','c']").body.readableBytes == 0)
         let many = (1...50).map { "{Key:'\($0)',Value:''}" }.joined(separator: ",")
-        client.refuses("TagResource", ["[\(many)]": "limit of 50", "[{Key:'!',Value:''}]": "letters"], after: arn + ",Tags:")
+        client.refuses(
+            "TagResource", ["[\(many)]": "limit of 50", "[{Key:'!',Value:''}]": "letters"], after: arn + ",Tags:")
         client.expect("ListTagsOfResource", arn, "Tags:[{Key:'a',Value:'2'}]")
     }
 

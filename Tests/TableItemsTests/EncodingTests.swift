@@ -55,7 +55,8 @@ import Testing
     @Test func decodersStopAtTheirDepthAndAtDisorder() throws {
         #expect(try Value(packed: nested(32).packed) == nested(32))
         #expect(failure { try Value(packed: nested(33).packed) }.contains("depth"))
-        #expect(failure { try Operand(packed: bytes(String(repeating: "\u{2}\u{4}size", count: 9999))) }.contains("depth"))
+        #expect(
+            failure { try Operand(packed: bytes(String(repeating: "\u{2}\u{4}size", count: 9999))) }.contains("depth"))
         #expect(failure { try Item(packed: ByteBuffer(bytes: [2, 1, 97, 7, 1, 97, 7])) }.contains("order"))
         #expect(failure { try Value(packed: ByteBuffer(bytes: [3, 2, 1, 98, 1, 97])) } == "set is invalid")
         #expect(failure { try Value(packed: ByteBuffer(bytes: [1, 2, 131, 10])) } == "number is invalid")

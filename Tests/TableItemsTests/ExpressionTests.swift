@@ -52,7 +52,7 @@ import Testing
         let cases: [(String, [String: Value?])] = try [
             ("SET n = s, s = n", ["n": text("abaaab"), "s": number(2)]),
             ("set n = (n - :3), q = if_not_exists(q, :1) + if_not_exists(n, z)", ["n": number(-1), "q": number(3)]),
-            ("SET l = list_append(:list, list_append(l, m.y))", ["l": list(9, 1, 2, 3, 4, 5)]),
+            ("SET l = list_append(:list, if_not_exists(q, m.y))", ["l": list(9, 4, 5)]),
             ("SET l[9] = :1, l[7] = :2 REMOVE l[3]", ["l": list(1, 2, 3, 2, 1)]),
             ("REMOVE l[0], l[1], q, s SET l[2] = :1", ["l": list(1), "s": nil]),
             ("REMOVE m.y ADD m.x :2, m.z :1", ["m": map(["x": number(3), "z": number(1)])]),
@@ -63,7 +63,8 @@ import Testing
         for (text, changes) in cases {
             var expected = try sample()
             for (name, value) in changes { expected[bytes(name)] = value }
-            #expect(try ItemChange(.update(update(text)), key).apply(to: sample(), in: schema).item == expected, "\(text)")
+            #expect(
+                try ItemChange(.update(update(text)), key).apply(to: sample(), in: schema).item == expected, "\(text)")
         }
     }
 
@@ -74,14 +75,22 @@ import Testing
         ("SET n = q", "does not exist"), ("SET n = s + :1", "data type"), ("ADD n :set", "data type"),
         ("SET q.x = :1", "invalid for update"), ("REMOVE m[0]", "invalid for update"), ("REMOVE p", "part of the key"),
         ("SET m.x = :deep", "Nesting"), ("SET q = :big, z = :big", "size"),
+        ("SET l = list_append(l, list_append(l, l))", "not allowed"),
     ])
     func anInvalidUpdateNamesItsFlaw(text: String, flaw: String) {
         #expect(failure { try ItemChange(.update(update(text)), key).apply(to: sample(), in: schema) }.contains(flaw))
     }
 
+    @Test func anUpdateThatOnlyRemovesCreatesNoItem() throws {
+        #expect(
+            try ItemChange(.update(update("REMOVE m.x DELETE ns :set")), key).apply(to: nil, in: schema).item == nil)
+        #expect(try ItemChange(.update(Update([])), key).apply(to: nil, in: schema).item == key)
+    }
+
     @Test func aProjectionKeepsTheShapeOfWhatItFinds() throws {
         let projection = try Projection(parsing: bytes("l[2], m.y[1], l[0], l[7], s.x, q, n"), with: substitutions())
-        #expect(try projection.apply(to: sample()) == item(["l": list(1, 3), "m": map(["y": list(5)]), "n": number(2)]))
+        #expect(
+            try projection.apply(to: sample()) == item(["l": list(1, 3), "m": map(["y": list(5)]), "n": number(2)]))
     }
 
     @Test(arguments: ["= :x", "< :x", "<= :x", "> :x", ">= :x", "BETWEEN :x AND :y", "begins", "mirrored"])
@@ -89,7 +98,8 @@ import Testing
         let values = [[0], [0, 0], [0, 1], [1], [1, 0], [1, 255], [255]].map { Value.binary(ByteBuffer(bytes: $0)) }
         let items = values.flatMap { a in values.map { item(["p": values[3], "a": a, "b": $0]) } }
         for (sort, start, name) in [(["a"], "", "a"), (["a", "b"], "", "a"), (["a", "b"], "a = :p AND ", "b")] {
-            let schema = KeySchema(partition: [KeyAttribute("p", .binary)], sort: sort.map { KeyAttribute($0, .binary) })
+            let schema = KeySchema(
+                partition: [KeyAttribute("p", .binary)], sort: sort.map { KeyAttribute($0, .binary) })
             let term = ["begins": "begins_with(\(name), :x)", "mirrored": ":x < \(name)"][test] ?? "\(name) \(test)"
             for (place, value) in values.enumerated() {
                 let given = item([":p": values[3], ":x": value, ":y": values[min(place + 2, 6)]])

@@ -18,16 +18,14 @@ package struct DynamoReply: Error, Sendable {
     }
 
     package init(error type: String, _ message: String, status: Int = 400) {
-        self.init(error: type, message, status: status) { _ in }
+        self.init(error: type, status: status) { $0.write("message", message) }
     }
 
-    init(error type: String, _ message: String, status: Int, fields: (inout JSONWriter) -> Void) {
-        // The service model has this spelling for these errors, and some SDKs read no other.
-        let isCapital: Bool = type == "TransactionCanceledException" || type == "IdempotentParameterMismatchException"
+    /// Creates an error with its own fields. DynamoDB has `Message` in some errors, and `message` in the others.
+    init(error type: String, status: Int = 400, fields: (inout JSONWriter) -> Void) {
         var json: JSONWriter = JSONWriter(escaping: .letters)
         json.object { json in
             json.write("__type", "com.amazonaws.dynamodb.v20120810#\(type)")
-            json.write(isCapital ? "Message" : "message", message)
             fields(&json)
         }
         (self.status, body, errorType) = (status, ByteBuffer(bytes: json.bytes), type)
@@ -44,7 +42,8 @@ package struct DynamoReply: Error, Sendable {
             case .limitExceeded: "LimitExceededException"
             case .damaged: "InternalServerError"
             }
-        self.init(error: type, error.message, status: error.kind == .damaged ? 500 : 400) {
+        self.init(error: type, status: error.kind == .damaged ? 500 : 400) {
+            $0.write(error.item == nil ? "message" : "Message", error.message)
             $0.write("Item", error.item)
         }
     }
@@ -58,9 +57,9 @@ package struct DynamoReply: Error, Sendable {
         case .conflict: self.init(error: "TransactionConflictException", Self.conflict)
         case .transactionIsTooLarge: self.init(TransactionCalls.tooLarge)
         case .tokenIsUsed:
-            self.init(
-                error: "IdempotentParameterMismatchException",
-                "The ClientRequestToken was used for a request with other parameters in the last ten minutes")
+            self.init(error: "IdempotentParameterMismatchException") {
+                $0.write("Message", "The ClientRequestToken was used with other parameters in the last ten minutes")
+            }
         case .unknown(let cause):
             self.init(error: "InternalServerError", "The request may have been applied: \(cause.reason)", status: 500)
         case .notApplied(let cause):

@@ -28,7 +28,11 @@ struct Expressions: Sendable {
             for (kind, name) in kinds { try read(kind, legacy: given[name], joint: joint) }
             return
         }
-        let legacy: [String] = kinds.compactMap { given[$0.value]?.name } + (joint.map { [$0.name] } ?? [])
+        // Only legacy conditions on keys can be combined with other kinds of expression.
+        let hasKeys: Bool = modern.contains(Kind.keys.rawValue)
+        let legacy: [String] = (kinds.map { $0 != .keys || hasKeys ? given[$1] : nil } + [joint]).compactMap {
+            $0?.name
+        }
         guard legacy.isEmpty else {
             throw .validation(
                 "Can not use both expression and non-expression parameters in the same request: Non-expression "
@@ -38,7 +42,8 @@ struct Expressions: Sendable {
         let substitutions: Substitutions = try Substitutions(
             names: Self.entries(given["ExpressionAttributeNames"], areNames: true),
             values: Self.entries(given["ExpressionAttributeValues"], areNames: false))
-        for (kind, _) in kinds {
+        for (kind, name) in kinds {
+            if kind == .keys { try read(kind, legacy: given[name], joint: nil) }
             guard let text = try given[kind.rawValue]?.bytes() else { continue }
             switch kind {
             case .projection: projection = try Projection(parsing: text, with: substitutions)

@@ -101,7 +101,8 @@ enum TransactionCalls {
         }
         let codes: String = reasons.map(\.code).joined(separator: ", ")
         let message: String = "Transaction cancelled, please refer cancellation reasons for specific reasons [\(codes)]"
-        throw DynamoReply(error: "TransactionCanceledException", message, status: 400) { json in
+        throw DynamoReply(error: "TransactionCanceledException") { json in
+            json.write("Message", message)
             json.objects("CancellationReasons", reasons) { json, reason in
                 json.write("Code", reason.code)
                 json.write("Message", reason.message)

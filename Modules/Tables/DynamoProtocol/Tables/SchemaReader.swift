@@ -11,7 +11,7 @@ struct SchemaReader: Sendable {
             let kind: KeyAttribute.Kind = try given.required("AttributeType").choice(
                 among: [KeyAttribute.Kind.binary, .number, .string], by: \.rawValue)
             guard definition(of: name) == nil else {
-                throw .parameter("Duplicate AttributeName in AttributeDefinitions: \(name)")
+                throw .parameter("Cannot have two attributes with the same name. Duplicate AttributeName: \(name)")
             }
             definitions.append(KeyAttribute(name, kind))
         }
@@ -99,7 +99,7 @@ struct SchemaReader: Sendable {
     }
 
     private func check(local index: IndexSchema, of key: KeySchema) throws(TableError) {
-        guard let sort = key.sort.first, let own = index.key.sort.first else {
+        guard !key.sort.isEmpty, !index.key.sort.isEmpty else {
             throw .parameter(
                 "\(key.sort.isEmpty ? "Table" : "Index") KeySchema does not have a range key, which is required when "
                     + "specifying a LocalSecondaryIndex")
@@ -107,9 +107,6 @@ struct SchemaReader: Sendable {
         guard index.key.names[0].isSpelled(as: key.names[0]) else {
             throw .parameter(
                 "Index KeySchema does not have the same leading hash key as table KeySchema for index: \(index.name)")
-        }
-        guard !own.name.isSpelled(as: sort.name) else {
-            throw .parameter("Index KeySchema has the same range key as table KeySchema for index: \(index.name)")
         }
     }
 }

@@ -11,7 +11,7 @@ struct TableDescription {
 
     /// Creates a description. The sizes are `nil` if they are unknown, and empty for a new table.
     init(_ table: Table, sizes: [TableSize]?, region: String) throws(TableError) {
-        (self.table, settings, self.sizes) = (table, try TableSettings(of: table), sizes)
+        (self.table, settings, self.sizes) = (table, try TableSettings(of: table), table.isDeleting ? [] : sizes)
         arn = "arn:aws:dynamodb:\(region):000000000000:table/\(table.schema.name)"
     }
 
@@ -22,13 +22,8 @@ struct TableDescription {
             json.write("TableStatus", table.isDeleting ? "DELETING" : "ACTIVE")
             json.write("TableArn", arn)
             json.write("TableId", uuid)
-            json.write("CreationDateTime", literal: created)
-            json.objects("AttributeDefinitions", table.schema.keyAttributes) { json, attribute in
-                json.write("AttributeName", attribute.name)
-                json.write("AttributeType", attribute.kind.rawValue)
-            }
-            write(table.schema.key, to: &json)
             writeSize(at: 0, as: "TableSizeBytes", to: &json)
+            json.write("PendingIntents", literal: sizes?.reduce(0) { $0 + $1.intentCount })
             json.object("BillingModeSummary") { json in
                 json.write("BillingMode", settings.billingMode)
                 if settings.isOnDemand { json.write("LastUpdateToPayPerRequestDateTime", literal: created) }
@@ -36,6 +31,13 @@ struct TableDescription {
             settings[index: nil].write(to: &json)
             json.write("DeletionProtectionEnabled", literal: settings.isProtected)
             if let name = settings.tableClass { json.object("TableClassSummary") { $0.write("TableClass", name) } }
+            guard !table.isDeleting else { return }
+            json.write("CreationDateTime", literal: created)
+            json.objects("AttributeDefinitions", table.schema.keyAttributes) { json, attribute in
+                json.write("AttributeName", attribute.name)
+                json.write("AttributeType", attribute.kind.rawValue)
+            }
+            write(table.schema.key, to: &json)
             for (member, isGlobal) in IndexSchema.lists {
                 let places: [Int] = table.schema.indexes.indices.filter {
                     table.schema.indexes[$0].isGlobal == isGlobal
@@ -79,7 +81,7 @@ struct TableDescription {
         guard index.isGlobal else { return }
         settings[index: index.name].write(to: &json)
         let isBuilding: Bool = table.building.contains(index.id)
-        json.write("IndexStatus", table.isDeleting ? "DELETING" : isBuilding ? "CREATING" : "ACTIVE")
+        json.write("IndexStatus", isBuilding ? "CREATING" : "ACTIVE")
         guard isBuilding else { return }
         json.write("Backfilling", literal: true)
         json.write("BackfillProgress", literal: table.progress)

@@ -61,11 +61,11 @@ package struct ItemChange: Equatable, Sendable {
         case .check: break
         case .update(let update):
             guard old != nil || update.creates else { break }
-            let (item, written): (Item, [(Path, Value)]) = try update.apply(to: old ?? attributes)
+            let item: Item = try update.apply(to: old ?? attributes)
             try schema.checkIndexKeys(of: item, updating: old ?? Item())
             new = item
-            if returned == .updatedOld { values = old.map(Projection(update.actions.map(\.path)).apply) }
-            if returned == .updatedNew { values = Projection.item(of: written) }
+            guard returned == .updatedOld || returned == .updatedNew else { break }
+            values = (returned == .updatedOld ? old : new).map(Projection(update.actions.map(\.path)).apply)
         }
         var report: ChangeReport = ChangeReport(values: returned == .allNew ? new : values, from: old, to: new)
         if measuresIndexes { report.measureIndexes(of: schema, from: old, to: new) }

@@ -55,14 +55,16 @@ private struct ConditionParser {
     private mutating func comparison(_ reader: inout ExpressionReader) throws(TableError) -> Comparison {
         if let test = reader.function.flatMap(Comparison.Operator.init) {
             let operands: [Operand] = try reader.arguments(inUpdate: false)
-            guard Comparison.Operator(rawValue: reader.next.uppercased()) == nil else { throw misuse(test.rawValue) }
+            guard Comparison.Operator(rawValue: reader.next.uppercased()) == nil else {
+                throw .misuse(of: test.rawValue)
+            }
             return try Comparison(test, operands)
         }
         var operands: [Operand] = [try reader.operand(inUpdate: false)]
         // The last parenthesis has turned out to belong to the operand.
         if reader.next == ")" { try close(&reader) }
         guard let test = Comparison.Operator(rawValue: reader.next.uppercased()) else {
-            if case .call(let function, _) = operands[0] { throw misuse(function.rawValue) }
+            if case .call(let function, _) = operands[0] { throw .misuse(of: function.rawValue) }
             throw reader.syntaxError
         }
         guard test != .among else { return try Comparison(test, operands + reader.arguments(inUpdate: false)) }
@@ -74,10 +76,6 @@ private struct ConditionParser {
             operands.append(try reader.operand(inUpdate: false))
         }
         return try Comparison(test, operands)
-    }
-
-    private func misuse(_ function: String) -> TableError {
-        .validation("The function is not allowed to be used this way in an expression; function: \(function)")
     }
 }
 

@@ -142,11 +142,7 @@ struct ExpressionReader {
         guard known != nil || Comparison.Operator(rawValue: name) != nil else {
             throw .validation("Invalid function name; function: \(name)")
         }
-        guard let known, (known != .size) == inUpdate else {
-            let way: String =
-                inUpdate ? "in an update" : known == nil ? "to be used this way in an" : "in a condition"
-            throw .validation("The function is not allowed \(way) expression; function: \(name)")
-        }
+        guard let known, (known != .size) == inUpdate else { throw .misuse(of: name) }
         return try Operand(calling: known, arguments(inUpdate: inUpdate, depth: depth + 1))
     }
 

@@ -25,7 +25,9 @@ package enum Operand: Equatable, Sendable {
         switch function {
         case .size: try operands.check(for: name) { $0 != .number && $0 != .boolean && $0 != .null }
         case .ifNotExists: try operands.checkPathIsFirst(for: name)
-        case .listAppend: try operands.check(for: name) { $0 == .list }
+        case .listAppend:
+            for case .call(.listAppend, _) in operands { throw .misuse(of: name) }
+            try operands.check(for: name) { $0 == .list }
         case .plus, .minus: try operands.check(for: name) { $0 == .number }
         }
         self = .call(function, operands)
@@ -119,5 +121,11 @@ extension [Operand] {
     func checkPathIsFirst(for name: String) throws(TableError) {
         if case .path = first { return }
         throw .validation("Operator or function requires a document path; operator or function: \(name)")
+    }
+}
+
+extension TableError {
+    static func misuse(of function: String) -> TableError {
+        .validation("The function is not allowed to be used this way in an expression; function: \(function)")
     }
 }

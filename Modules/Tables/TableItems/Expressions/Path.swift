@@ -38,20 +38,25 @@ package struct Path: Equatable, Sendable {
 
     /// Sets or removes the value, if its parent exists. A value beyond the end of a list is appended.
     func set(_ value: Value?, in item: inout Item) {
-        item[attribute] = Self.replacing(rest[...], in: item[attribute], by: value)
+        item.modify(attribute) { Self.set(value, at: rest[...], in: &$0) }
     }
 
-    private static func replacing(_ steps: ArraySlice<Step>, in parent: Value?, by value: Value?) -> Value? {
-        guard let step = steps.first else { return value }
-        let child: Value? = replacing(steps.dropFirst(), in: parent?[step], by: value)
-        switch (parent, step) {
-        case (.map(var item), .name(let name)):
-            item[name] = child
-            return .map(item)
-        case (.list(var values), .index(let index)):
-            values[(index..<index + 1).clamped(to: values.indices)] = child.map { [$0] } ?? []
-            return .list(values)
-        default: return parent
+    /// Takes each map or list out of its place while it changes, or each action of an update would copy it.
+    private static func set(_ value: Value?, at steps: ArraySlice<Step>, in place: inout Value?) {
+        switch steps.first {
+        case nil: place = value
+        case .name(let name):
+            guard case .map(var item) = place else { return }
+            place = nil
+            item.modify(name) { set(value, at: steps.dropFirst(), in: &$0) }
+            place = .map(item)
+        case .index(let index):
+            guard case .list(var values) = place else { return }
+            place = nil
+            var child: Value? = index < values.count ? exchange(&values[index], with: .null) : nil
+            set(value, at: steps.dropFirst(), in: &child)
+            values.replaceSubrange((index..<index + 1).clamped(to: values.indices), with: child.map { [$0] } ?? [])
+            place = .list(values)
         }
     }
 

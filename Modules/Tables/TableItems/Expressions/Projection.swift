@@ -22,12 +22,8 @@ package struct Projection: Sendable {
     }
 
     package func apply(to item: Item) -> Item {
-        Self.item(of: paths.compactMap { path in path.value(in: item).map { (path, $0) } })
-    }
-
-    /// Returns the item that has only some values, whose paths ascend. Its lists have no gaps.
-    static func item(of values: [(Path, Value)]) -> Item {
-        if case .map(let item) = join(values.map { ($0.steps, $1) }[...], at: 0) { item } else { Item() }
+        let parts: [Part] = paths.compactMap { path in path.value(in: item).map { (path.steps, $0) } }
+        return if case .map(let item) = Self.join(parts[...], at: 0) { item } else { Item() }
     }
 
     /// Returns the value that consists of parts whose first steps are the same.

@@ -38,7 +38,7 @@ package struct Update: Equatable, Sendable {
 
     /// In the order of their paths.
     let actions: [Action]
-    /// Whether it was given as `AttributeUpdates`.
+    /// Whether it was given as `AttributeUpdates`, which has other words for an error.
     let isLegacy: Bool
 
     package init(_ actions: [Action], isLegacy: Bool = false) throws(TableError) {
@@ -47,11 +47,9 @@ package struct Update: Equatable, Sendable {
     }
 
     /// Whether it creates an item that does not exist.
-    var creates: Bool { !isLegacy || actions.isEmpty || actions.contains { $0.verb == .set || $0.verb == .add } }
+    var creates: Bool { actions.isEmpty || actions.contains { $0.verb == .set || $0.verb == .add } }
 
-    /// Returns the new item, and the values that were written, by their paths.
-    func apply(to old: Item) throws(TableError) -> (item: Item, written: [(Path, Value)]) {
-        var written: [(Path, Value)] = []
+    func apply(to old: Item) throws(TableError) -> Item {
         var (item, removed, byteCount): (Item, [Path], Int) = (old, [], 0)
         for action in actions {
             let result: Value?
@@ -72,12 +70,11 @@ package struct Update: Equatable, Sendable {
             guard byteCount <= Item.byteLimit else { throw Self.tooLarge }
             guard action.path.rest.count + result.depth <= Value.depthLimit else { throw Value.tooDeep }
             action.path.set(result, in: &item)
-            written.append((action.path, result))
         }
         // From the end, because a removal moves the later elements of its list.
         for path in removed.reversed() { path.set(nil, in: &item) }
         guard item.byteCount <= Item.byteLimit else { throw Self.tooLarge }
-        return (item, written)
+        return item
     }
 }
 

@@ -43,11 +43,16 @@ package struct Item: Equatable, Sendable {
 
     package subscript(name: ByteBuffer) -> Value? {
         get { name.withUnsafeReadableBytes(attribute)?.value }
-        set {
-            let place: Int = name.withUnsafeReadableBytes(place)
-            let exists: Bool = place < attributes.count && attributes[place].name == name
-            attributes[place..<place + (exists ? 1 : 0)] = newValue.map { [Attribute(name, $0)] } ?? []
-        }
+        set { modify(name) { $0 = newValue } }
+    }
+
+    /// Changes, adds or removes a value, without copying it.
+    mutating func modify(_ name: ByteBuffer, _ change: (inout Value?) -> Void) {
+        let place: Int = name.withUnsafeReadableBytes { self.place($0) }
+        let exists: Bool = place < attributes.count && attributes[place].name == name
+        var value: Value? = exists ? exchange(&attributes[place].value, with: .null) : nil
+        change(&value)
+        attributes.replaceSubrange(place..<place + (exists ? 1 : 0), with: value.map { [Attribute(name, $0)] } ?? [])
     }
 
     package subscript(name: String) -> Value? { attribute(named: name)?.value }

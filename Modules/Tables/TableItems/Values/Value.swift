@@ -32,8 +32,7 @@ package enum Value: Equatable, Sendable {
     /// The length of the longest path to a value of an item.
     package static let depthLimit: Int = 32
     package static let tooDeep: TableError = .validation(
-        "Nesting Levels have exceeded supported limits: Attributes in the item have nested levels beyond supported limit"
-    )
+        "Nesting Levels have exceeded supported limits: The item has more than \(depthLimit) nested levels")
 
     package var kind: Kind {
         switch self {
