@@ -248,7 +248,7 @@ let package = Package(
             "NodeGate", in: "Interfaces",
             [
                 "KeyQueries", "StateMachines", "AccessControl", "LoadControl", "Causality", "Coordinator", "NodeCore",
-                "RowGroups", "AsyncNodeService", nioCore, tracing,
+                "RowGroups", "AsyncNodeService", nioCore, tracing, "TableEngine", "DynamoProtocol",
             ]),
         module("ConnectionAdmission", in: "Interfaces", ["StateMachines", nioCore, nioPosix, serviceLifecycle]),
         tests("ConnectionAdmission", ["StateMachines", nioCore, nioEmbedded]),
@@ -301,6 +301,7 @@ let package = Package(
                 "ConnectionAdmission", "HTTPServing", "JSONText",
                 nioHTTP1, nioCore, "NodeGate", serviceLifecycle, "WireFormat", "RequestTracing", tracing,
                 "Ring", "Gossip", "ReplicaHandoff", "NodeDashboard", "NodeMetrics",
+                "AccessControl", "DynamoProtocol", "CSystemZlib",
             ], embedding: ["openapi.json"]),
         tests(
             "NodeHTTPAPI",
@@ -341,7 +342,7 @@ let package = Package(
             [
                 "KeyQueries", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "ReplicaHandoff", "Storage",
-                "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore", "Backup",
+                "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore", "Backup", "DynamoProtocol",
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
                 "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands", "RowGroups", "TableEngine",
@@ -448,7 +449,8 @@ let package = Package(
                 "StateMachines", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC", "ClusterClient",
                 "ProcessOutput",
                 "Backup", "Ring", "ReplicaHandoff", "Storage", "PosixDisk", "AccessControl", "ClusterSecrets",
-                "NodeSecurity", "Hashing", "KeyQueries", "RedisCommands", heap, nioLocks, argumentParser,
+                "NodeSecurity", "Hashing", "KeyQueries", "RedisCommands", heap, nioLocks, argumentParser, "JSONText",
+                "CSystemZlib",
             ]),
         // Not toystoreTests, which is ToystoreTests where case does not count in a file's name.
         .testTarget(

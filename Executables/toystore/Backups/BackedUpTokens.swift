@@ -2,6 +2,7 @@ import AccessControl
 import ClusterClient
 import NodeSecurity
 import PosixDisk
+import Ring
 import Storage
 
 /// The tokens and revocations in the directory of a backup. They only travel over TLS.
@@ -70,9 +71,16 @@ struct BackedUpTokens {
         guard links.contact.configuration.tls != nil else {
             return console.remark("the tokens of the backup were not restored, since that needs a login over TLS\n")
         }
+        if ledger.needsTables { try links.require(.tables, to: "restore the tokens") }
         let answer = try await links.contact.send(.restore(ledger))
         try answer.check(to: "restore the tokens, although the data is restored", doubt: "Run the command again.")
-        let names = ledger.tokens.filter { answer.ledger[$0.id] != nil }.map(\.name)
+        let lost: [AccessToken] = answer.lostSigners
+        if !lost.isEmpty {
+            console.remark(
+                "these AWS keys cannot sign, because they were sealed with another secret. Revoke them, and create them "
+                    + "again: \(lost.map(\.name).joined(separator: ", "))\n")
+        }
+        let names = ledger.tokens.filter { answer.ledger[$0.id] != nil && !lost.contains($0) }.map(\.name)
         if !names.isEmpty { console.remark("these tokens of the backup are valid: \(names.joined(separator: ", "))\n") }
     }
 }

@@ -88,6 +88,12 @@ final class MemberLinks: Sendable {
         }
     }
 
+    /// Throws unless all members have some capabilities. `purpose` completes “cannot …”.
+    func require(_ needed: Capabilities, to purpose: String) throws(CommandFailure) {
+        guard let refusal = needed.refusal(by: cluster.membership.records) else { return }
+        throw CommandFailure(.cannotServe, "cannot \(purpose): \(refusal).")
+    }
+
     func close() async {
         for client in clients.withLock({ Array($0.values) }) { await client.close() }
     }

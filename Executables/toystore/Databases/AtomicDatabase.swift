@@ -1,9 +1,8 @@
 import ArgumentParser
 import ClusterClient
-import Coordinator
 import RedisCommands
+import Ring
 import StateMachines
-import WireFormat
 
 /// A database of the atomic Redis port, which the command line reaches through the base port.
 struct AtomicDatabase: Sendable {
@@ -69,14 +68,7 @@ struct AtomicDatabase: Sendable {
         while true {
             let output: ByteBuffer = try await BulkClient(client: client).attempt(to: "use \(name)") {
                 (client) async throws(ClientFailure) in
-                do throws(ClientFailure) {
-                    return try await client.copy(request().encoded, timeout: timeout)
-                } catch {
-                    guard case .failed(.invalid(let reason)) = error, reason.contains("message kind") else {
-                        throw error
-                    }
-                    return CopyAnswer(.failed, because: "the node runs an earlier release: upgrade it").encoded
-                }
+                try await client.copy(request().encoded, timeout: timeout)
             }
             let answer: CopyAnswer = try CopyAnswer(decoding: output)
             guard answer.status != .done else { return answer }
@@ -116,7 +108,10 @@ struct AtomicDatabase: Sendable {
 }
 
 extension MemberLinks {
-    func database(_ number: Int) -> AtomicDatabase { AtomicDatabase(number: number, client: contact, timeout: timeout) }
+    func database(_ number: Int) throws(CommandFailure) -> AtomicDatabase {
+        try require(.groups, to: "use atomic database \(number)")
+        return AtomicDatabase(number: number, client: contact, timeout: timeout)
+    }
 }
 
 extension ConnectionOptions {

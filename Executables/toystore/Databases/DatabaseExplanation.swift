@@ -16,7 +16,7 @@ struct DatabaseExplanation: Encodable {
 
     /// Asks the cluster, and has the runner read the whole database.
     init(of number: Int, through links: MemberLinks) async throws {
-        let source: AtomicDatabase = links.database(number)
+        let source: AtomicDatabase = try links.database(number)
         var rest: ByteBuffer = try await source.send(CopyRequest(.locate, in: number)).bytes
         let first: NodeID = try rest.decodeNodeID("runner")
         var names: [String] = []

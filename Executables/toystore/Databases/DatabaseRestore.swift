@@ -22,7 +22,7 @@ struct DatabaseRestore {
     func restore(_ file: DatabaseFile, on console: Console) async throws -> DatabaseReport {
         guard !backup.databaseDamage.contains(where: { $0.file == file }) else { return DatabaseReport(file, .damaged) }
         guard permission != .nothing else { return DatabaseReport(file, .notRequested) }
-        let database: AtomicDatabase = links.database(file.database)
+        let database: AtomicDatabase = try links.database(file.database)
         if permission != .all {
             let current: CopyAnswer = try await database.survey()
             guard current.keyCount == 0 else { return DatabaseReport(file, .hasKeys) }

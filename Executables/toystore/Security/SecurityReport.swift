@@ -12,6 +12,8 @@ struct SecurityReport: Encodable {
         var certificateExpires: String?
         var certificateDaysLeft: Int64?
         var fileProblem: String?
+        /// Present while its disk lacks AWS keys under one of its secrets.
+        var isSealing: Bool?
     }
 
     private struct Use: Encodable {
@@ -33,7 +35,7 @@ struct SecurityReport: Encodable {
     /// Creates the report of an answer, at a time in seconds since 1970.
     init(_ answer: SecurityAnswer, now: Int64) {
         tlsRequired = answer.ledger.plaintext != .allowed
-        tokens = answer.ledger.tokens.map { TokenReport($0) }
+        tokens = TokenReport.all(in: answer)
         members = answer.survey.members.map { member in
             switch member.finding {
             case .silent(let reason):
@@ -45,7 +47,7 @@ struct SecurityReport: Encodable {
                     certificateDaysLeft: own.certificateExpiry.map {
                         Int64(((Double($0) - Double(now)) / 86_400).rounded(.down))
                     },
-                    fileProblem: own.fileProblem.isEmpty ? nil : own.fileProblem)
+                    fileProblem: own.fileProblem.isEmpty ? nil : own.fileProblem, isSealing: own.isSealing ? true : nil)
             }
         }
         plaintextUsers = answer.survey.members.flatMap { member in
@@ -107,6 +109,8 @@ struct SecurityReport: Encodable {
         var notes = members.compactMap { member in
             member.silence.map { "\(member.name) does not answer over TLS: \($0)" }
                 ?? member.fileProblem.map { "\(member.name) uses its earlier files: \($0)" }
+                ?? member.isSealing.map { _ in "\(member.name) has not stored the AWS keys under all of its secrets yet"
+                }
         }
         let waiting = rotationWaitsFor.joined(separator: ", ")
         if rotation == "adding" { notes.append("rotation: the new secret has not been seen at \(waiting) yet") }

@@ -7,6 +7,7 @@ import StateMachines
 struct TokenReport: Encodable {
     private enum CodingKeys: String, CodingKey {
         case name, id, admin, read, write, redisDb, readAtomicDbs, writeAtomicDbs, created, expires, token
+        case readTables, writeTables, accessKeyId, secretAccessKey, canSign
     }
 
     private let name: String
@@ -19,6 +20,13 @@ struct TokenReport: Encodable {
     /// The databases of the atomic Redis port. Absent if there are none.
     private let readAtomicDbs: [Int]?
     private let writeAtomicDbs: [Int]?
+    /// The prefixes of the names of tables. Absent if there are none.
+    private let readTables: [String]?
+    private let writeTables: [String]?
+    /// Only with --aws, and the secret access key only when it is created.
+    private let accessKeyId: String?
+    private let secretAccessKey: String?
+    private let canSign: Bool?
     private let created: String
     private let expires: String?
     /// Only when it is created.
@@ -26,7 +34,7 @@ struct TokenReport: Encodable {
     /// The grants in words.
     private let allowance: String
 
-    init(_ token: AccessToken, text: String? = nil) {
+    init(_ token: AccessToken, signs: Bool = false, isLost: Bool = false, text: String? = nil) {
         func encoded(_ scope: KeyScope) -> String? {
             scope.atomicDatabase == nil ? Key(bytes: scope.prefix).percentEncoded : nil
         }
@@ -42,7 +50,18 @@ struct TokenReport: Encodable {
         let databases: Set<Int?> = Set((token.grants.read + token.grants.write).map(\.database))
         redisDb = databases.count == 1 && readAtomicDbs == nil ? databases.first ?? nil : nil
         self.token = text
-        allowance = Self.words(for: token.grants)
+        readTables = token.grants.readTables.isEmpty ? nil : token.grants.readTables
+        writeTables = token.grants.writeTables.isEmpty ? nil : token.grants.writeTables
+        (accessKeyId, secretAccessKey, canSign) = signs ? (token.id.accessKeyID, text, !isLost) : (nil, nil, nil)
+        allowance =
+            Self.words(for: token.grants) + (isLost ? " (AWS keys of another secret)" : signs ? " (AWS keys)" : "")
+    }
+
+    static func all(in answer: SecurityAnswer) -> [TokenReport] {
+        let lost: Set<AccessToken> = Set(answer.lostSigners)
+        return answer.ledger.tokens.map {
+            TokenReport($0, signs: answer.ledger.keys[$0.id] != nil, isLost: lost.contains($0))
+        }
     }
 
     /// Returns a table of tokens.
@@ -58,8 +77,12 @@ struct TokenReport: Encodable {
 
     private static func words(for grants: Grants) -> String {
         guard !grants.isAdministrator else { return "everything" }
-        let clauses = [("read", grants.read), ("write", grants.write)].filter { !$1.isEmpty }.map { verb, scopes in
+        var clauses = [("read", grants.read), ("write", grants.write)].filter { !$1.isEmpty }.map { verb, scopes in
             "\(verb) " + scopes.map(words(for:)).joined(separator: " ")
+        }
+        for (verb, prefixes) in [("read", grants.readTables), ("write", grants.writeTables)] where !prefixes.isEmpty {
+            let names: String = prefixes.map { $0 + "…" }.joined(separator: " ")
+            clauses.append(prefixes.contains("") ? "\(verb) all tables" : "\(verb) tables \(names)")
         }
         return clauses.isEmpty ? "status and metrics" : clauses.joined(separator: "; ")
     }

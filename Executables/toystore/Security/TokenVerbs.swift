@@ -2,6 +2,7 @@ import AccessControl
 import ArgumentParser
 import Backup
 import ClusterSecrets
+import Ring
 import StateMachines
 
 /// The commands for tokens.
@@ -10,7 +11,7 @@ struct Tokens: ParsableCommand {
         commandName: "token", abstract: "Create, list and revoke the tokens of clients.",
         subcommands: [Create.self, List.self, Revoke.self])
 
-    /// Creates a token. Its text is drawn here, and only its hash leaves this process.
+    /// Creates a token. Its text is drawn here, and only its hash leaves this process, unless it is to sign.
     struct Create: Verb {
         static let configuration: CommandConfiguration = CommandConfiguration(
             abstract: "Create a token, and print it once.",
@@ -22,6 +23,9 @@ struct Tokens: ParsableCommand {
 
                 Only --atomic-db and --admin reach the atomic Redis port. --atomic-db allows reading and writing a \
                 whole database, or with --read '' only reading.
+
+                Only --read-table, --write-table and --admin reach tables. An update, or a write with a condition or \
+                return values, needs both grants. With --aws, the secret access key also works as a token.
                 """)
 
         @Argument(help: "The name, for the audit log and for the revocation.") var name: String
@@ -41,6 +45,16 @@ struct Tokens: ParsableCommand {
                 "Allow only this database of the atomic Redis port; may be repeated.", valueName: "number"),
             transform: AtomicDatabase.parse)
         var atomicDb: [Int] = []
+        @Flag(help: "Print keys with which AWS's SDKs sign their requests for tables.") var aws: Bool = false
+        @Option(
+            help: ArgumentHelp("Allow reading the tables whose names begin so; may be repeated.", valueName: "prefix"),
+            transform: TableName.parsePrefix)
+        var readTable: [String] = []
+        @Option(
+            help: ArgumentHelp(
+                "Allow writing, creating, changing and deleting them; may be repeated.", valueName: "prefix"),
+            transform: TableName.parsePrefix)
+        var writeTable: [String] = []
         @Option(help: "How the prefixes are written.") var keyEncoding: KeyEncoding = .text
 
         @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
@@ -52,6 +66,13 @@ struct Tokens: ParsableCommand {
             }
             guard KeyScope.databases.contains(redisDb ?? 0) else {
                 throw ValidationError("--redis-db must be 0 to 15.")
+            }
+            let tableCount: Int = max(readTable.count, writeTable.count)
+            guard tableCount <= Grants.prefixLimit else {
+                throw ValidationError("--read-table and --write-table each take up to \(Grants.prefixLimit) prefixes.")
+            }
+            guard !admin || tableCount == 0 else {
+                throw ValidationError("--admin allows all tables, so it takes no --read-table or --write-table.")
             }
             guard !atomicDb.isEmpty else { return }
             guard !admin, redisDb == nil else {
@@ -68,21 +89,30 @@ struct Tokens: ParsableCommand {
         }
 
         func run(on console: Console) async throws(CommandFailure) {
-            let grants: Grants = try grants()
+            var grants: Grants = try grants()
+            (grants.readTables, grants.writeTables) = (readTable, writeTable)
             let text = TokenText.random()
             let id = try CommandFailure.converting(BuiltInCryptography.get).identity(ofToken: ByteBuffer(string: text))
             let purpose = "create the token \(name)"
             // The time of the cluster, since that of this host may be wrong.
-            let now = try await cluster.withMembers(on: console, to: purpose) { $0.cluster.time }
+            let now = try await cluster.withMembers(on: console, to: purpose) { links in
+                if aws || grants.namesTables { try links.require(.tables, to: purpose) }
+                return links.cluster.time
+            }
             let token = AccessToken(
                 id: id, name: name, grants: grants, created: now,
                 expires: expires.map { now + UInt64($0 / .milliseconds(1)) } ?? .max)
-            let answer = try await cluster.send(.create(token), to: purpose, on: console)
+            let command: SecurityCommand = aws ? .createSigner(token, text: ByteBuffer(string: text)) : .create(token)
+            let lines: String = aws ? "AWS_ACCESS_KEY_ID=\(id.accessKeyID)\nAWS_SECRET_ACCESS_KEY=\(text)" : text
+            let answer = try await cluster.send(command, to: purpose, on: console)
             try answer.check(to: purpose, doubt: "No token was created.")
             try console.write(
-                cluster.json ? TokenReport(token, text: text).json : text + "\n",
+                cluster.json ? TokenReport(token, signs: aws, text: text).json : lines + "\n",
                 effect: " The token exists: end it with toystore token revoke \(name).")
             if !answer.lagging.isEmpty { console.remark(answer.laggingLine) }
+            if aws, !admin, !grants.namesTables {
+                console.remark("these keys do not reach any table: that needs --read-table or --write-table\n")
+            }
         }
 
         private func grants() throws(CommandFailure) -> Grants {
@@ -124,7 +154,7 @@ struct Tokens: ParsableCommand {
         func run(on console: Console) async throws(CommandFailure) {
             let answer = try await cluster.send(.report, to: "list the tokens", on: console)
             try answer.check(to: "list the tokens", doubt: "")
-            let tokens = answer.ledger.tokens.map { TokenReport($0) }
+            let tokens = TokenReport.all(in: answer)
             try console.write(
                 cluster.json ? ["tokens": tokens].json : TokenReport.text(of: tokens, for: console.screen))
             if !answer.survey.hasMajority {

@@ -1,4 +1,5 @@
 import AccessControl
+import DynamoProtocol
 import NIOCore
 import StateMachines
 
@@ -32,12 +33,13 @@ extension ClientOperation {
         switch keys {
         case .key(let bytes), .prefix(let bytes), .databaseZero(let bytes):
             ClosedKeys.contains(bytes) && kind != .publish && kind != .subscribe
-        case .atomicDatabase, nil: false
+        case .atomicDatabase, .tables, nil: false
         }
     }
 
     /// Returns what the grants lack for this operation, or `nil` if they allow it.
     package func lack(in grants: Grants) -> String? {
+        if case .tables(let accesses) = keys { return accesses.compactMap { Self.lack(in: grants, for: $0) }.first }
         switch requirement {
         case .nothing, .login:
             return nil
@@ -48,6 +50,15 @@ extension ClientOperation {
         case .administration:
             return grants.isAdministrator ? nil : "is not an administrator's"
         }
+    }
+
+    private static func lack(in grants: Grants, for access: DynamoCall.Access) -> String? {
+        if access.writes, !grants.allows(table: access.table, writing: true) {
+            return "may not write the table \(access.table): create one with --write-table"
+        }
+        guard !grants.allows(table: access.table, writing: access.reads ? false : nil) else { return nil }
+        let cause: String = access.writes ? ", as an update does, or a write with a condition or return values" : ""
+        return "may not read the table \(access.table)\(cause): create one with --read-table"
     }
 
     private func lack(in grants: Grants, ofAtomicDatabase number: Int?, writing: Bool) -> String? {
@@ -83,7 +94,7 @@ extension ClientOperation {
             // A pattern needs no grant for other databases: each channel that it matches is checked by itself.
             KeyScope(prefix: prefix, onlyInDatabaseZero: kind == .subscribe)
         case .databaseZero(let prefix): KeyScope(prefix: prefix, onlyInDatabaseZero: true)
-        case .atomicDatabase, nil: KeyScope(prefix: ByteBuffer())
+        case .atomicDatabase, .tables, nil: KeyScope(prefix: ByteBuffer())
         }
     }
 }

@@ -1,6 +1,7 @@
 import AccessControl
 import Causality
 import Coordinator
+import DynamoProtocol
 import NIOCore
 
 /// What a client asks of a node, in the same terms for every interface.
@@ -93,6 +94,8 @@ package struct ClientOperation: Hashable, Sendable {
         case databaseZero(prefix: ByteBuffer)
         /// A database of the atomic Redis port; with `nil`, what belongs to all of them, such as a channel.
         case atomicDatabase(Int?)
+        /// Tables, each with what it needs. The kind only tells whether any is written.
+        case tables([DynamoCall.Access])
 
         /// Describes the keys with a prefix: all of them, or those of database 0.
         package init(prefix: ByteBuffer, onlyInDatabaseZero: Bool) {

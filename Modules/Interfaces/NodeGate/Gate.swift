@@ -21,6 +21,9 @@ package final class Gate: Sendable {
     let node: any NodeService
     private let keys: any KeyService
     let groups: (any GroupService)?
+    let tables: (any TableService)?
+    /// An interface calls it for the calls that it refuses itself.
+    package let tableObserver: TableObserver?
     /// Returns the node's terms. It is `nil` for a service of another program, which cannot run atomic operations.
     package let writeTerms: (@Sendable () -> WriteTerms)?
     /// What the interfaces give their new connections to; `nil` if the node has no secret.
@@ -37,9 +40,9 @@ package final class Gate: Sendable {
     package init(
         before node: any NodeService, policy: Policy? = nil, reception: (any Reception)? = nil,
         traffic: Traffic? = nil, writeTerms: (@Sendable () -> WriteTerms)? = nil, valueCheck: ValueCheck? = nil,
-        groups: (any GroupService)? = nil
+        groups: (any GroupService)? = nil, tables: (any TableService)? = nil, tableObserver: TableObserver? = nil
     ) {
-        self.groups = groups
+        (self.groups, self.tables, self.tableObserver) = (groups, tables, tableObserver)
         self.valueCheck = valueCheck
         self.traffic = traffic
         ownLine = traffic.map { WaitingLine(into: $0, on: nil) }

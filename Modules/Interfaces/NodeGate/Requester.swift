@@ -31,6 +31,14 @@ package final class Requester: Sendable {
         return token.record.grants.allows(atomicDatabase: number, writing: write)
     }
 
+    /// The name of its token; empty without one.
+    package var tokenName: String { if case .token(let token) = principal { token.record.name } else { "" } }
+
+    /// Returns whether its grants allow reading or writing a table, without counting a denial.
+    func mayUse(table name: String) -> Bool {
+        if case .token(let token) = principal { token.record.grants.allows(table: name, writing: nil) } else { true }
+    }
+
     /// Returns `true` for the first operation of each kind.
     package func isFirst(_ kind: ClientOperation.Kind) -> Bool {
         let bit: UInt64 = 1 << (ClientOperation.Kind.allCases.firstIndex(of: kind) ?? 0)

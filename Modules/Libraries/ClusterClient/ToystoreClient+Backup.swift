@@ -1,3 +1,4 @@
+import RPC
 import StateMachines
 import WireFormat
 
@@ -8,6 +9,21 @@ extension ToystoreClient {
             payload.writeImmutableBuffer(request)
         }
         return try await ask(question).payload
+    }
+
+    /// Calls an operation of DynamoDB's interface, and returns the status of HTTP and the JSON.
+    package func callTables(_ operation: String, body: ByteBuffer, timeout: Duration) async throws(ClientFailure) -> (
+        status: Int, body: ByteBuffer
+    ) {
+        let question: Question = Question(
+            kind: .table, target: .givenNodes, repetition: .never, deadline: deadline(after: timeout)
+        ) { _, payload in
+            payload.writePrefixed(operation)
+            payload.writeImmutableBuffer(body)
+        }
+        var reply: ByteBuffer = try await ask(question).payload
+        let status: UInt16 = reply.readInteger() ?? 500
+        return (Int(status), reply)
     }
 
     /// Sends an encoded `CopyRequest` for a database of the atomic Redis port, and returns the encoded answer.

@@ -19,15 +19,23 @@ package struct AccessLedger: Hashable, Sendable {
     package static let tokenLimit: Int = 1024
     /// The number of revocations beyond which no further token is created. A revocation itself is never refused.
     package static let revocationLimit: Int = 100_000
+    /// In the first byte of a ledger that ends with keys.
+    private static let keysFlag: UInt8 = 4
 
     package private(set) var plaintext: Plaintext
     private var tokensByID: [AccessTokenID: AccessToken] = [:]
     private var revoked: Set<AccessTokenID> = []
+    /// The texts of the tokens that sign requests.
+    package private(set) var keys: [AccessTokenID: SealedKey] = [:]
 
-    package init(plaintext: Plaintext = .undecided, tokens: [AccessToken] = [], revoked: [AccessTokenID] = []) {
+    package init(
+        plaintext: Plaintext = .undecided, tokens: [AccessToken] = [], revoked: [AccessTokenID] = [],
+        keys: [SealedKey] = []
+    ) {
         self.plaintext = plaintext
         self.revoked = Set(revoked)
         for token in tokens { add(token) }
+        for key in keys where tokensByID[key.id] != nil { self.keys[key.id] = key }
     }
 
     /// The tokens that are not revoked, expired ones too, by name.
@@ -43,6 +51,9 @@ package struct AccessLedger: Hashable, Sendable {
     /// Whether the ledger is over one of its limits. Concurrent changes at several members can take it there.
     var isOverLimit: Bool { tokensByID.count > Self.tokenLimit || revoked.count > Self.revocationLimit }
 
+    /// Whether only a member with the capability `tables` can read it.
+    package var needsTables: Bool { !keys.isEmpty || tokensByID.values.contains(where: \.grants.namesTables) }
+
     package subscript(id: AccessTokenID) -> AccessToken? { tokensByID[id] }
 
     package func isRevoked(_ id: AccessTokenID) -> Bool { revoked.contains(id) }
@@ -56,8 +67,17 @@ package struct AccessLedger: Hashable, Sendable {
         if PlantedBug.tokenOutlivesRevocation.isPlanted { merged.revoked.subtract(other.tokensByID.keys) }
         // The result does not depend on the order.
         for token in other.tokensByID.values { merged.add(token) }
+        merged.keys = keys.merging(other.keys) { $0.merging($1) }.filter { merged.tokensByID[$0.key] != nil }
         return merged
     }
+
+    func resealed(with keyring: Keyring) -> AccessLedger {
+        var ledger: AccessLedger = self
+        ledger.keys = keys.mapValues { $0.resealed(with: keyring) }
+        return ledger
+    }
+
+    private var sortedKeys: [SealedKey] { keys.values.sorted { $0.id < $1.id } }
 
     /// Returns whether this ledger has everything of another.
     package func covers(_ other: AccessLedger) -> Bool { merging(other) == self }
@@ -75,20 +95,23 @@ package struct AccessLedger: Hashable, Sendable {
 
     /// Writes the ledger; the module's page has the layout.
     package func encode(into buffer: inout ByteBuffer) {
-        buffer.writeInteger(plaintext.rawValue)
+        buffer.writeInteger(plaintext.rawValue | (keys.isEmpty ? 0 : Self.keysFlag))
         buffer.writeList(tokens) { $0.writeImmutableBuffer($1.encoded) }
         buffer.writeList(revoked.sorted()) { $1.encode(into: &$0) }
+        if !keys.isEmpty { buffer.writeList(sortedKeys) { $1.encode(into: &$0) } }
     }
 
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        guard let plaintext = Plaintext(rawValue: try buffer.decodeInteger("plaintext")) else {
-            throw .invalid("plaintext")
-        }
+        let first: UInt8 = try buffer.decodeInteger("plaintext")
+        guard let plaintext = Plaintext(rawValue: first & ~Self.keysFlag) else { throw .invalid("plaintext") }
         let tokens = try buffer.decodeList("tokens", AccessToken.init(decoding:))
         let revoked = try buffer.decodeList("revocations", AccessTokenID.init(decoding:))
-        self.init(plaintext: plaintext, tokens: tokens, revoked: revoked)
+        let hasKeys: Bool = first & Self.keysFlag != 0
+        let keys: [SealedKey] = hasKeys ? try buffer.decodeList("keys", SealedKey.init(decoding:)) : []
+        self.init(plaintext: plaintext, tokens: tokens, revoked: revoked, keys: keys)
         // A ledger has only one encoding.
         guard zip(revoked, revoked.dropFirst()).allSatisfy(<) else { throw .invalid("revocations") }
         guard tokens == self.tokens else { throw .invalid("tokens") }
+        guard keys == sortedKeys, hasKeys != keys.isEmpty else { throw .invalid("keys") }
     }
 }

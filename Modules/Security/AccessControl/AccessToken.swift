@@ -26,6 +26,12 @@ package struct AccessTokenID: Hashable, Comparable, Sendable, CustomStringConver
     /// The first eight hexadecimal digits, which tell tokens of the same name apart.
     package var description: String { String(String(words.x >> 32 | 1 << 32, radix: 16).dropFirst()) }
 
+    package var bytes: [UInt8] {
+        var buffer: ByteBuffer = ByteBuffer()
+        encode(into: &buffer)
+        return Array(buffer.readableBytesView)
+    }
+
     func encode(into buffer: inout ByteBuffer) {
         buffer.writeMultipleIntegers(words.x, words.y, words.z, words.w)
     }

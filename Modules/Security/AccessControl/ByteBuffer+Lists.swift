@@ -14,6 +14,17 @@ extension ByteBuffer {
         return byte == 1
     }
 
+    /// Writes two flags in one byte. Releases without tables reject it if the second one is set.
+    mutating func writeFlags(_ first: Bool, _ second: Bool) {
+        writeInteger((first ? 1 : 0) | (second ? 2 : 0), as: UInt8.self)
+    }
+
+    mutating func decodeFlags(_ field: String) throws(DecodingFailure) -> (Bool, Bool) {
+        let byte: UInt8 = try decodeInteger(field)
+        guard byte <= 3 else { throw .invalid(field) }
+        return (byte & 1 != 0, byte & 2 != 0)
+    }
+
     mutating func decodeSentence(_ field: String) throws(DecodingFailure) -> String {
         try decodePrefixedString(limit: Self.sentenceByteLimit, field)
     }

@@ -13,6 +13,10 @@ package struct Grants: Hashable, Sendable {
     package let write: [KeyScope]
     /// Whether everything is allowed.
     package let isAdministrator: Bool
+    /// The prefixes of the names of the tables that may be read.
+    package var readTables: [String] = []
+    /// Those of the tables that may be written, created, changed and deleted.
+    package var writeTables: [String] = []
 
     /// Creates grants from prefixes as they are stored (``KeyScope/stored``). The empty one stands for all keys.
     package init(read: [ByteBuffer] = [], write: [ByteBuffer] = [], isAdministrator: Bool = false) {
@@ -41,9 +45,20 @@ package struct Grants: Hashable, Sendable {
         isAdministrator || (writing ? write : read).contains { $0.atomicDatabase.map { $0 == number ?? $0 } == true }
     }
 
+    package var namesTables: Bool { !readTables.isEmpty || !writeTables.isEmpty }
+
+    /// Returns whether a table may be read or written; with `nil`, whether either is allowed.
+    package func allows(table name: String, writing: Bool?) -> Bool {
+        guard let writing else { return allows(table: name, writing: false) || allows(table: name, writing: true) }
+        return isAdministrator || (writing ? writeTables : readTables).contains { name.utf8.starts(with: $0.utf8) }
+    }
+
     func encode(into buffer: inout ByteBuffer) {
-        buffer.writeFlag(isAdministrator)
+        buffer.writeFlags(isAdministrator, namesTables)
         for scopes in [read, write] { buffer.writeList(scopes) { $0.writePrefixed($1.stored) } }
+        for prefixes in [readTables, writeTables] where namesTables {
+            buffer.writeList(prefixes) { $0.writePrefixed($1) }
+        }
     }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
@@ -51,8 +66,16 @@ package struct Grants: Hashable, Sendable {
             // A copy, because a slice would keep the whole message in memory.
             KeyScope(stored: try buffer.decodePrefixed(limit: Self.prefixByteLimit, "prefix").detached)
         }
-        isAdministrator = try buffer.decodeFlag("administrator")
+        func table(_ buffer: inout ByteBuffer) throws(DecodingFailure) -> String {
+            try buffer.decodePrefixedString(limit: Self.prefixByteLimit, "prefix")
+        }
+        let hasTables: Bool
+        (isAdministrator, hasTables) = try buffer.decodeFlags("administrator")
         read = try buffer.decodeList(limit: Self.prefixLimit, "prefixes", scope)
         write = try buffer.decodeList(limit: Self.prefixLimit, "prefixes", scope)
+        guard hasTables else { return }
+        readTables = try buffer.decodeList(limit: Self.prefixLimit, "tables", table)
+        writeTables = try buffer.decodeList(limit: Self.prefixLimit, "tables", table)
+        guard namesTables else { throw .invalid("tables") }
     }
 }

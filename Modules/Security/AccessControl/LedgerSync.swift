@@ -17,6 +17,8 @@ package struct LedgerSync: StateMachine {
     package enum Event: Sendable {
         /// These are the members of the ring now, with their names.
         case members([NodeID: String])
+        /// The node has these secrets now.
+        case secrets(Keyring)
         /// A member has sent its ledger.
         case asked(AccessLedger, call: UInt64)
         /// An `ask` has ended. The driver reports this once for each, within a time limit.
@@ -53,6 +55,7 @@ package struct LedgerSync: StateMachine {
     private static let waitingLimit: Int = 1024
 
     package private(set) var ledger: AccessLedger
+    package private(set) var keyring: Keyring = .empty
     private let own: NodeID
     private var names: [NodeID: String] = [:]
     private var peers: [NodeID: Peer] = [:]
@@ -74,6 +77,13 @@ package struct LedgerSync: StateMachine {
     /// Whether this node is not a member.
     private var isOutside: Bool { names[own] == nil && !PlantedBug.formerMemberStopsAsking.isPlanted }
 
+    /// Completes what this node tells about itself.
+    package func describing(_ own: MemberSecurity) -> MemberSecurity {
+        var own: MemberSecurity = own
+        own.isSealing = !ledger.keys.isEmpty && (stored.keys != ledger.keys || own.secrets != keyring.secrets)
+        return own
+    }
+
     package var nextDeadline: Instant? {
         (runs.map(\.deadline) + peers.values.compactMap(\.pausedUntil)).min().orEarlier(diskPausedUntil)
     }
@@ -85,6 +95,9 @@ package struct LedgerSync: StateMachine {
             if isOutside { peers = peers.mapValues { Peer(exchange: $0.exchange, pausedUntil: $0.pausedUntil) } }
             peers = peers.filter { members[$0.key] != nil || $0.value.exchange != nil }
             for node in members.keys where node != own && peers[node] == nil { peers[node] = Peer() }
+        case .secrets(let secrets):
+            keyring = secrets
+            merge(AccessLedger(), into: &effects)
         case .asked(let other, let call):
             merge(other, into: &effects)
             if stored != ledger, !other.covers(ledger) {
@@ -104,7 +117,8 @@ package struct LedgerSync: StateMachine {
             finishStoring(isOnDisk: isOnDisk, at: now, into: &effects)
         case .command(let command, let request, let security, let caller):
             var run = CommandRun(
-                command, request: request, among: names, at: own, which: security, firstExchange: lastExchange + 1,
+                command, request: request, among: names, at: own, which: describing(security),
+                firstExchange: lastExchange + 1,
                 now: now)
             run.caller = caller
             begin(run, into: &effects)
@@ -134,7 +148,7 @@ package struct LedgerSync: StateMachine {
 
     /// Takes effect at once, before it is on disk: a node with a full disk must still honour a revocation.
     private mutating func merge(_ other: AccessLedger, into effects: inout Effects<Effect>) {
-        let merged = ledger.merging(other)
+        let merged = ledger.merging(other).resealed(with: keyring)
         guard merged != ledger else { return }
         (ledger, diskPausedUntil) = (merged, nil)
         peers = peers.mapValues { Peer(exchange: $0.exchange) }
@@ -201,7 +215,7 @@ package struct LedgerSync: StateMachine {
             {
                 throw SecurityCommand.Refusal(reason: "the token of this command was revoked")
             }
-            let addition = try command.addition(to: ledger, after: run.survey)
+            let addition = try command.addition(to: ledger, after: run.survey, with: keyring)
             if case .revoke(let name) = command, !run.hasRevoked, addition == AccessLedger() {
                 let doubt = run.survey.hasMajority ? "" : " at the minority of the members that can be reached"
                 throw SecurityCommand.Refusal(reason: "there is no token named \(name)\(doubt)")
@@ -219,7 +233,7 @@ package struct LedgerSync: StateMachine {
     private mutating func conclude(_ run: CommandRun, into effects: inout Effects<Effect>) {
         // Without a majority in its survey, a revocation may have missed a token of its name.
         guard !run.isConfirmed || !run.survey.hasMajority else { return finish(run, as: .done, into: &effects) }
-        if case .create(let token) = run.command { merge(AccessLedger(revoked: [token.id]), into: &effects) }
+        if let token = run.command?.createdToken { merge(AccessLedger(revoked: [token.id]), into: &effects) }
         finish(run, as: .unconfirmed, "less than a majority of the members has confirmed it", into: &effects)
     }
 

@@ -10,6 +10,8 @@ package struct MemberSecurity: Hashable, Sendable {
     /// Why a changed file is not in use; empty if all are.
     package var fileProblem: String = ""
     package var plaintextUsers: [PlaintextUser] = []
+    /// Whether its disk still lacks a ``SealedKey`` under one of its secrets.
+    package var isSealing: Bool = false
 
     package init(secrets: [String], hasJoinedWithSecret: Bool = false) {
         self.secrets = secrets
@@ -18,7 +20,7 @@ package struct MemberSecurity: Hashable, Sendable {
 
     package func encode(into buffer: inout ByteBuffer) {
         buffer.writeList(secrets) { $0.writePrefixed($1) }
-        buffer.writeFlag(hasJoinedWithSecret)
+        buffer.writeFlags(hasJoinedWithSecret, isSealing)
         buffer.writeInteger(certificateExpiry ?? .max)
         buffer.writePrefixed(fileProblem)
         buffer.writeList(plaintextUsers) { $1.encode(into: &$0) }
@@ -28,7 +30,7 @@ package struct MemberSecurity: Hashable, Sendable {
         secrets = try buffer.decodeList("secrets") { (buffer) throws(DecodingFailure) in
             try buffer.decodeSentence("fingerprint")
         }
-        hasJoinedWithSecret = try buffer.decodeFlag("joined with a secret")
+        (hasJoinedWithSecret, isSealing) = try buffer.decodeFlags("joined with a secret")
         let expiry: Int64 = try buffer.decodeInteger("expiry")
         certificateExpiry = expiry == .max ? nil : expiry
         fileProblem = try buffer.decodeSentence("problem")

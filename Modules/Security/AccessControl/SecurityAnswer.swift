@@ -21,6 +21,12 @@ package struct SecurityAnswer: Hashable, Sendable {
     /// What the members told before it.
     package let survey: SecuritySurvey
 
+    /// The tokens that cannot sign any more, because none of the members that have answered can open their keys.
+    package var lostSigners: [AccessToken] {
+        let secrets: [String] = survey.members.flatMap { $0.security?.secrets ?? [] }
+        return ledger.tokens.filter { ledger.keys[$0.id].map { !secrets.contains(where: $0.isSealed) } ?? false }
+    }
+
     package func encode(into buffer: inout ByteBuffer) {
         buffer.writeInteger(outcome.rawValue)
         buffer.writePrefixed(reason)

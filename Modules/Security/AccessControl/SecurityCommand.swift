@@ -6,6 +6,8 @@ package enum SecurityCommand: Hashable, Sendable {
     /// Tells what the members know.
     case report
     case create(AccessToken)
+    /// Creates a token that can sign requests. Its text goes no further than the coordinator, which seals it.
+    case createSigner(AccessToken, text: ByteBuffer)
     /// Revokes all tokens of a name.
     case revoke(name: String)
     /// Forbids plaintext for good. If it `isForced`, clients that use plaintext are cut off; members never are.
@@ -18,7 +20,7 @@ package enum SecurityCommand: Hashable, Sendable {
 
     private enum Tag: UInt8 {
         case report = 1
-        case create, revoke, require, restore
+        case create, revoke, require, restore, createSigner
     }
 
     /// Why a command is not carried out.
@@ -26,8 +28,27 @@ package enum SecurityCommand: Hashable, Sendable {
         let reason: String
     }
 
+    package var createdToken: AccessToken? {
+        switch self {
+        case .create(let token), .createSigner(let token, _): token
+        case .report, .revoke, .require, .restore: nil
+        }
+    }
+
+    /// Whether all members must have the capability `tables`. Another one could not read the ledger any more.
+    package var needsTables: Bool {
+        switch self {
+        case .create(let token): token.grants.namesTables
+        case .createSigner: true
+        case .restore(let ledger): ledger.needsTables
+        case .report, .revoke, .require: false
+        }
+    }
+
     /// Returns what the command adds to a ledger, which has the ledgers of the members that have answered a survey.
-    func addition(to ledger: AccessLedger, after survey: SecuritySurvey) throws(Refusal) -> AccessLedger {
+    func addition(to ledger: AccessLedger, after survey: SecuritySurvey, with keyring: Keyring = .empty) throws(Refusal)
+        -> AccessLedger
+    {
         switch self {
         case .report:
             return AccessLedger()
@@ -37,6 +58,10 @@ package enum SecurityCommand: Hashable, Sendable {
                 throw Refusal(reason: "there is a token named \(token.name): revoke it, or choose another name")
             }
             return try Self.checked(AccessLedger(tokens: [token]), for: ledger, survey)
+        case .createSigner(let token, let text):
+            return AccessLedger(
+                tokens: try Self.create(token).addition(to: ledger, after: survey).tokens,
+                keys: [SealedKey(text, of: token.id, with: keyring)])
         case .restore(let saved):
             return try Self.checked(saved.withoutPlaintext, for: ledger, survey)
         case .revoke(let name):
@@ -76,6 +101,10 @@ package enum SecurityCommand: Hashable, Sendable {
         case .create(let token):
             buffer.writeInteger(Tag.create.rawValue)
             buffer.writeImmutableBuffer(token.encoded)
+        case .createSigner(let token, let text):
+            buffer.writeInteger(Tag.createSigner.rawValue)
+            buffer.writeImmutableBuffer(token.encoded)
+            buffer.writePrefixed(text)
         case .revoke(let name):
             buffer.writeInteger(Tag.revoke.rawValue)
             buffer.writePrefixed(name)
@@ -93,6 +122,10 @@ package enum SecurityCommand: Hashable, Sendable {
         switch Tag(rawValue: try buffer.decodeInteger("security command")) {
         case .report: self = .report
         case .create: self = .create(try AccessToken(decoding: &buffer))
+        case .createSigner:
+            self = .createSigner(
+                try AccessToken(decoding: &buffer),
+                text: try buffer.decodePrefixed(limit: SealedKey.textByteLimit, "text"))
         case .revoke:
             let name = try buffer.decodeSentence("token name")
             guard AccessToken.isName(name) else { throw .invalid("token name") }

@@ -27,7 +27,7 @@ package struct SecuritySurvey: Hashable, Sendable {
     package enum Rotation: Hashable, Sendable {
         /// All members that have answered have one secret, the same.
         case none
-        /// These members may lack the newest secret, so the first one must stay.
+        /// These members may lack the newest secret, or the seals under it, so the first one must stay.
         case adding(lacking: [String])
         /// All members have the newest secret, and these can drop their earlier one.
         case dropping(keeping: [String])
@@ -71,7 +71,8 @@ package struct SecuritySurvey: Hashable, Sendable {
         }
         // Only a secret at the end of a file outlasts the drops.
         let lacking = members.filter { member in
-            member.security.map { $0.secrets.last != newest } ?? !PlantedBug.rotationOverlooksSilentMember.isPlanted
+            member.security.map { $0.secrets.last != newest || $0.isSealing } ?? !PlantedBug
+                .rotationOverlooksSilentMember.isPlanted
         }
         return lacking.isEmpty ? .dropping(keeping: keeping.map(\.name)) : .adding(lacking: lacking.map(\.name))
     }

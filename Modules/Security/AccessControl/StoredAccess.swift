@@ -15,7 +15,6 @@ package struct StoredAccess: Hashable, Sendable {
 
     /// The name of the file.
     package static let fileName: String = "access"
-    private static let format: UInt8 = 1
 
     package var ledger: AccessLedger
     /// Whether the node had a secret when it joined its cluster.
@@ -37,18 +36,22 @@ package struct StoredAccess: Hashable, Sendable {
         return .guarded(stored ?? StoredAccess(AccessLedger(plaintext: .allowed)))
     }
 
+    private var format: UInt8 { ledger.needsTables ? 2 : 1 }
+
     package var encoded: ByteBuffer {
         var buffer = ByteBuffer()
-        buffer.writeInteger(Self.format)
+        buffer.writeInteger(format)
         buffer.writeFlag(hasJoinedWithSecret)
         ledger.encode(into: &buffer)
         return buffer
     }
 
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        guard try buffer.decodeInteger("format") == Self.format else { throw .invalid("format") }
+        let written: UInt8 = try buffer.decodeInteger("format")
+        guard written == 1 || written == 2 else { throw .invalid("format") }
         hasJoinedWithSecret = try buffer.decodeFlag("joined with a secret")
         ledger = try AccessLedger(decoding: &buffer)
+        guard written == format else { throw .invalid("format") }
         try buffer.decodeEnd("access")
     }
 }

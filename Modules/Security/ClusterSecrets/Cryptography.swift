@@ -11,6 +11,10 @@ package protocol Cryptography: Sendable {
 
     func identity(ofToken text: ByteBuffer) -> AccessTokenID
 
+    /// Returns whether the token with a text has signed a request. The time that it takes does not tell how much of the
+    /// signature is right.
+    func isValid(_ signature: RequestSignature, of body: ByteBuffer, by text: ByteBuffer) -> Bool
+
     /// Issues a node's certificates.
     ///
     /// - Parameters:
@@ -79,6 +83,7 @@ package protocol NodeCredentials: TLSConnector {
     var validity: (start: Int64, end: Int64)? { get }
     /// What could not be checked of the operator's own chain, as a warning.
     var doubt: String? { get }
+    var keyring: Keyring { get }
 
     /// Begins a handshake as the server, with handlers right after `handler`. If `asksForCertificate`, the remote end
     /// may prove that it has a secret. The future fails with a ``HandshakeFailure``.

@@ -66,7 +66,8 @@ final class AuditLog: Sendable {
         var fields = Self.fields(of: context)
         switch command {
         case .report: return
-        case .create(let token): (fields["operation"], fields["token"]) = ("createToken", "\(token.name)")
+        case .create(let token), .createSigner(let token, _):
+            (fields["operation"], fields["token"]) = ("createToken", "\(token.name)")
         case .revoke(let name): (fields["operation"], fields["token"]) = ("revokeToken", "\(name)")
         case .require: fields["operation"] = "requireTLS"
         case .restore: fields["operation"] = "restoreTokens"
@@ -93,7 +94,8 @@ final class AuditLog: Sendable {
         case .prefix(let prefix), .databaseZero(let prefix):
             if prefix.readableBytes > 0 { fields["prefix"] = "\(text(of: prefix))" }
         case .atomicDatabase(let number): fields["atomic-db"] = number.map { "\($0)" } ?? "any"
-        case nil: break
+        // The reason of a denial names the table.
+        case .tables, nil: break
         }
         return fields
     }

@@ -1,3 +1,4 @@
+import AccessControl
 import ClusterSecrets
 import NIOCore
 import NodeCore
@@ -5,7 +6,7 @@ import NodeGate
 import Synchronization
 
 /// One connection of a node with a secret, inbound or outbound: its remote end, and whether it may stay.
-final class Guest: Visitor {
+final class Guest: SigningVisitor {
     enum Transport: Equatable {
         /// No byte has arrived yet.
         case undecided
@@ -68,7 +69,7 @@ final class Guest: Visitor {
     }
 
     func enterInPlaintext(isClient: Bool) throws(LoginRefusal) {
-        guard guests.logins.servesPlaintext else { throw refuse(.plaintext) }
+        guard guests.logins.servesPlaintext else { throw refuse(LoginRefusal.plaintext) }
         state.withLock { $0.isPlaintextUser = isClient }
         become(.anonymous)
     }
@@ -79,6 +80,25 @@ final class Guest: Visitor {
             become(.token(try guests.logins.token(token, named: name)))
         } catch {
             throw refuse(error)
+        }
+    }
+
+    func expect(_ signature: RequestSignature, bodyByteLimit: Int) throws(SignatureRefusal) {
+        do { _ = try signatures.claimant(of: signature) } catch { throw refuse(signature: error) }
+        state.withLock { $0.heldByteCount = -bodyByteLimit }
+    }
+
+    func logIn(by signature: RequestSignature, of body: ByteBuffer) throws(SignatureRefusal) {
+        noteDiscardedInput()
+        do { become(.token(try signatures.signer(of: body, by: signature))) } catch { throw refuse(signature: error) }
+    }
+
+    func refuse(signature refusal: SignatureRefusal) -> SignatureRefusal { refuse(refusal) }
+
+    private var signatures: Signatures {
+        get throws(SignatureRefusal) {
+            guard isEncrypted, let signatures = guests.signatures else { throw .token(.plaintext) }
+            return signatures
         }
     }
 
@@ -129,7 +149,7 @@ final class Guest: Visitor {
         channel.close(promise: nil)
     }
 
-    private func refuse(_ refusal: LoginRefusal) -> LoginRefusal {
+    private func refuse<Refusal: CustomStringConvertible>(_ refusal: Refusal) -> Refusal {
         become(.stranger)
         guests.audit.refused("login refused", from: address, via: interface, because: refusal.description)
         return refusal

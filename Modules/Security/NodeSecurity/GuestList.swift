@@ -28,13 +28,14 @@ final class GuestList: Sendable {
     private static let memory: TimeAmount = .hours(1)
 
     let logins: Logins
+    let signatures: Signatures?
     let audit: AuditLog
     private let strangers: ConnectionBudget
     private let state: Mutex<State> = Mutex(State())
 
     /// Creates a list in which a stranger beyond `strangerLimit` displaces the one that has waited longest.
-    init(logins: Logins, audit: AuditLog, strangerLimit: Int) {
-        self.logins = logins
+    init(logins: Logins, signatures: Signatures? = nil, audit: AuditLog, strangerLimit: Int) {
+        (self.logins, self.signatures) = (logins, signatures)
         self.audit = audit
         strangers = ConnectionBudget(limit: strangerLimit)
     }

@@ -19,6 +19,7 @@ final class LedgerRunner: @unchecked Sendable {
         let queue: DispatchQueue
         let adopt: @Sendable (AccessLedger) -> Void
         let describe: @Sendable () -> MemberSecurity
+        let keyring: @Sendable () -> Keyring
         let members: @Sendable () -> [SecuredMember]
         let logger: Logger
     }
@@ -105,6 +106,8 @@ final class LedgerRunner: @unchecked Sendable {
     private func handle(_ event: LedgerSync.Event?) {
         guard !isStopped else { return }
         let now = Instant(eventLoop.now)
+        let keyring: Keyring = node.keyring()
+        if keyring.secrets != machine.keyring.secrets { machine.receive(.secrets(keyring), at: now, into: &effects) }
         if let event {
             machine.receive(event, at: now, into: &effects)
         } else {
@@ -136,7 +139,7 @@ final class LedgerRunner: @unchecked Sendable {
                 }
             }
         case .reply(let ledger, let call):
-            calls.removeValue(forKey: call)?(LedgerReply(ledger, security: node.describe()))
+            calls.removeValue(forKey: call)?(LedgerReply(ledger, security: machine.describing(node.describe())))
         case .finish(let answer, let request):
             commands.removeValue(forKey: request)?(answer)
         }

@@ -10,6 +10,8 @@ final class Logins: Sendable {
         var ledger: AccessLedger = AccessLedger()
         /// The tokens that have logged in, and are still valid.
         var active: [AccessTokenID: ActiveToken] = [:]
+        /// The opened keys of those that have signed.
+        var texts: [AccessTokenID: ByteBuffer] = [:]
         /// The time by which tokens expire, in milliseconds since 1970.
         var time: UInt64 = 0
     }
@@ -32,7 +34,7 @@ final class Logins: Sendable {
             allowsPlaintext.store(state.ledger.plaintext == .allowed, ordering: .relaxed)
             for (id, token) in state.active where state.ledger[id] != token.record || token.record.expires <= time {
                 token.invalidate()
-                state.active[id] = nil
+                (state.active[id], state.texts[id]) = (nil, nil)
             }
         }
     }
@@ -40,8 +42,20 @@ final class Logins: Sendable {
     /// Looks a token up by its hash, so the time that this takes tells nothing about any token.
     func token(_ text: ByteBuffer?, named name: ByteBuffer?) throws(LoginRefusal) -> ActiveToken {
         guard let text else { throw .missing }
-        let id = identify(TokenText.trimmed(text))
-        return try state.withLock { (state) throws(LoginRefusal) in
+        return try token(identify(TokenText.trimmed(text)), named: name)
+    }
+
+    /// Returns the text of an active token that signs, or `nil` if this node cannot open it.
+    func text(of id: AccessTokenID, openedWith keyring: @autoclosure () -> Keyring) -> ByteBuffer? {
+        state.withLock { state in
+            if state.texts[id] == nil { state.texts[id] = state.ledger.keys[id]?.text(with: keyring()) }
+            return state.texts[id]
+        }
+    }
+
+    /// Returns a valid token. An ID does not prove anything.
+    func token(_ id: AccessTokenID, named name: ByteBuffer?) throws(LoginRefusal) -> ActiveToken {
+        try state.withLock { (state) throws(LoginRefusal) in
             guard let record = state.ledger[id] else { throw state.ledger.isRevoked(id) ? .revoked : .unknown }
             guard record.expires > state.time else { throw .expired }
             guard name?.readableBytesView.elementsEqual(record.name.utf8) != false else { throw .otherName }

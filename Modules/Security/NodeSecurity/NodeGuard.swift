@@ -54,7 +54,9 @@ package final class NodeGuard: Reception {
         files = try CredentialFiles(paths, names: names, oldest: oldest, cryptography: cryptography, logger: logger)
         logins = Logins { cryptography.identity(ofToken: $0) }
         audit = AuditLog(logger: logger)
-        guests = GuestList(logins: logins, audit: audit, strangerLimit: strangerLimit)
+        guests = GuestList(
+            logins: logins, signatures: Signatures(logins: logins, files: files, cryptography: cryptography),
+            audit: audit, strangerLimit: strangerLimit)
         (self.stored, self.file, self.logger) = (stored, file, logger)
         // No token is valid until the node knows the time.
         logins.update(to: stored.ledger, at: .max)
@@ -167,7 +169,8 @@ package final class NodeGuard: Reception {
                 logins.update(to: ledger, at: time())
                 if hasServedPlaintext, !logins.servesPlaintext { logger.notice("TLS is required from now on") }
                 guests.sweep(at: eventLoop.now, secrets: files.credentials.secrets)
-            }, describe: { [self] in description }, members: members, logger: logger)
+            }, describe: { [self] in description }, keyring: { [files] in files.credentials.keyring }, members: members,
+            logger: logger)
         let runner = LedgerRunner(LedgerSync(of: own, stored: stored.ledger), on: eventLoop, in: surroundings)
         logins.update(at: time())
         if isFounder { runner.answer(AccessLedger(plaintext: .forbidden)) { _ in } }

@@ -18,11 +18,12 @@ final class MetricsForwarder: Sendable {
 
     /// The timers by ``RequestClass/index``.
     let requestTimers: [Timer]
+    let tableTimers: [Timer]
     let commitTimer: Timer
     private let factory: any MetricsFactory
     private let published = Mutex(Published())
 
-    init(to factory: any MetricsFactory) {
+    init(to factory: any MetricsFactory, tableOperations: [String]) {
         func timer(_ metric: Metric, _ labels: [String]) -> Timer {
             Timer(
                 label: metric.name, dimensions: Array(zip(metric.labels, labels)), preferredDisplayUnit: .seconds,
@@ -30,6 +31,7 @@ final class MetricsForwarder: Sendable {
         }
         self.factory = factory
         requestTimers = RequestClass.all.map { timer(MetricCatalogue.requestDuration, $0.labels) }
+        tableTimers = tableOperations.map { timer(TableCalls.duration, [$0]) }
         commitTimer = timer(MetricCatalogue.commitDuration, [])
     }
 

@@ -14,6 +14,7 @@ package final class MetricsRecorder: Sendable {
 
     private let events = AtomicCounters(count: CountedEvent.allCases.count)
     let requests: LatencyHistograms
+    let tableCalls: TableCalls
     let commits = LatencyHistograms(count: 1, stripes: 1)
     /// The latencies of all requests as they were at the last ticks, oldest first.
     private let history = Mutex([LatencyDistribution()])
@@ -21,10 +22,12 @@ package final class MetricsRecorder: Sendable {
 
     /// Creates a recorder for a node with this number of shards. `factory` gets the metrics too; `nil` stands for the
     /// one that the program has bootstrapped, if any.
-    package init(shards: Int, factory: (any MetricsFactory)?) {
+    package init(shards: Int, factory: (any MetricsFactory)?, tableOperations: [String] = []) {
+        tableCalls = TableCalls(operations: tableOperations)
         requests = LatencyHistograms(count: RequestClass.all.count, stripes: min(max(shards, 1), Self.stripeLimit))
         let factory = factory ?? MetricsSystem.factory
-        forwarder = factory is NOOPMetricsHandler ? nil : MetricsForwarder(to: factory)
+        forwarder =
+            factory is NOOPMetricsHandler ? nil : MetricsForwarder(to: factory, tableOperations: tableCalls.operations)
     }
 
     // MARK: - Recording
@@ -41,6 +44,12 @@ package final class MetricsRecorder: Sendable {
         requests.record(nanoseconds: request.nanoseconds, in: index, thread: request.shard)
         forwarder?.requestTimers[index].recordNanoseconds(request.nanoseconds)
         if let outcome = request.atomicOutcome { count(CountedEvent(outcome)) }
+    }
+
+    /// Counts a call of DynamoDB's interface, and records its latency.
+    package func record(tableCall operation: String, errorType: String?, status: Int, nanoseconds: Int64) {
+        let index: Int = tableCalls.record(operation, errorType: errorType, status: status, nanoseconds: nanoseconds)
+        forwarder?.tableTimers[index].recordNanoseconds(nanoseconds)
     }
 
     /// Records the duration of a commit of the store.

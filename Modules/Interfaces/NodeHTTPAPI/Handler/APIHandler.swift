@@ -2,6 +2,7 @@ import AsyncNodeService
 import Causality
 import ConnectionAdmission
 import Coordinator
+import DynamoProtocol
 import HTTPServing
 import KeyQueries
 import NIOCore
@@ -36,6 +37,7 @@ final class APIHandler: HTTPHandler {
     private var task: Task<Void, Never>?
     private var queries: QueryRunner?
     private var events: EventStream?
+    private var tableCall: TableCall?
 
     /// Creates the handler of a new channel. At a node with a secret, this puts TLS in front of HTTP.
     init(of api: HTTPAPI, for channel: any Channel) throws {
@@ -47,11 +49,18 @@ final class APIHandler: HTTPHandler {
     var skippedByteLimit: Int { api.gate.valueByteLimit }
 
     func accept(_ head: HTTPHead) -> Acceptance<ParsedRequest> {
-        let head: RequestHead = RequestHead(head)
+        let (head, fields): (RequestHead, HTTPHeaders) = (RequestHead(head), head.fields)
+        if head.amazonTarget != nil { tableCall = TableCall(head, fields: fields, at: api.gate, by: visitor) }
         do throws(Problem) {
             let isOpen: Bool = head.target.path == "/healthz" || head.target.path == "/readyz"
             origin = try api.access.check(head, isOpen: isOpen)
             guard head.method != .OPTIONS else { return .respond(try Reply(optionsFor: head)) }
+            if let tableCall {
+                let hasRoom: Bool = !isRestricted && api.answers.haveRoom
+                let decision = tableCall.accept(head, fields: fields, hasRoom: hasRoom, limits: api.configuration)
+                if case .receive = decision, let tracer = api.tracer { trace.begin(call: tableCall, head, in: tracer) }
+                return decision
+            }
             if let visitor, !isOpen { try HTTPLogin.check(head, of: visitor) }
             let request: ParsedRequest = try ParsedRequest(head, limits: api.configuration)
             if let tracer = api.tracer { trace.begin(request, head, in: tracer) }
@@ -61,15 +70,21 @@ final class APIHandler: HTTPHandler {
             let limit: Int = request.isBatch ? api.configuration.batchByteLimit : api.gate.valueByteLimit
             return .receive(request, byteLimit: limit)
         } catch {
+            if let tableCall {
+                return .respond(
+                    tableCall.refusal(DynamoReply(error: "AccessDeniedException", error.detail, status: 403)))
+            }
             return .respond(Reply(error.notApplied(!head.method.isSafe)).resumable(after: lastEventID))
         }
     }
 
     func room(forBodyOf length: Int, of request: ParsedRequest, with responder: APIResponder) -> BodyRoom {
         guard length >= WaitingLine.largeBodyBytes, let line else { return .available }
+        let refuseCall: (@Sendable (DynamoReply) -> Reply)? = tableCall?.refusal
         @Sendable func refusal(_ passage: WaitingLine.Passage<Void>) -> Reply? {
             guard case .refused(let failure) = passage else { return nil }
-            return Reply(Problem(failure, isWrite: false).notApplied())
+            return refuseCall?(DynamoReply(refusedByLine: failure))
+                ?? Reply(Problem(failure, isWrite: false).notApplied())
         }
         let timeout: Int64? = if case .put(let write, _) = request { write.put.options.timeout } else { nil }
         let client: RequestContext = RequestContext(via: .http, by: visitor?.caller)
@@ -191,6 +206,8 @@ final class APIHandler: HTTPHandler {
             respondFromTask { try await $0.listAll(request, note: note, in: client, send: responder.send) }
         case .rangeAll(let request, let style):
             respondFromTask { try await $0.listAll(request, as: style, in: client, send: responder.send) }
+        case .table:
+            tableCall?.serve(body, in: line, with: responder)
         case .batch:
             respondFromTask { try await $0.batch(body, in: client, send: responder.send) }
         case .plan, .commit, .cancel:
@@ -201,6 +218,7 @@ final class APIHandler: HTTPHandler {
     }
 
     func reply(to fault: HTTPFault, method: HTTPMethod?) -> Reply {
+        if let tableCall { return tableCall.refusal(DynamoReply(fault: fault)) }
         let problem: Problem =
             switch fault {
             case .malformed: Problem(fault.status, "malformed", fault.detail)
@@ -233,7 +251,7 @@ final class APIHandler: HTTPHandler {
         case .inputDiscarded:
             visitor?.noteDiscardedInput()
         case .answered(let status):
-            (origin, lastEventID) = (nil, nil)
+            (origin, lastEventID, tableCall) = (nil, nil, nil)
             // After HEAD, a task may still have parts to send.
             task.take()?.cancel()
             trace.end(with: status)

@@ -1,3 +1,4 @@
+import DynamoProtocol
 import NIOHTTP1
 import NodeCore
 import RequestTracing
@@ -23,6 +24,13 @@ struct RequestTrace {
         // The conventions ask for the path too, but it contains the key.
         span.describe(httpMethod: head.method.rawValue, route: route)
         self.span = span
+    }
+
+    mutating func begin(call: TableCall, _ head: RequestHead, in tracer: RequestTracer) {
+        begin(.table, head, in: tracer)
+        if let span, DynamoCall.operations.contains(call.operation) {
+            span.describe(operation: call.operation, inCluster: "")
+        }
     }
 
     /// Calls `serve` in the context of the span, if there is one.
@@ -58,6 +66,7 @@ extension ParsedRequest {
         switch self {
         case .get, .put: "/v1/kv/{key}"
         case .batch: "/v1/kv:batch"
+        case .table: "/"
         default: nil
         }
     }

@@ -9,6 +9,10 @@ extension Reply {
     private static let answerFields =
         "ETag, Retry-After, X-Toystore-Context, X-Toystore-Expires, X-Toystore-Trace-Id, X-Toystore-Written, "
         + "X-Toystore-Atomic, Date"
+    /// What AWS's SDK sends from a browser.
+    private static let tableFields: String =
+        "Authorization, Content-Type, X-Amz-Target, X-Amz-Date, X-Amz-Content-Sha256, X-Amz-Security-Token, "
+        + "X-Amz-User-Agent, amz-sdk-invocation-id, amz-sdk-request, traceparent, tracestate"
 
     /// Creates the response to an OPTIONS request: the methods of a path, or the answer to a
     /// browser's preflight request.
@@ -17,11 +21,12 @@ extension Reply {
             head.target.path == "*" ? [.GET, .HEAD, .PUT, .DELETE, .POST] : try Route(path: head.target.path).methods
         guard head.target.path == "*" || head.requestedMethod != nil else { throw .methodNotAllowed(methods) }
         self.init(.noContent)
-        let list = methods.map(\.rawValue).joined(separator: ", ")
+        let isForTables: Bool = head.target.path == "/" && head.requestedMethod == "POST"
+        let list = (isForTables ? methods + [.POST] : methods).map(\.rawValue).joined(separator: ", ")
         fields[.allow] = list
         guard head.origin != nil, head.requestedMethod != nil else { return }
         fields[.allowedMethods] = list
-        fields[.allowedFields] = Self.requestFields
+        fields[.allowedFields] = isForTables ? Self.tableFields : Self.requestFields
         fields[.maximumAge] = "600"
         if head.requestedPrivateNetwork == "true" {
             fields[.allowedPrivateNetwork] = "true"
@@ -31,7 +36,9 @@ extension Reply {
     /// Allows a page of another origin to read this response.
     mutating func allow(_ origin: String) {
         fields[.allowedOrigin] = origin
-        fields[.exposedFields] = Self.answerFields
+        fields[.exposedFields] =
+            fields[.amazonChecksum] == nil
+            ? Self.answerFields : "x-amzn-RequestId, x-amz-crc32, X-Toystore-Trace-Id, Date"
         fields[.vary] = fields[.vary].map { "\($0), Origin" } ?? "Origin"
     }
 }

@@ -10,6 +10,7 @@ struct RequestHead {
     let transferEncoding: String?
 
     private(set) var accept: String?
+    private(set) var amazonTarget: String?
     private(set) var authorization: String?
     private(set) var contentEncoding: String?
     private(set) var contentRange: String?
@@ -49,7 +50,9 @@ struct RequestHead {
             if line.hasName("user-agent"), line.value.utf8.starts(with: "Mozilla/".utf8) { isFromBrowser = true }
             line.read("tracestate", into: &traceState)
         case 11: line.read("traceparent", into: &traceParent)
-        case 12: line.read("content-type", into: &contentType)
+        case 12:
+            line.read("content-type", into: &contentType)
+            if method == .POST { line.read("x-amz-target", into: &amazonTarget) }
         case 13:
             line.read("authorization", into: &authorization)
             line.read("content-range", into: &contentRange)

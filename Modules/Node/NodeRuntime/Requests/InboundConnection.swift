@@ -1,6 +1,7 @@
 import AccessControl
 import Backup
 import Coordinator
+import DynamoProtocol
 import Gossip
 import KeyQueries
 import NIOCore
@@ -214,6 +215,7 @@ final class InboundConnection: RPCConnectionDelegate {
             let asker: GroupCaller = GroupCaller(node: node, connection: id, requestID: frame.requestID)
             return service.groups.receive(.asked(try GroupQuestion(decoding: &payload), by: asker))
         case .group: return try handleCopy(frame, for: caller)
+        case .table: return try handleTableCall(frame, for: caller)
         case .redis where isPeer: return control.answer(try RedisQuestion(decoding: &payload), for: caller)
         case .channel where isPeer: return control.deliver(try ChannelMessage(decoding: &payload), for: caller)
         default: break
@@ -339,6 +341,22 @@ final class InboundConnection: RPCConnectionDelegate {
             }
         } catch {
             fail(frame, error.failure)
+        }
+    }
+
+    private func handleTableCall(_ frame: Frame, for caller: ControlCaller) throws(DecodingFailure) {
+        var body: ByteBuffer = frame.payload
+        let operation: String = try body.decodePrefixedString(limit: 64, "operation")
+        guard !operation.isEmpty else { throw .invalid("operation") }
+        let origin: DynamoCall.Origin = DynamoCall.Origin(
+            caller: login?.caller.tokenName ?? "", invocation: nil, isRetry: false, region: "us-east-1", host: "")
+        let context: RequestContext = RequestContext(via: .rpc, by: login?.caller, in: line)
+        service.gate.call(operation, body: body, from: origin, in: context, on: connection.eventLoop) {
+            [control] reply in
+            control.answer(caller, kind: .table) { buffer, _ in
+                buffer.writeInteger(UInt16(reply.status))
+                buffer.writeImmutableBuffer(reply.body)
+            }
         }
     }
 

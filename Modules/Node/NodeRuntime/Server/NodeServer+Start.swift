@@ -1,3 +1,4 @@
+import DynamoProtocol
 public import Logging
 import NIOCore
 import NIOPosix
@@ -21,7 +22,8 @@ extension NodeServer {
         }
         let group = MultiThreadedEventLoopGroup(numberOfThreads: threads)
         do throws(StartFailure) {
-            let metrics = MetricsRecorder(shards: threads, factory: configuration.metricsFactory)
+            let metrics = MetricsRecorder(
+                shards: threads, factory: configuration.metricsFactory, tableOperations: DynamoCall.operations)
             var observers = NodeObservers(log: ObservationLogger(logger: logger), metrics: metrics)
             configuration.observers.forEach { observers.subscribe($0) }
             let environment: NodeEnvironment = NodeEnvironment(

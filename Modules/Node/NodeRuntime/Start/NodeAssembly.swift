@@ -144,7 +144,8 @@ struct NodeAssembly {
                     $0.ring.replicas(of: PartitionID(index: 0)).ownerCount
                 }
                 return WriteTerms(owners: owners, write: write, timeout: timeout)
-            }, valueCheck: { $0.flawOfCollection }, groups: service.groups)
+            }, valueCheck: { $0.flawOfCollection }, groups: service.groups, tables: service.groups.tables,
+            tableObserver: observers.countTableCall)
     }
 
     private func openGossipPort(

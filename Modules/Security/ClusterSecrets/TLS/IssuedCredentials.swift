@@ -1,4 +1,5 @@
 #if TLS
+import AccessControl
 import Crypto
 import FoundationEssentials
 import NIOCore
@@ -11,6 +12,7 @@ struct IssuedCredentials: NodeCredentials {
     let secrets: [String]
     let validity: (start: Int64, end: Int64)?
     let doubt: String?
+    let keyring: Keyring
 
     private let gossipSecrets: [ClusterSecret]
     private let authorities: [TrustedAuthority]
@@ -22,7 +24,7 @@ struct IssuedCredentials: NodeCredentials {
     init(_ identity: DerivedIdentity, of secrets: [ClusterSecret], own: OwnIdentity?, oldest: OldestTLSVersion) throws {
         self.secrets = secrets.map(\.fingerprint)
         (validity, gossipSecrets, authorities) = (own?.validity, secrets, identity.authorities)
-        doubt = own?.doubt
+        (doubt, keyring) = (own?.doubt, Keyring(secrets))
         connector = try DerivedConnector(trusting: authorities, as: identity)
         var configuration = TLSConfiguration.makeServerConfiguration(
             certificateChain: own?.chain ?? Array(identity.chain.prefix(1)), privateKey: own?.key ?? identity.key)

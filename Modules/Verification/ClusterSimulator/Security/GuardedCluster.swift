@@ -168,6 +168,9 @@ final class GuardedCluster {
     private func handle(_ event: LedgerSync.Event?, by node: GuardedHost.Node, at host: GuardedHost) throws(Violation) {
         guard host.node === node else { return }
         var effects = Effects<LedgerSync.Effect>()
+        if node.secrets != node.machine.keyring.secrets {
+            node.machine.receive(.secrets(node.keyring(at: host.name)), at: instant, into: &effects)
+        }
         if let event {
             node.machine.receive(event, at: instant, into: &effects)
         } else {
@@ -200,7 +203,7 @@ final class GuardedCluster {
         case .ask(let member, let ledger):
             ask(member, ledger, from: node, at: host)
         case .reply(let ledger, let call):
-            node.calls.removeValue(forKey: call)?(LedgerReply(ledger, security: node.security))
+            node.calls.removeValue(forKey: call)?(LedgerReply(ledger, security: node.machine.describing(node.security)))
         case .finish(let answer, let request):
             try checker.check(answer, to: request, at: host)
             node.commands.removeValue(forKey: request)?(answer)

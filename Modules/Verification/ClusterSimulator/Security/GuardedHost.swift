@@ -26,6 +26,13 @@ final class GuardedHost {
         }
 
         var security: MemberSecurity { MemberSecurity(secrets: secrets, hasJoinedWithSecret: hasJoinedWithSecret) }
+
+        /// A seal is the name of the host that has made it, so those of different hosts differ, as real ones do.
+        func keyring(at host: String) -> Keyring {
+            Keyring(
+                secrets: secrets, seal: { _, _, _ in ByteBuffer(string: host) },
+                open: { [secrets] box, _, secret in secrets.contains(secret) ? box : nil })
+        }
     }
 
     let id: NodeID

@@ -47,6 +47,8 @@ final class SecurityChecker {
     /// The tokens that a command may have revoked, even one without an answer.
     private var threatened: Set<AccessTokenID> = []
     private var acknowledged: [Change] = []
+    /// The acknowledged tokens that sign requests.
+    private var signers: [AccessTokenID] = []
     /// What each disk has had at any time.
     private var written: [String: Set<Change>] = [:]
     private var pending: [UInt64: Pending] = [:]
@@ -60,7 +62,7 @@ final class SecurityChecker {
     // MARK: - What happens
 
     func begin(_ command: SecurityCommand?, request: UInt64, by caller: AccessTokenID?, at host: GuardedHost) {
-        if case .create(let token) = command { tokens.append(token) }
+        if let token = command?.createdToken { tokens.append(token) }
         let members = cluster.members
         let certain = acknowledged.filter { change in
             2 * members.count { change.isKnown(to: $0.disk?.ledger) } > members.count
@@ -98,7 +100,7 @@ final class SecurityChecker {
 
     func check(_ answer: SecurityAnswer, to request: UInt64, at host: GuardedHost) throws(Violation) {
         guard let run = pending[request] else { preconditionFailure("request \(request) is answered twice") }
-        if case .create(let token) = run.command, answer.outcome == .unconfirmed { threatened.insert(token.id) }
+        if let token = run.command?.createdToken, answer.outcome == .unconfirmed { threatened.insert(token.id) }
         let names = answer.survey.members.map(\.name)
         let knowsMembers = Set(names) == Set(cluster.members.map(\.name))
         let certain = knowsMembers && (answer.survey.hasMajority || isAcknowledgement(answer, run)) ? run.certain : []
@@ -106,7 +108,8 @@ final class SecurityChecker {
             throw Violation(change.rule, "\(host.name) has heard from a majority, and lacks the \(change)")
         }
         guard isAcknowledgement(answer, run) else { return }
-        if case .create = run.command, let caller = run.caller, certain.contains(.revocation(caller)) {
+        if case .createSigner(let token, _) = run.command { signers.append(token.id) }
+        if run.command?.createdToken != nil, let caller = run.caller, certain.contains(.revocation(caller)) {
             throw Violation(.revocationsHold, "the revoked token \(caller) has created another one at \(host.name)")
         }
         for change in changes(of: run, certain: certain) {
@@ -125,7 +128,7 @@ final class SecurityChecker {
 
     private func changes(of run: Pending, certain: [Change]) -> [Change] {
         switch run.command {
-        case .create(let token): [.token(token.id)]
+        case .create(let token), .createSigner(let token, _): [.token(token.id)]
         case .restore(let ledger): ledger.tokens.map { .token($0.id) }
         case .revoke(let name):
             tokens.filter { $0.name == name && (run.known.contains($0) || certain.contains(.token($0.id))) }
@@ -170,6 +173,11 @@ final class SecurityChecker {
                 var isKept = change.isKnown(to: ledger)
                 if case .token(let id) = change, !threatened.contains(id) { isKept = ledger?[id] != nil }
                 guard isKept else { throw Violation(change.rule, "\(host.name) lacks the acknowledged \(change)") }
+            }
+            for id in signers where ledger?[id] != nil {
+                guard let key = ledger?.keys[id], host.secrets.contains(where: key.isSealed) else {
+                    throw Violation(.tokensAreKept, "\(host.name) cannot open the key of \(id) with \(host.secrets)")
+                }
             }
             guard ledger == guarded[0].node?.adopted, ledger == host.disk?.ledger else {
                 throw Violation(.ledgersComeToRest, "\(host.name) differs from its disk, or from \(guarded[0].name)")

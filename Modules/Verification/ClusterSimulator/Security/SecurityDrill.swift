@@ -85,7 +85,8 @@ final class SecurityDrill {
         let token = AccessToken(id: AccessTokenID(number: lastNumber << 32), name: name, grants: Grants())
         let (command, what): (SecurityCommand, String) =
             switch cluster.draw(below: 10) {
-            case 0..<5: (.create(token), "create \(name) as \(token.id)")
+            case 0..<2: (.createSigner(token, text: ByteBuffer()), "create the signer \(name) as \(token.id)")
+            case 2..<5: (.create(token), "create \(name) as \(token.id)")
             case 5..<8: (.revoke(name: name), "revoke \(name)")
             case 8: (.restore(backup), "restore the tokens of a backup")
             default: (.report, "back the tokens up")
