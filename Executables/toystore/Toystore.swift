@@ -51,7 +51,8 @@ struct Toystore: ParsableCommand {
             CommandGroup(
                 name: "Data",
                 subcommands: [
-                    Get.self, Put.self, Delete.self, Increment.self, Keys.self, Watch.self, Export.self, Import.self,
+                    Get.self, Put.self, Delete.self, Increment.self, Keys.self, Watch.self, Tables.self, Export.self,
+                    Import.self,
                 ]),
             CommandGroup(
                 name: "Inspection", subcommands: [Status.self, Top.self, Ring.self, Locate.self, Explain.self]),

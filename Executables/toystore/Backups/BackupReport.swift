@@ -34,6 +34,9 @@ struct BackupReport: Encodable {
     /// The databases of the atomic Redis port that the backup has, and has omitted. Absent if there are none.
     var atomicDatabases: [DatabaseReport]?
     var omittedAtomicDatabases: [Int]?
+    /// The same for tables.
+    var tables: [TableCopyReport]?
+    var omittedTables: [String]?
     /// How long it took until all members had a snapshot. Absent after `--verify`.
     var snapshotSeconds: Double?
 
@@ -60,6 +63,8 @@ struct BackupReport: Encodable {
         damagedFiles = checked?.damagedFiles ?? []
         if !manifest.databases.isEmpty { atomicDatabases = manifest.databases.map { DatabaseReport($0) } }
         if !manifest.omittedDatabases.isEmpty { omittedAtomicDatabases = manifest.omittedDatabases }
+        if !manifest.tables.files.isEmpty { tables = manifest.tables.files.map { TableCopyReport($0) } }
+        if !manifest.tables.omitted.isEmpty { omittedTables = manifest.tables.omitted }
     }
 
     func text(for screen: Screen) -> String {
@@ -71,7 +76,9 @@ struct BackupReport: Encodable {
         }
         let problems = members.compactMap { member in member.problem.map { "\(member.name): \($0)\n" } }.joined()
         let damage = damagedFiles.map { "\($0.name): \($0.problem)\n" }.joined()
-        let databases: String = DatabaseReport.text(of: atomicDatabases, omitted: omittedAtomicDatabases)
+        let databases: String =
+            DatabaseReport.text(of: atomicDatabases, omitted: omittedAtomicDatabases)
+            + TableCopyReport.text(of: tables, omitted: omittedTables)
         return "backup of cluster \(cluster) at \(time)\n\n\(table.text(for: screen))\n\(problems)\(databases)"
             + (damage.isEmpty ? "all files were read back, and are as they were written\n" : damage) + partitions.text
     }

@@ -11,6 +11,7 @@ struct BackupRun: Sendable {
     private let scope: NodeID?
     private let rate: ByteRate?
     private let databases: DatabaseBackup
+    private let tables: TableBackup
     private var session: BackupSession
     var renewalInterval: Duration = SnapshotRenewals.standardInterval
 
@@ -21,6 +22,7 @@ struct BackupRun: Sendable {
         self.scope = scope
         self.rate = rate
         databases = DatabaseBackup(links: links, directory: directory, isPartial: isPartial, rate: rate)
+        tables = TableBackup(links: links, directory: directory, isPartial: isPartial, rate: rate)
         session = BackupSession(
             id: .random(in: 0...UInt64.max), of: links.cluster, into: directory, scope: scope, isPartial: isPartial)
     }
@@ -66,7 +68,9 @@ struct BackupRun: Sendable {
                     copiedBytes[copy.member] = copy.copiedByteCount
                 }
             case .commit(var manifest):
+                directory.removeChunkedFiles(except: try directory.manifest()?.chunkedFiles ?? [])
                 try await databases.add(to: &manifest, on: console)
+                try await tables.add(to: &manifest, on: console)
                 // The members whose requests were cancelled look like failed ones, which --partial would accept.
                 try Task.checkCancellation()
                 try directory.commit(manifest)

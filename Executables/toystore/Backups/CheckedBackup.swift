@@ -11,7 +11,7 @@ struct CheckedBackup {
     let directory: BackupDirectory
     let manifest: BackupManifest
     private(set) var damage: [Damage] = []
-    private(set) var databaseDamage: [(file: DatabaseFile, reason: String)] = []
+    private var chunkDamage: [(file: any ChunkedFile, reason: String)] = []
 
     /// Opens and checks a backup. Its disk may be read-only.
     init(at path: String, on console: Console) throws(BackupFailure) {
@@ -19,23 +19,25 @@ struct CheckedBackup {
         guard let manifest = try directory.manifest() else { throw .noBackup }
         self.manifest = manifest
         let byteCount =
-            manifest.members.reduce(0) { $0 + $1.byteCount } + manifest.databases.reduce(0) { $0 + $1.byteCount }
+            manifest.members.reduce(0) { $0 + $1.byteCount } + manifest.chunkedFiles.reduce(0) { $0 + $1.byteCount }
         let progress = BackupProgress("checking", byteCount: byteCount, on: console)
         defer { progress.end() }
         for file in manifest.members.flatMap(\.files) {
             if let reason = directory.damage(of: file) { damage.append((file, reason)) }
             progress.advance(by: file.segment.byteCount)
         }
-        for file in manifest.databases {
-            if let reason = file.damage(in: directory) { databaseDamage.append((file, reason)) }
+        for file in manifest.chunkedFiles {
+            if let reason = file.damage(in: directory) { chunkDamage.append((file, reason)) }
             progress.advance(by: file.byteCount)
         }
     }
 
+    func isDamaged(_ file: some ChunkedFile) -> Bool { chunkDamage.contains { $0.file.name == file.name } }
+
     /// The damaged files of both kinds.
     var damagedFiles: [BackupReport.DamagedFile] {
         let all: [(String, String)] =
-            damage.map { ($0.file.name, $0.reason) } + databaseDamage.map { ($0.file.name, $0.reason) }
+            damage.map { ($0.file.name, $0.reason) } + chunkDamage.map { ($0.file.name, $0.reason) }
         return all.map { BackupReport.DamagedFile(name: "segments/" + $0, problem: $1) }
     }
 

@@ -215,7 +215,7 @@ extension CommandFailure {
             case .noBackup, .damagedManifest, .laterFormat, .misread: .no
             case .otherBackup: .usage
             case .storage: .notWritten
-            case nil: .cannotServe
+            case nil: (error as? TableClient.Refusal)?.status ?? .cannotServe
             }
         self.init(status, "cannot \(purpose): \(error).")
     }

@@ -23,8 +23,8 @@ struct Restore: Verb {
 
             To undo deletes, use --as-writes. It writes the backup's values again for the keys that have none now.
 
-            The databases of the atomic Redis port are not merged. Another cluster gets those that it has not used. \
-            Otherwise, name one with --atomic-db.
+            Tables and the databases of the atomic Redis port are not merged. Another cluster gets those that it has \
+            not used. Otherwise, name one with --table or --atomic-db.
             """)
 
     @Argument(help: "The directory of the backup, on this machine.", completion: .directory) var directory: String
@@ -52,7 +52,11 @@ struct Restore: Verb {
             "Restore only this database of the atomic Redis port, if it has no keys.", valueName: "number"),
         transform: AtomicDatabase.parse)
     var atomicDb: Int?
-    @Flag(help: "With --atomic-db: discard the keys that the database has.") var replace: Bool = false
+    @Option(
+        help: ArgumentHelp("Restore only this table, if the cluster does not have it.", valueName: "name"),
+        transform: TableName.parse)
+    var table: String?
+    @Flag(help: "With --atomic-db or --table: discard what the cluster has there.") var replace: Bool = false
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
@@ -62,8 +66,9 @@ struct Restore: Verb {
         guard asWrites == nil || revive == nil else {
             throw CommandFailure(.usage, "give only one of --as-writes, --revive and --no-revive.")
         }
+        if let table { return try await restoreTable(table, on: console) }
         if let atomicDb { return try await restoreDatabase(atomicDb, on: console) }
-        guard !replace else { throw CommandFailure(.usage, "--replace needs --atomic-db.") }
+        guard !replace else { throw CommandFailure(.usage, "--replace needs --atomic-db or --table.") }
         var prefix: ByteBuffer?
         if let asWrites { prefix = try keyEncoding.decode(prefix: asWrites, on: console).bytes }
         Self.raiseDescriptorLimit()
@@ -100,6 +105,26 @@ struct Restore: Verb {
             effect: " The restore is finished.")
     }
 
+    private func restoreTable(_ name: String, on console: Console) async throws(CommandFailure) {
+        guard asWrites == nil, revive == nil, atomicDb == nil else {
+            throw CommandFailure(.usage, "--table takes no --atomic-db, --as-writes, --revive or --no-revive.")
+        }
+        let report: TableCopyReport = try await cluster.withMembers(on: console, to: "restore \(directory)") { links in
+            let backup: CheckedBackup = try CheckedBackup(at: directory, on: console)
+            guard let file = backup.manifest.tables.files.first(where: { $0.table == name }) else {
+                throw CommandFailure(.no, "the backup does not have the table \(name). See toystore backup --verify.")
+            }
+            console.ifInterrupted(say: TableRestore.advice)
+            return try await TableRestore(backup: backup, links: links, permission: replace ? .all : .empty, rate: rate)
+                .restore(file, on: console)
+        }
+        guard report.outcome == .restored else {
+            throw CommandFailure(report.outcome == .damaged ? .no : .usage, report.sentence + ".")
+        }
+        try console.write(
+            cluster.json ? ["tables": [report]].json : report.sentence + "\n", effect: " The restore is finished.")
+    }
+
     private func checkDamage(of backup: CheckedBackup) throws(CommandFailure) {
         guard let file = backup.damagedFiles.first, !acceptDamage else { return }
         throw CommandFailure(
@@ -126,10 +151,16 @@ struct Restore: Verb {
         let databases: DatabaseRestore = DatabaseRestore(
             backup: backup, links: links, permission: permission, rate: rate)
         var outcomes: [DatabaseReport] = []
+        var tables: TableRestore = TableRestore(backup: backup, links: links, permission: permission, rate: rate)
+        try await tables.recallEarlierRestores()
+        var tableOutcomes: [TableCopyReport] = []
         try await Self.writing(on: console) {
             try await batches.forEach("restoring", at: rate) { try await run.restore($0) }
             // After the keys, because a draft leaves tombstones, whose reaping could stop their restore.
             for file in backup.manifest.databases { outcomes.append(try await databases.restore(file, on: console)) }
+            for file in backup.manifest.tables.files {
+                tableOutcomes.append(try await tables.restore(file, on: console))
+            }
             if let tokens { try await BackedUpTokens.restore(tokens, through: links, on: console) }
         }
         if backup.manifest.isOf(links.cluster), run.session.tally.merged > 0 {
@@ -137,6 +168,7 @@ struct Restore: Verb {
         }
         var report: RestoreReport = RestoreReport(backup, read: batches.reader, by: run.session)
         if !outcomes.isEmpty { report.atomicDatabases = outcomes }
+        if !tableOutcomes.isEmpty { report.tables = tableOutcomes }
         return report
     }
 

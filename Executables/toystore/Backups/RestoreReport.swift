@@ -32,6 +32,9 @@ struct RestoreReport: Encodable {
     /// The databases of the atomic Redis port that the backup has, and has omitted. Absent if there are none.
     var atomicDatabases: [DatabaseReport]?
     var omittedAtomicDatabases: [Int]?
+    /// The same for tables.
+    var tables: [TableCopyReport]?
+    var omittedTables: [String]?
 
     /// Creates the part about the backup, whose reader has come to its end.
     private init(_ backup: CheckedBackup, read reader: BackupReader) {
@@ -42,6 +45,9 @@ struct RestoreReport: Encodable {
         if !backup.manifest.databases.isEmpty {
             atomicDatabases = backup.manifest.databases.map { DatabaseReport($0, .notRequested) }
         }
+        let saved: BackedUpTables = backup.manifest.tables
+        if !saved.files.isEmpty { tables = saved.files.map { TableCopyReport($0, .notRequested) } }
+        if !saved.omitted.isEmpty { omittedTables = saved.omitted }
         if reader.unreadCount > 0 { unreadRecords = reader.unreadCount }
         if reader.passedOverCount > 0 { passedOver = reader.passedOverCount }
     }
@@ -71,6 +77,7 @@ struct RestoreReport: Encodable {
             keys.prefix(3).joined(separator: ", ") + (keys.count > 3 ? " and \(keys.count - 3) more" : "")
         }
         let lost: DatabaseReport? = atomicDatabases?.first { $0.outcome == .damaged }
+        let lostTable: TableCopyReport? = tables?.first { $0.outcome == .damaged || $0.outcome == .incomplete }
         let sentences = [
             tooLarge.map {
                 """
@@ -98,6 +105,7 @@ struct RestoreReport: Encodable {
                 """
             },
             lost.map { $0.sentence + "." },
+            lostTable.map { $0.sentence + "." },
         ].compactMap(\.self)
         return sentences.isEmpty ? nil : sentences.joined(separator: "\n")
     }
@@ -127,6 +135,7 @@ struct RestoreReport: Encodable {
             lines.append("not everything has reached \(names.joined(separator: ", ")): run toystore repair --now")
         }
         return lines.map { "\($0)\n" }.joined()
-            + DatabaseReport.text(of: atomicDatabases, omitted: omittedAtomicDatabases) + partitions.text
+            + DatabaseReport.text(of: atomicDatabases, omitted: omittedAtomicDatabases)
+            + TableCopyReport.text(of: tables, omitted: omittedTables) + partitions.text
     }
 }

@@ -17,6 +17,8 @@ struct Export: Verb {
             The file has the siblings of each key, with their content types and expiry. toystore import writes them \
             into any cluster, whatever its replicas, partitions and hash. An export is not a snapshot: it has each key \
             as it was at some time during the export. If a prefix has few keys, the members read no others.
+
+            --table writes one {"Item":…} on each line, in DynamoDB's JSON, and with gzip if the name ends with .gz.
             """)
 
     @Argument(help: "A file that does not exist yet, a pipe, or - for the standard output.", completion: .file())
@@ -29,6 +31,9 @@ struct Export: Verb {
             "Export this database of the atomic Redis port instead, as it is at one instant.", valueName: "number"),
         transform: AtomicDatabase.parse)
     var atomicDb: Int?
+    @Option(
+        help: ArgumentHelp("Export the items of this table instead.", valueName: "name"), transform: TableName.parse)
+    var table: String?
 
     @OptionGroup(title: "Read") var read: ReadOptions
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
@@ -52,6 +57,11 @@ struct Export: Verb {
 
     func validate() throws {
         guard file != "-" || !resume else { throw ValidationError("--resume needs a file.") }
+        guard
+            table == nil || atomicDb == nil && prefix.isEmpty && !resume && read.read == nil && read.primaryRead == nil
+        else {
+            throw ValidationError("--table takes no --atomic-db, --prefix, --resume, --r or --pr.")
+        }
         guard atomicDb == nil || !resume && read.read == nil && read.primaryRead == nil else {
             throw ValidationError("--atomic-db reads one instant, so it takes no --resume, --r or --pr.")
         }
@@ -61,10 +71,16 @@ struct Export: Verb {
         let prefix = try keyEncoding.decode(prefix: prefix, on: console).bytes
         let kind = try ExportTarget.Kind(of: file, resuming: resume)
         var report = Report()
-        if let atomicDb {
-            guard kind != .file || !FileManager.default.fileExists(atPath: file) else {
-                throw CommandFailure(.usage, "“\(file)” exists. Remove it, or choose another name.")
+        if atomicDb != nil || table != nil, kind == .file, FileManager.default.fileExists(atPath: file) {
+            throw CommandFailure(.usage, "“\(file)” exists. Remove it, or choose another name.")
+        }
+        if let table {
+            report.exported = try await cluster.withMembers(on: console, to: "export the table \(table)") {
+                try await TableExport(table: RemoteTable(table, through: $0)).write(to: file, kind, on: console)
             }
+            return try show(report, after: kind, on: console)
+        }
+        if let atomicDb {
             report.exported = try await cluster.withDatabase(atomicDb, on: console) {
                 try await DatabaseExport(database: $0, prefix: prefix).write(to: file, kind, on: console)
             }
@@ -94,7 +110,8 @@ struct Export: Verb {
     }
 
     private func show(_ report: Report, after kind: ExportTarget.Kind, on console: Console) throws(CommandFailure) {
-        let text = cluster.json ? report.json : report.text
+        let text =
+            cluster.json ? report.json : table == nil ? report.text : "exported \(Quantity.items(report.exported))\n"
         if kind == .standardOutput {
             console.remark(text)
         } else {

@@ -42,6 +42,9 @@ extension ExportLine {
             guard !fields.names.contains("atomicExport") else {
                 throw LineFlaw("begins the export of an atomic database. Import it with --atomic-db.")
             }
+            guard !fields.names.contains("Item") || !fields.names.isDisjoint(with: Self.lineFields) else {
+                throw LineFlaw("has an item of DynamoDB. Import it with --table.")
+            }
             unknownFields = fields.names.subtracting(Self.lineFields)
             line.export = try fields.value("export", "the header of an export")
             line.checkpoint = try fields.value("checkpoint", "the checkpoint of an export")

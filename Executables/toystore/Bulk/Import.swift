@@ -21,6 +21,9 @@ struct Import: Verb {
 
             --atomic-db takes a file of toystore export --atomic-db, and imports all of it in one step, or nothing. \
             The database must be empty, unless you give --replace, which then discards ALL of its keys.
+
+            --table takes one {"Item":…} on each line, as in DynamoDB's exports to S3, also with gzip. The table must \
+            exist. Each item replaces the one with its key, and the other items stay.
             """)
 
     @Argument(help: "A file of toystore export, or - for the standard input.", completion: .file())
@@ -38,10 +41,18 @@ struct Import: Verb {
         help: ArgumentHelp("Fill this database of the atomic Redis port instead.", valueName: "number"),
         transform: AtomicDatabase.parse)
     var atomicDb: Int?
+    @Option(
+        help: ArgumentHelp("Put the items of the file into this table instead.", valueName: "name"),
+        transform: TableName.parse)
+    var table: String?
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
     func validate() throws {
+        guard table == nil || atomicDb == nil && prefix.isEmpty && !replace && write == nil else {
+            throw ValidationError(
+                "--table takes no --atomic-db, --prefix, --replace or --w. Each item replaces the one with its key.")
+        }
         guard atomicDb == nil || prefix.isEmpty && skip == 0 && write == nil else {
             throw ValidationError("--atomic-db imports a whole database, so it takes no --prefix, --skip or --w.")
         }
@@ -49,6 +60,7 @@ struct Import: Verb {
 
     func run(on console: Console) async throws(CommandFailure) {
         try ExpectedPath.export.check(file)
+        if let table { return try await importTable(table, on: console) }
         if let atomicDb { return try await importDatabase(atomicDb, on: console) }
         var reader = ExportReader(
             file: try LineFile(file, flags: O_RDONLY),
@@ -81,6 +93,17 @@ struct Import: Verb {
         try console.write(
             cluster.json ? ["imported": count].json : "imported \(Quantity.keys(count))\n",
             effect: " The keys are imported.")
+    }
+
+    private func importTable(_ name: String, on console: Console) async throws(CommandFailure) {
+        let run: TableImport = TableImport(of: try LineFile(file, flags: O_RDONLY, gunzip: Gunzip()), skipping: skip)
+        defer { warn(of: run.unknownFields, on: console) }
+        let count: Int = try await cluster.withMembers(on: console, to: "import into the table \(name)") {
+            try await run.write(into: RemoteTable(name, through: $0), on: console)
+        }
+        try console.write(
+            cluster.json ? ["imported": count].json : "imported \(Quantity.items(count))\n",
+            effect: " The items are imported.")
     }
 
     private func importKeys(

@@ -10,13 +10,18 @@ final class LineFile {
     /// The number of lines that were returned.
     private(set) var lineCount = 0
 
+    /// The number of bytes that were read, before any decompression.
+    private(set) var readByteCount: Int = 0
+
     private let descriptor: Int32
+    private let gunzip: Gunzip?
     private var chunk = [UInt8](repeating: 0, count: 1 << 16)
     /// The part of the chunk that was read and not yet returned.
     private var unread = 0..<0
 
     /// Opens a file with the flags of `open`, or the standard input for `-`. Only its owner can read a new file.
-    init(_ path: String, flags: Int32) throws(CommandFailure) {
+    init(_ path: String, flags: Int32, gunzip: Gunzip? = nil) throws(CommandFailure) {
+        self.gunzip = gunzip
         name = path == "-" ? "the standard input" : "“\(path)”"
         descriptor = path == "-" ? dup(STDIN_FILENO) : open(path, flags | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
@@ -72,6 +77,11 @@ final class LineFile {
         if let failure = OutputDescriptor(number: descriptor).write(text) { throw notWritten(failure) }
     }
 
+    func write(bytes: [UInt8]) throws(CommandFailure) {
+        let failure: OutputFailure? = bytes.withUnsafeBytes { OutputDescriptor(number: descriptor).write($0).failure }
+        if let failure { throw notWritten(failure) }
+    }
+
     /// Waits until everything is on the disk.
     func sync() throws(CommandFailure) {
         guard fsync(descriptor) == 0 else { throw notWritten(OutputFailure(code: errno)) }
@@ -79,16 +89,26 @@ final class LineFile {
 
     /// Reads more if nothing is left. Returns `false` at the end of the file.
     private func fill() throws(CommandFailure) -> Bool {
-        while unread.isEmpty {
-            let count = chunk.withUnsafeMutableBytes { [descriptor] in read(descriptor, $0.baseAddress, $0.count) }
+        guard unread.isEmpty else { return true }
+        if let gunzip {
+            unread = 0..<(try gunzip.fill(&chunk, of: name, from: readBytes))
+        } else {
+            unread = 0..<(try readBytes(into: &chunk))
+        }
+        return !unread.isEmpty
+    }
+
+    /// Returns the number of bytes that it has read, which is 0 at the end of the file.
+    private func readBytes(into bytes: inout [UInt8]) throws(CommandFailure) -> Int {
+        while true {
+            let count = bytes.withUnsafeMutableBytes { [descriptor] in read(descriptor, $0.baseAddress, $0.count) }
             let code = errno
-            guard count != 0 else { return false }
-            guard count > 0 || code == EINTR else {
+            readByteCount += max(count, 0)
+            guard count < 0 else { return count }
+            guard code == EINTR else {
                 throw CommandFailure(.usage, "cannot read \(name): \(OutputFailure(code: code)).")
             }
-            unread = 0..<max(count, 0)
         }
-        return true
     }
 
     private func notWritten(_ failure: OutputFailure) -> CommandFailure {

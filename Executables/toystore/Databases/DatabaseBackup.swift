@@ -14,7 +14,6 @@ struct DatabaseBackup {
     func add(to manifest: inout BackupManifest, on console: Console) async throws {
         guard manifest.hasGroups else { return }
         guard manifest.scope == nil else { return manifest.omittedDatabases = Array(AtomicDatabase.numbers) }
-        directory.removeDatabaseFiles(except: try directory.manifest()?.databases ?? [])
         // At the same time, because each takes a while to fail if its owners are down.
         let surveys: [Task<CopyAnswer, any Error>] = AtomicDatabase.numbers.map { number in
             Task { [links] in try await links.database(number).survey() }

@@ -20,7 +20,7 @@ struct DatabaseRestore {
     let rate: ByteRate?
 
     func restore(_ file: DatabaseFile, on console: Console) async throws -> DatabaseReport {
-        guard !backup.databaseDamage.contains(where: { $0.file == file }) else { return DatabaseReport(file, .damaged) }
+        guard !backup.isDamaged(file) else { return DatabaseReport(file, .damaged) }
         guard permission != .nothing else { return DatabaseReport(file, .notRequested) }
         let database: AtomicDatabase = try links.database(file.database)
         if permission != .all {

@@ -6,7 +6,7 @@ public import Storage
 /// The directory of a backup, on the machine that runs the command. It is locked as long as this value exists.
 ///
 ///     manifest      the last finished backup (BackupManifest)
-///     segments/     a file for each segment of each member (BackupFile), and for each database (DatabaseFile)
+///     segments/     a file for each segment of each member (BackupFile), database and table (ChunkedFile)
 ///     access        the tokens, which the command line keeps there
 ///
 /// A backup first adds files, then replaces the manifest, and only then removes the files that are no longer needed. So
@@ -94,7 +94,7 @@ public struct BackupDirectory: Sendable {
             try fileSystem.syncDirectory(segmentsPath)
             try manifestFile.replace(with: bytes)
         }
-        removeDatabaseFiles(except: manifest.databases)
+        removeChunkedFiles(except: manifest.chunkedFiles)
         let needed = Set(manifest.members.flatMap(\.files).map(\.name))
         let present = manifest.cluster.membership.records.filter(\.effectiveState.isInRing).map(\.id)
         let leftOut = Set(present).subtracting(manifest.members.map(\.id))
@@ -105,14 +105,16 @@ public struct BackupDirectory: Sendable {
         }
     }
 
-    /// Removes the files of databases that earlier or interrupted backups have left, as far as it can.
-    package func removeDatabaseFiles(except needed: [DatabaseFile]) {
-        for name in (try? fileSystem.list(segmentsPath)) ?? [] where DatabaseFile.isName(name) {
-            if !needed.contains(where: { $0.name == name }) { try? fileSystem.unlink(segmentsPath + "/" + name) }
+    /// Removes the files of databases and tables that earlier or interrupted backups have left, as far as it can.
+    package func removeChunkedFiles(except files: [any ChunkedFile]) {
+        let needed: Set<String> = Set(files.map { $0.name })
+        for name in (try? fileSystem.list(segmentsPath)) ?? [] where DatabaseFile.isName(name) || TableFile.isName(name)
+        {
+            if !needed.contains(name) { try? fileSystem.unlink(segmentsPath + "/" + name) }
         }
     }
 
-    func path(of file: DatabaseFile) -> String { segmentsPath + "/" + file.name }
+    func path(of file: some ChunkedFile) -> String { segmentsPath + "/" + file.name }
 
     func path(of segment: SealedSegment, at member: NodeID) -> String {
         segmentsPath + "/" + BackupFile.name(of: segment, at: member)

@@ -34,6 +34,10 @@ public struct BackupManifest: Equatable, Sendable {
     package var databases: [DatabaseFile] = []
     /// The numbers of those that may have had keys, and were not copied.
     package var omittedDatabases: [Int] = []
+    package var tables: BackedUpTables = BackedUpTables()
+
+    /// The files of its databases and tables.
+    package var chunkedFiles: [any ChunkedFile] { databases + tables.files }
 
     /// Whether one of the members has ever stored a part of a group.
     package var hasGroups: Bool { members.contains(where: \.hasGroups) }
@@ -119,6 +123,7 @@ extension BackupManifest {
         guard version == .withGroups else { return }
         buffer.writeList(databases) { $0.encode(into: &$1) }
         buffer.writeList(omittedDatabases) { $1.writeVarint(UInt64($0)) }
+        tables.encode(into: &buffer)
     }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
@@ -136,6 +141,7 @@ extension BackupManifest {
             omittedDatabases = try buffer.decodeList(limit: 16, "database count") {
                 (buffer: inout ByteBuffer) throws(DecodingFailure) in try buffer.decodeCount(limit: 15, "database")
             }
+            tables = try BackedUpTables(decoding: &buffer)
         }
         try buffer.decodeEnd("manifest")
     }

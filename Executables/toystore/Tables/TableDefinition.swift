@@ -1,0 +1,52 @@
+/// All of a table but its items: the members of the replies to `DescribeTable`, `DescribeTimeToLive` and
+/// `ListTagsOfResource`, in one object.
+struct TableDefinition: Sendable {
+    /// The value of a tag that a table has until its restore is complete.
+    static let incompleteMark: JSONSlice = JSONSlice(string: "toystore restore is incomplete")
+
+    let json: JSONSlice
+    let table: JSONSlice
+    /// The partition key, and the sort key if there is one.
+    let keyNames: [String]
+
+    init(_ json: JSONSlice) {
+        (self.json, table) = (json, json["Table"] ?? JSONSlice("{}"))
+        keyNames = Self.keyNames(of: table)
+    }
+
+    /// Returns the key of a table or an index.
+    static func keyNames(of description: JSONSlice) -> [String] {
+        description["KeySchema"]?.elements.compactMap { $0["AttributeName"]?.string } ?? []
+    }
+
+    var tags: [JSONSlice] { json["Tags"]?.elements ?? [] }
+    var isIncomplete: Bool { tags.contains { $0["Value"] == Self.incompleteMark } }
+    var isProtected: Bool { table["DeletionProtectionEnabled"] == JSONSlice("true") }
+
+    /// The attribute of the time to live, if that is on.
+    var expiryAttribute: JSONSlice? {
+        let expiry: JSONSlice? = json["TimeToLiveDescription"]
+        return ["ENABLED", "ENABLING"].contains(expiry?["TimeToLiveStatus"]?.string) ? expiry?["AttributeName"] : nil
+    }
+
+    /// The parameters of `CreateTable`, without the name and the tags.
+    var creation: [(String, JSONSlice?)] {
+        let mode: JSONSlice? = table["BillingModeSummary"]?["BillingMode"]
+        func shape(of part: JSONSlice) -> [(String, JSONSlice?)] {
+            let capacity: JSONSlice? = mode?.string == "PAY_PER_REQUEST" ? nil : part["ProvisionedThroughput"]
+            let units: JSONSlice? = capacity.map {
+                JSONSlice(members: $0.picking(["ReadCapacityUnits", "WriteCapacityUnits"]))
+            }
+            return part.picking(["IndexName", "KeySchema", "Projection", "OnDemandThroughput"]) + [
+                ("ProvisionedThroughput", units)
+            ]
+        }
+        var members: [(String, JSONSlice?)] =
+            shape(of: table) + table.picking(["AttributeDefinitions", "DeletionProtectionEnabled"])
+        for kind in ["LocalSecondaryIndexes", "GlobalSecondaryIndexes"] {
+            let indexes: [JSONSlice] = table[kind]?.elements.map { JSONSlice(members: shape(of: $0)) } ?? []
+            if !indexes.isEmpty { members.append((kind, JSONSlice(elements: indexes))) }
+        }
+        return members + [("BillingMode", mode), ("TableClass", table["TableClassSummary"]?["TableClass"])]
+    }
+}
