@@ -1,5 +1,6 @@
 import NIOCore
 import NodeCore
+import NodeGate
 import Ring
 import RowGroups
 import StateMachines
@@ -8,7 +9,7 @@ import TableEngine
 
 /// Drives the `TablePlane` on the event loop of the ``GroupDriver``, which runs its steps.
 // Unchecked, because its variables are only used on that event loop. Other threads go through the inbox.
-final class TableDriver: @unchecked Sendable {
+final class TableDriver: TableService, @unchecked Sendable {
     typealias Completion = @Sendable (TableOutcome) -> Void
 
     private static let visitInterval: Duration = .seconds(5)
