@@ -308,7 +308,7 @@ let package = Package(
             [
                 "StateMachines", "Causality", "Coordinator", "Ring", "NodeCore", "ConnectionAdmission", nioHTTP1,
                 serviceLifecycle, nioCore, nioPosix, nioEmbedded, logging, "RequestTracing", "TraceExport", tracing,
-                "NodeDashboard", "NodeGate", "KeyQueries", "HTTPServing", "JSONText",
+                "NodeDashboard", "NodeGate", "KeyQueries", "HTTPServing", "JSONText", "AccessControl", "ClusterSecrets",
             ]),
         module(
             "RedisCommands", in: "Interfaces",
@@ -413,7 +413,7 @@ let package = Package(
                 "NodeGate",
                 "AsyncNodeService", "ConnectionAdmission", "RPC", "ClusterClient", "NodeHTTPAPI", "NodeRedisAPI",
                 "NodeRuntime", "NodeSettings", "Toystore", "AccessControl", "ClusterSecrets", nioCore, nioPosix,
-                logging,
+                logging, "DynamoProtocol", "RedisCommands",
             ]),
         // Creates a network device, which takes a structure that Swift does not show.
         .target(name: "CTunDevice", path: "Modules/Foundation/CTunDevice"),

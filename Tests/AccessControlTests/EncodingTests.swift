@@ -59,6 +59,15 @@ import Testing
         return security
     }
 
+    private static var signer: AccessToken {
+        var grants = Grants()
+        (grants.readTables, grants.writeTables) = (["t"], [""])
+        return AccessToken(1, name: "b", grants: grants)
+    }
+    private static let signerBytes: String = "\(id(1)) 0162 02 00 00 01 0174 01 00 0000000000000000 ffffffffffffffff"
+    private static let key: SealedKey = SealedKey(ByteBuffer(string: "x"), of: signer.id, with: Keyring("s")).resealed(
+        with: Keyring("s", "t"))
+
     private static var answer: SecurityAnswer {
         SecurityAnswer(
             outcome: .unconfirmed, reason: "r", lagging: ["b"], ledger: AccessLedger(.allowed),
@@ -80,6 +89,11 @@ import Testing
         Sample(
             "answer", answer, "02 0172 01 0162 010000 02 0161 01 01 0173 00 7fffffffffffffff 00 00 0162 00 04646f776e",
             { $0.encode(into: &$1) }, SecurityAnswer.init(decoding:)),
+        Sample(
+            "file with keys", StoredAccess(AccessLedger(plaintext: .forbidden, tokens: [signer], keys: [key])),
+            "02 00 06 01 \(signerBytes) 00 01 \(id(1)) 02 0173 00 0178 0174 01 0178", { $1 = $0.encoded },
+            StoredAccess.init(decoding:)),
+        sample("create a signer", .createSigner(signer, text: ByteBuffer(string: "x")), "06 \(signerBytes) 0178"),
         sample("report", .report, "01"),
         sample("create", .create(token), "02 \(tokenBytes)"),
         sample("revoke", .revoke(name: "a"), "03 0161"),
@@ -109,7 +123,7 @@ import Testing
 
     @Test func `messages skip unknown extension fields, and the file has none`() {
         for sample in Self.samples where sample.testDescription != "ledger" {
-            let expected = sample.testDescription == "file" ? nil : sample.golden
+            let expected = sample.testDescription.hasPrefix("file") ? nil : sample.golden
             #expect(sample.recode(sample.golden + [9, 0, 1, 7]) == expected, "\(sample.testDescription)")
         }
     }

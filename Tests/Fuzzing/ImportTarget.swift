@@ -18,6 +18,7 @@ extension FuzzTarget {
             let line: [UInt8] = Array(input.readableBytesView)
             _ = LineFlaw(ofFileBeginningWith: line)
             _ = (try? ExportLine.Parsed(line))?.line.keyBytes
+            _ = JSONSlice(bytes: line[...]).members?.map { ($0.value.members, $0.value.elements, $0.value.string) }
         }
     }
 }

@@ -1,4 +1,5 @@
 #if TLS
+import DynamoProtocol
 import AccessControl
 import ClusterClient
 import ClusterSecrets
@@ -25,6 +26,10 @@ import WireFormat
         case owner
         /// A token that reads and writes what begins with “kk” or “z”.
         case neighbour
+        /// Tokens for the tables whose names begin with “k”.
+        case tableReader, tableWriter, tableOwner
+        /// Tokens for database 0 of the atomic Redis port.
+        case databaseReader, databaseOwner
         case administrator
 
         var isLoggedIn: Bool {
@@ -33,6 +38,17 @@ import WireFormat
 
         /// The rules, apart from the node's. A new kind of operation does not compile without one.
         func allows(_ operation: ClientOperation) -> Bool {
+            if case .tables(let accesses) = operation.keys, self != .administrator {
+                return accesses.allSatisfy { (access: DynamoCall.Access) -> Bool in
+                    guard access.table == "kept" else { return false }
+                    if self == .tableReader { return !access.writes }
+                    return self == .tableWriter ? !access.reads : self == .tableOwner
+                }
+            }
+            if case .atomicDatabase(let number) = operation.keys, self != .administrator {
+                guard number != 1, ![.backup, .restore].contains(operation.kind) else { return false }
+                return self == .databaseOwner || self == .databaseReader && [.get, .subscribe].contains(operation.kind)
+            }
             let isOwn =
                 self == .owner
                 && [.key(ByteBuffer(string: "k")), .prefix(ByteBuffer(string: "k"))].contains(operation.keys)
@@ -64,6 +80,15 @@ import WireFormat
             case .writer: return try await node.token(rawValue, write: [""])
             case .owner: return try await node.token(rawValue, read: ["z", "k"], write: ["z", "k"])
             case .neighbour: return try await node.token(rawValue, read: ["kk", "z"], write: ["kk", "z"])
+            case .tableReader, .tableWriter, .tableOwner:
+                var grants = Grants()
+                if self != .tableWriter { grants.readTables = ["k"] }
+                if self != .tableReader { grants.writeTables = ["k"] }
+                return try await node.token(rawValue, with: grants)
+            case .databaseReader, .databaseOwner:
+                let scope = [try #require(KeyScope(atomicDatabase: 0)).stored]
+                return try await node.token(
+                    rawValue, with: Grants(read: scope, write: self == .databaseOwner ? scope : []))
             case .administrator: return try await node.token(rawValue, admin: true)
             }
         }
@@ -74,6 +99,7 @@ import WireFormat
     private static func isRefusal(_ answer: String) -> Bool {
         let marks = [
             "HTTP/1.1 401 ", "HTTP/1.1 403 ", #""status":403"#, "-NOAUTH ", "-NOPERM ", "denied: ", "requires TLS",
+            "#AccessDenied", "#UnrecognizedClient", "#MissingAuthenticationToken", "#ExpiredToken",
         ]
         // The description of the API quotes refusals.
         return marks.contains { answer.contains($0) } && !answer.contains(#""openapi":"#)

@@ -55,10 +55,14 @@ struct SecureNode {
     func token(
         _ name: String, read: [String] = [], write: [String] = [], admin: Bool = false, expires: UInt64 = .max
     ) async throws -> ServedNode {
-        let text = TokenText.random()
         let grants = Grants(
             read: read.map(ByteBuffer.init(string:)), write: write.map(ByteBuffer.init(string:)), isAdministrator: admin
         )
+        return try await token(name, with: grants, expires: expires)
+    }
+
+    func token(_ name: String, with grants: Grants, expires: UInt64 = .max) async throws -> ServedNode {
+        let text = TokenText.random()
         let id = try BuiltInCryptography.get().identity(ofToken: ByteBuffer(string: text))
         let answer = try await administrator.send(
             .create(AccessToken(id: id, name: name, grants: grants, expires: expires)))

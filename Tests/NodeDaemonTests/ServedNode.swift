@@ -21,6 +21,7 @@ struct ServedNode {
     let embedded: ToystoreNode
     let httpPort: Int
     let redisPort: Int
+    let atomicPort: Int
     /// How the requests are sent: in plaintext unless there is `tls`, and with the token if there is one.
     var tls: ClientTLS?
     var token: String?
@@ -50,12 +51,15 @@ struct ServedNode {
         let httpPort = try #require(await ports.next())
         let redis = Task { try await servers.redis(at: anyPort) { report.yield($0) }.run() }
         let redisPort = try #require(await ports.next())
+        let atomic = Task { try await servers.redis(at: anyPort, isAtomic: true) { report.yield($0) }.run() }
+        let atomicPort = try #require(await ports.next())
         do {
-            try await body(ServedNode(embedded: nodes[0], httpPort: httpPort, redisPort: redisPort))
+            try await body(
+                ServedNode(embedded: nodes[0], httpPort: httpPort, redisPort: redisPort, atomicPort: atomicPort))
         } catch {
             Issue.record(error)
         }
-        for task in [http, redis] {
+        for task in [http, redis, atomic] {
             task.cancel()
             try await task.value
         }
@@ -71,8 +75,9 @@ struct ServedNode {
     }
 
     /// Sends an inline command, and returns its reply, followed by that of `QUIT`.
-    func redis(_ command: String) async throws -> String {
-        try await exchange((token.map { "AUTH \($0)\r\n" } ?? "") + "\(command)\r\nQUIT\r\n", at: redisPort)
+    func redis(_ command: String, isAtomic: Bool = false) async throws -> String {
+        try await exchange(
+            (token.map { "AUTH \($0)\r\n" } ?? "") + "\(command)\r\nQUIT\r\n", at: isAtomic ? atomicPort : redisPort)
     }
 
     /// Sends the request that `encode` writes, and returns the response.

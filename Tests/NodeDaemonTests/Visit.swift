@@ -9,10 +9,13 @@ import NIOCore
 import NodeCore
 import NodeGate
 import NodeRuntime
+import RPC
+import RedisCommands
 import Ring
 import StateMachines
 import WireFormat
 
+@testable import DynamoProtocol
 @testable import Toystore
 
 /// A request at one interface, and the operations that the gate has to see for it.
@@ -32,7 +35,7 @@ extension Visit {
     private static let put = Request.put(PutRequest(key: key, content: .value(key, contentType: "")))
     private static let delete = Request.put(PutRequest(key: key, content: .tombstone))
 
-    static let all = overHTTP + overRedis + overRPC + embedded
+    static let all = overHTTP + overRedis + overRPC + embedded + atomicDatabases + tables
 
     static func operation(_ kind: ClientOperation.Kind, of key: String = "k") -> ClientOperation {
         ClientOperation(kind, of: .key(ByteBuffer(string: key)))
@@ -132,6 +135,77 @@ extension Visit {
             ClusterRequest.stop.encode(into: &$0)
         },
     ]
+
+    private static let databaseRead = ClientOperation(.get, of: .atomicDatabase(0))
+    private static let databaseWrite = ClientOperation(.put, of: .atomicDatabase(0), alsoReads: true)
+
+    private static let atomicDatabases: [Visit] = [
+        atomic("GET k", databaseRead),
+        atomic("RPUSH list 1", databaseWrite),
+        atomic("BLPOP list 0.01", databaseWrite),
+        atomic("KEYS *", databaseRead),
+        atomic("MULTI\r\nINCR a\r\nINCR b\r\nEXEC", databaseWrite),
+        atomic("SELECT 1\r\nGET k", .init(.get, of: .atomicDatabase(1))),
+        atomic("PUBLISH k 1", .init(.publish, of: .atomicDatabase(nil))),
+        atomic("SUBSCRIBE k", .init(.subscribe, of: .atomicDatabase(nil))),
+        copy(.survey, databaseRead),
+        copy(.install, databaseWrite),
+        copy(.readRows, .init(.backup, of: .atomicDatabase(0))),
+        copy(.writeRows, .init(.restore, of: .atomicDatabase(0))),
+    ]
+
+    private static let keyed = #""TableName":"kept","Key":{"id":{"S":"k"}}"#
+    private static let arn = #""ResourceArn":"arn:aws:dynamodb:us-east-1:000000000000:table/kept""#
+    private static let tables: [Visit] = [
+        table("ListTables", "", []),
+        table("DescribeTable", #""TableName":"kept""#, [access()]),
+        table("DeleteTable", #""TableName":"kept""#, [access(writes: true)]),
+        table("TagResource", arn + #","Tags":[{"Key":"a","Value":"b"}]"#, [access(writes: true)]),
+        table("GetItem", keyed, [access(reads: true)]),
+        table("Scan", #""TableName":"other""#, [access("other", reads: true)]),
+        table("PutItem", #""TableName":"kept","Item":{"id":{"S":"k"}}"#, [access(writes: true)]),
+        table("DeleteItem", keyed + #","ReturnValues":"ALL_OLD""#, [access(reads: true, writes: true)]),
+        table("DeleteItem", keyed + #","ConditionExpression":"a < b""#, [access(reads: true, writes: true)]),
+        table("UpdateItem", keyed + #","UpdateExpression":"SET a = b""#, [access(reads: true, writes: true)]),
+        table(
+            "TransactWriteItems",
+            #""TransactItems":[{"Delete":{\#(keyed)}},{"Put":{"TableName":"other","Item":{"id":{"S":"k"}}}}]"#,
+            [access(writes: true), access("other", writes: true)]),
+    ].flatMap { $0 }
+
+    private static func access(_ table: String = "kept", reads: Bool = false, writes: Bool = false) -> DynamoCall.Access
+    {
+        DynamoCall.Access(table: table, reads: reads, writes: writes)
+    }
+
+    /// Returns the visits of a call over HTTP and over RPC.
+    private static func table(_ name: String, _ members: String, _ accesses: [DynamoCall.Access]) -> [Visit] {
+        let operations = [ClientOperation(accesses.contains(where: \.writes) ? .put : .get, of: .tables(accesses))]
+        let overRPC = Visit(name: name, interface: .rpc, operations: operations) { node in
+            let frame = try await node.rpc(.table) {
+                $0.writePrefixed(name)
+                $0.writeString("{\(members)}")
+            }
+            return String(buffer: frame.payload)
+        }
+        return [
+            http("POST /", fields: "X-Amz-Target: DynamoDB_20120810.\(name)\r\n", body: "{\(members)}", operations),
+            overRPC,
+        ]
+    }
+
+    private static func atomic(_ command: String, _ operation: ClientOperation) -> Visit {
+        Visit(name: "atomic \(command)", interface: .redis, operations: [operation]) {
+            try await $0.redis(command, isAtomic: true)
+        }
+    }
+
+    private static func copy(_ action: CopyRequest.Action, _ operation: ClientOperation) -> Visit {
+        rpc("\(action)", .group, [operation]) {
+            $0.writeVarint(30_000)
+            $0.writeImmutableBuffer(CopyRequest(action, in: 0, copy: 1).encoded)
+        }
+    }
 
     private static let embedded: [Visit] = [
         call("get", operation(.get)) { try await $0.get("k") },

@@ -94,7 +94,8 @@ struct StatusTests {
             if item.head != nil || item.get != nil { methods += [.HEAD] }
             if item.put != nil { methods += [.PUT] }
             if item.delete != nil { methods += [.DELETE] }
-            if item.post != nil { methods += [.POST] }
+            // The field X-Amz-Target chooses that route, and not the path alone.
+            if item.post != nil, item.post?.operationId != "dynamodb" { methods += [.POST] }
             #expect(route.methods == methods)
         }
     }

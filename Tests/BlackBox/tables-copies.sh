@@ -1,0 +1,86 @@
+#!/usr/bin/env bash
+# Exports and backups have every item of a table, and backups its definition. An import names a bad line. A restore
+# neither merges nor revives a table, and one that is interrupted does not pass for complete.
+# shellcheck source=Tests/BlackBox/lib/tables.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/tables.sh"
+require_aws_clients
+client=("$venv/bin/python" "$root/Tests/BlackBox/tables/copies.py")
+# A cluster that has reaped would refuse the whole restore.
+export TOYSTORE_TIMEOUT=30s TOYSTORE_REAP_EVERY=1h
+
+new_port
+other_port=$port
+start other --port "$port" --data-dir other --partitions 16
+start_cluster 2 0
+says other '^ready ' 60
+other() { "$toystore" "$@" --node "127.0.0.1:$other_port"; }
+use_tables "${ports[2]}"
+prints '^there are no tables$' "$toystore" tables
+succeeds "${client[@]}" fill
+succeeds "${client[@]}" show orders large empty
+mv out original
+prints '^orders +p, s +40 .* ends +local, global$' "$toystore" tables
+prints '"items" : 40' "$toystore" tables --json
+prints '^exported 40 items$' "$toystore" export --table orders orders.gz
+refused 2 exists "$toystore" export --table orders orders.gz
+refused 1 'there is no table absent' "$toystore" export --table absent absent
+succeeds "$toystore" backup backup
+prints '^table large has 6 items' "$toystore" backup backup
+files=(backup/segments/table-*)
+((${#files[@]} == 3)) || fail "the files of the earlier backup are left"
+succeeds "${client[@]}" delete large
+prints 'large was left alone, because deleted items could return' "$toystore" restore backup
+kill_now "${pids[@]}"
+
+use_tables "$other_port"
+"$toystore" restore backup --table large --rate 64KiB --node "127.0.0.1:$other_port" >/dev/null 2>&1 &
+started+=($!)
+is_incomplete() { other tables | grep 'restore of large is incomplete'; }
+eventually is_incomplete
+kill_now $!
+refused 1 'large is incomplete' other export --table large -
+refused 1 'large is incomplete' other backup second
+prints 'lacks these tables: large' other backup second --partial
+prints '^table large was restored with 6 items' other restore backup
+succeeds "${client[@]}" show orders large empty
+diff original out | cut -c -200 || fail "the restored tables differ"
+
+succeeds "${client[@]}" delete orders
+prints 'orders was left alone, because it was restored and deleted' other restore backup
+prints 'orders was restored' other restore backup --revive
+item() { echo "{\"Item\":{\"p\":{\"S\":\"new\"},\"s\":{\"N\":\"$1\"},\"v\":{\"N\":\"${2-0}\"}}}"; }
+# has TABLE FILE: fails unless a table of the other cluster has exactly the items of an export.
+has() { cmp <(other export --table "$1" - 2>/dev/null | sort) <(gzip -dcf "$2" | sort) || fail "$1 differs from $2"; }
+succeeds other import --table orders - < <(item 1)
+refused 2 'because it exists' other restore backup --table orders
+succeeds other restore backup --table orders --replace
+has orders orders.gz
+refused 2 'protect' other restore backup --table empty --replace
+
+import() { other import --table copy "$@"; }
+refused 1 'there is no table copy' import orders.gz
+succeeds "${client[@]}" add copy
+item 1 3 | gzip | cat orders.gz - >members.gz
+prints '^imported 41 items$' import members.gz
+# The last line of a key wins.
+succeeds import - < <(item 1 1 && item 1.0 2 && item 1 3 && gzip -dc orders.gz)
+has copy members.gz
+refused 2 'item in line 3 .*--skip 2' import - < <(item 2 && echo && item x && item 3)
+refused 2 'line 2 .* not one complete JSON' import - < <(item 2 && item 3 | cut -c -30)
+prints '^imported 1 item$' import --skip 1 - < <(item x && item 3)
+refused 1 'ends within its gzip' import - < <(head -c -4 orders.gz)
+refused 1 'something else after it' import - < <(cat orders.gz && item 4)
+refused 1 'is empty' import - < <(:)
+refused 2 'with --table' other import - < <(item 1)
+
+succeeds "$toystore" backup backup --verify
+printf damage | dd of="${files[0]}" bs=1 seek=100 conv=notrunc status=none
+refused 1 'table-.*checksum' "$toystore" backup backup --verify
+refused 1 'nothing was restored' other restore backup --revive
+refused 1 'its file in the backup is damaged' other restore backup --revive --accept-damage
+
+succeeds tar xf "$root/Tests/EarlierReleases/table-backup.tar.gz"
+succeeds other restore earlier --table orders --replace
+has orders orders.gz
+prints '^orders +p, s +40 .* ends +local, global$' other tables
+echo "tables are exported, imported, backed up and restored"
