@@ -4,6 +4,7 @@ import Backup
 import Causality
 import ClusterClient
 import Coordinator
+import DynamoProtocol
 import KeyQueries
 import NIOCore
 import NodeCore
@@ -15,7 +16,6 @@ import Ring
 import StateMachines
 import WireFormat
 
-@testable import DynamoProtocol
 @testable import Toystore
 
 /// A request at one interface, and the operations that the gate has to see for it.

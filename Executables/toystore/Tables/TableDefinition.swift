@@ -37,7 +37,7 @@ struct TableDefinition: Sendable {
             let units: JSONSlice? = capacity.map {
                 JSONSlice(members: $0.picking(["ReadCapacityUnits", "WriteCapacityUnits"]))
             }
-            return part.picking(["IndexName", "KeySchema", "Projection", "OnDemandThroughput"]) + [
+            return part.picking(["IndexName", "KeySchema", "Projection", "OnDemandThroughput", "WarmThroughput"]) + [
                 ("ProvisionedThroughput", units)
             ]
         }

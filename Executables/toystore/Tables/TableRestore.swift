@@ -28,7 +28,9 @@ struct TableRestore {
     mutating func recallEarlierRestores() async throws {
         for file in backup.manifest.tables.files where permission == .unused {
             try links.require(.tables, to: "restore tables")
-            if try await !links.contact.get(tombstone(of: file)).context.isEmpty { restoredBefore.insert(file.table) }
+            if try await !links.contact.get(tombstone(of: file)).context.context.isEmpty {
+                restoredBefore.insert(file.table)
+            }
         }
     }
 

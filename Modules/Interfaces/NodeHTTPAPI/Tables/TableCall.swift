@@ -3,6 +3,7 @@ import DynamoProtocol
 import HTTPServing
 import NIOCore
 import NIOHTTP1
+import NodeCore
 import NodeGate
 
 /// A request to DynamoDB's interface, from its head to its response: `POST /` with `X-Amz-Target`.
