@@ -49,8 +49,8 @@ struct RunArguments: ParsableArguments {
 
     @Option(
         help: """
-            Add clients of the atomic Redis port; may be repeated. With an odd seed, the nodes get --trust-disk-after \
-            never.
+            Add clients of the atomic Redis port, or of tables; may be repeated. With an odd seed, the nodes get \
+            --trust-disk-after never.
             """)
     var workload: [RedisWorkload] = []
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # runs: optimized
-# Five minutes of real clusters under faults. Together, the seeds draw every class that the nodes are meant to survive.
+# Six minutes of real clusters under faults. Together, the seeds draw every class that the nodes are meant to survive.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 cd "$root" || exit 1
 source tools/lib/builds.sh
@@ -18,3 +18,4 @@ passes_with() {
 for seed in 0 9 173; do passes_with "$seed" --atomic; done
 passes_with 2 --workload jobs --workload transfers --nemeses kill,join
 passes_with 9 --workload jobs --workload transfers
+passes_with 9 --workload table-transfers --workload table-counter

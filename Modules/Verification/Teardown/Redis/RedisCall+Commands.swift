@@ -32,6 +32,7 @@ extension RedisCall {
         case .readWaiting: return [["LRANGE", "waiting", "\(number)", last]]
         case .readTaken: return [["LRANGE", "taken", "\(number)", last]]
         case .readJournal: return [["LRANGE", "journal", "\(number)", last]]
+        case .transferByTransaction, .increment, .readCounter: preconditionFailure("only tables have \(action)")
         }
     }
 

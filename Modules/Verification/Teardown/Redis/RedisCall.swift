@@ -1,7 +1,7 @@
 import StateMachines
 import WireFormat
 
-/// A command or a transaction at the atomic Redis port, and how it has ended.
+/// A command or a transaction at the atomic Redis port or on a table, and how it has ended.
 struct RedisCall: Equatable, Sendable, CustomStringConvertible {
     /// What a call does. Records have the raw values.
     enum Action: UInt8, Sendable {
@@ -15,8 +15,12 @@ struct RedisCall: Equatable, Sendable, CustomStringConvertible {
         case transferByMulti, transferByScript
         /// Reads all balances at once.
         case readAccounts
-        /// Reads a page of a list, from the index `number` on.
+        /// Reads a page of a list, from the index `number` on; of a table's journal, from that transfer on.
         case readWaiting, readTaken, readJournal
+        /// Makes the transfer `number` on a table, and counts it in the journal.
+        case transferByTransaction
+        /// Adds 1 to the counter of a table, or reads it. The reply has its value.
+        case increment, readCounter
     }
 
     /// How a call has ended. Records have the raw values.
@@ -35,6 +39,13 @@ struct RedisCall: Equatable, Sendable, CustomStringConvertible {
     var values: [Int] = []
     /// Why the call was not done.
     var reason: String = ""
+
+    /// The read that continues this one, if more may follow its values.
+    var nextPage: RedisCall? {
+        guard values.count >= Self.pageLength, let last: Int = values.last else { return nil }
+        let start: Int = TestTable(database) == nil ? number + Self.pageLength : last + 1
+        return RedisCall(action: action, number: start, database: database)
+    }
 
     var description: String {
         let result: String = outcome == .done ? "\(values.prefix(16))" : reason

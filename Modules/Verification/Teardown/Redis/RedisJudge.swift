@@ -1,7 +1,7 @@
 import Histories
 import StateMachines
 
-/// The history of the calls at the atomic Redis port, and its checks.
+/// The history of the calls at the atomic Redis port and on tables, and its checks.
 struct RedisJudge {
     private typealias Entry = (ended: Int64, call: RedisCall)
 
@@ -17,7 +17,7 @@ struct RedisJudge {
         workloads.map { (workload: RedisWorkload) -> String in
             let calls: [RedisCall] = workload.databases.flatMap { entries(of: $0).map(\.call) }
             func count(_ outcome: RedisCall.Outcome) -> Int { calls.count { $0.outcome == outcome } }
-            return "calls for \(workload): \(count(.done)) done, \(count(.notApplied)) not applied, "
+            return "calls for \(workload.rawValue): \(count(.done)) done, \(count(.notApplied)) not applied, "
                 + "\(count(.unknown)) unknown"
         }
     }
@@ -37,7 +37,12 @@ struct RedisJudge {
         for workload in workloads {
             for database in workload.databases {
                 let calls: [RedisCall] = entries(of: database).map(\.call)
-                let finding: RedisFinding? = workload == .jobs ? JobChecker.check(calls) : TransferChecker.check(calls)
+                let finding: RedisFinding? =
+                    switch workload {
+                    case .jobs: JobChecker.check(calls)
+                    case .transfers, .tableTransfers: TransferChecker.check(calls)
+                    case .tableCounter: TableCounterChecker.check(calls)
+                    }
                 if let finding: RedisFinding = finding ?? checkGoodput(of: workload, in: database, faultsEnded) {
                     return violation(finding, in: database)
                 }

@@ -1,7 +1,7 @@
 import NIOCore
 import StateMachines
 
-/// The clients of the atomic Redis port. Each call becomes an event when it ends, and no write is sent twice.
+/// The clients of the atomic Redis port and of tables. Each call becomes an event when it ends.
 actor RedisLoad {
     private let options: RunOptions
     private let bed: TestBed
@@ -18,6 +18,12 @@ actor RedisLoad {
         self.options = options
         self.bed = bed
         self.input = input
+    }
+
+    func createTables() async throws {
+        for table in options.redisWorkloads.flatMap(\.databases).compactMap(TestTable.init) {
+            try await TableClient(table: table, hosts: await bed.members).create()
+        }
     }
 
     /// Runs the clients until they have ended their calls after ``stop()``, or the task is cancelled.
@@ -43,7 +49,7 @@ actor RedisLoad {
             for database in workload.databases {
                 for action in workload.finalReads {
                     var page: RedisCall = RedisCall(action: action, database: database)
-                    while try await read(page).count == RedisCall.pageLength { page.number += RedisCall.pageLength }
+                    while let next: RedisCall = try await read(page).nextPage { page = next }
                 }
             }
         }
@@ -67,13 +73,13 @@ actor RedisLoad {
         }
     }
 
-    private func read(_ page: RedisCall) async throws -> [Int] {
+    private func read(_ page: RedisCall) async throws -> RedisCall {
         let members: [TestHost] = await bed.members
         for attempt in 0..<Self.readAttempts where !members.isEmpty {
             let connections: RedisConnections = RedisConnections()
             let call: RedisCall = await send(page, to: members[attempt % members.count], over: connections)
             await connections.close()
-            if call.outcome == .done { return call.values }
+            if call.outcome == .done { return call }
             // A node that has just started may still be catching up.
             try await Task.sleep(for: .seconds(2))
         }
@@ -83,7 +89,10 @@ actor RedisLoad {
 
     private func send(_ request: RedisCall, to host: TestHost, over connections: RedisConnections) async -> RedisCall {
         let call: RedisCall = await withTaskCancellationHandler {
-            await Self.perform(request, at: host, over: connections)
+            guard let table: TestTable = TestTable(request.database) else {
+                return await Self.perform(request, at: host, over: connections)
+            }
+            return await TableClient(table: table, hosts: [host] + bed.members.shuffled()).perform(request)
         } onCancel: {
             Task { await connections.close() }
         }

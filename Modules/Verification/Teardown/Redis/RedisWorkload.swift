@@ -1,20 +1,26 @@
 import Histories
 
-/// What further clients do at the atomic Redis port.
+/// What further clients do at the atomic Redis port, or on tables.
 package enum RedisWorkload: String, CaseIterable, Sendable {
     /// Producers push jobs, and workers wait for them.
     case jobs
     /// Clients move amounts between accounts, and read all accounts.
     case transfers
+    /// The same with the transactions of tables.
+    case tableTransfers = "table-transfers"
+    /// Clients add to a number in an item.
+    case tableCounter = "table-counter"
 
     /// The number of accounts in a database.
     static let accountCount: Int = 8
 
-    /// The databases that the workload has to itself.
+    /// The databases that the workload has to itself. A ``TestTable`` counts as one.
     var databases: Range<Int> {
         switch self {
         case .jobs: 0..<3
         case .transfers: 3..<5
+        case .tableTransfers: 16..<18
+        case .tableCounter: 18..<20
         }
     }
 
@@ -22,7 +28,8 @@ package enum RedisWorkload: String, CaseIterable, Sendable {
     var finalReads: [RedisCall.Action] {
         switch self {
         case .jobs: [.readWaiting, .readTaken]
-        case .transfers: [.readJournal, .readAccounts]
+        case .transfers, .tableTransfers: [.readJournal, .readAccounts]
+        case .tableCounter: [.readCounter]
         }
     }
 
@@ -32,6 +39,8 @@ package enum RedisWorkload: String, CaseIterable, Sendable {
         // A pop without a reply excuses the loss of a job, so only one database has pops.
         case .jobs: [.push, .push, .move, database == 0 ? .pop : .move]
         case .transfers: [.transferByMulti, .transferByScript, .readAccounts]
+        case .tableTransfers: [.transferByTransaction, .transferByTransaction, .readAccounts]
+        case .tableCounter: [.increment, .increment]
         }
     }
 }
@@ -45,4 +54,7 @@ extension Invariant {
     static let sumIsKept: Invariant = Invariant("sumIsKept", "every read of all accounts has the same sum")
     static let transfersApplyOnce: Invariant = Invariant(
         "transfersApplyOnce", "an acknowledged transfer is applied once, and a refused one never")
+    static let incrementsApplyOnce: Invariant = Invariant(
+        "incrementsApplyOnce", "an acknowledged increment counts once, an unknown one at most once, a refused one never"
+    )
 }

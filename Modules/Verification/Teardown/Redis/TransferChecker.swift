@@ -38,7 +38,7 @@ enum TransferChecker {
     /// Judges all calls of a database, including the final reads. The sum does not show a lost or repeated transfer.
     static func check(_ calls: [RedisCall]) -> RedisFinding? {
         let sent: SentNumbers = SentNumbers(
-            calls.filter { $0.action == .transferByMulti || $0.action == .transferByScript })
+            calls.filter { [.transferByMulti, .transferByScript, .transferByTransaction].contains($0.action) })
         let journal: [Int] = calls.values(of: .readJournal)
         let mistakes: [(Int?, String)] = [
             (journal.first { !sent.possible.contains($0) }, "was applied, but was refused or never sent"),

@@ -22,8 +22,9 @@ struct RunConductor {
     func run() async {
         do {
             try await start()
-            input.yield(.phase(.faults))
             let redis: RedisLoad = RedisLoad(options, on: bed, input: input)
+            try await redis.createTables()
+            input.yield(.phase(.faults))
             async let redisClients: Void = redis.run()
             let injector = FaultInjector(plan, on: bed)
             await injector.run(for: .seconds(options.seconds))

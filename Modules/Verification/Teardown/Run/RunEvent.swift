@@ -27,7 +27,7 @@ enum RunEvent: Sendable {
     case losses(disks: Int, hasLapse: Bool)
     /// The files of a node that is down were damaged, or replaced by older ones.
     case diskWentBack(host: Int)
-    /// A call at the atomic Redis port has ended.
+    /// A call at the atomic Redis port or on a table has ended.
     case redis(RedisCall)
 }
 

@@ -21,7 +21,7 @@ public struct RunOptions: Equatable, Sendable {
     public var command = ""
     /// Whether further clients send atomic operations, which only Toystore has.
     package var isAtomic = false
-    /// What further clients do at Toystore's atomic Redis port. No workload occurs twice.
+    /// What further clients do at Toystore's atomic Redis port and on its tables. No workload occurs twice.
     package var redisWorkloads: [RedisWorkload] = []
 
     /// Whether nodes stop waiting for a holder that is down, as they do by default, and trust their own disks. In runs

@@ -26,20 +26,28 @@ final class ToystoreHTTPWriter: Sendable {
 
     /// Sends a write once. The response may come until `limit` after the connection was opened.
     func respond(to put: PutRequest, within limit: Duration) async -> Response? {
-        let connection: Connection
+        var request: [HTTPClientRequestPart] = [.head(head(of: put)), .end(nil)]
+        if case .value(let bytes, _) = put.content { request.insert(.body(.byteBuffer(bytes)), at: 1) }
         do {
-            connection = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-                .connectTimeout(Self.connectTimeout)
-                // The node's HTTP port is the one after its RPC port.
-                .connect(host: host.address, port: host.port + 1) { channel in
-                    channel.eventLoop.makeCompletedFuture {
-                        try channel.pipeline.syncOperations.addHTTPClientHandlers()
-                        return try Connection(wrappingChannelSynchronously: channel)
-                    }
-                }
+            return try await exchange(request, within: limit).map { Self.response($0, $1, to: put) }
         } catch {
             return .failed(.timeout(required: 0, available: 0, outcome: .notApplied))
         }
+    }
+
+    /// Sends any request once, and returns the response if one comes in time. Throws if nothing was sent.
+    func exchange(
+        _ request: [HTTPClientRequestPart], within limit: Duration
+    ) async throws -> (HTTPResponseHead, ByteBuffer)? {
+        let connection: Connection = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .connectTimeout(Self.connectTimeout)
+            // The node's HTTP port is the one after its RPC port.
+            .connect(host: host.address, port: host.port + 1) { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHTTPClientHandlers()
+                    return try Connection(wrappingChannelSynchronously: channel)
+                }
+            }
         let channel = connection.channel
         connections.withLock { $0[ObjectIdentifier(channel)] = channel }
         let deadline = channel.eventLoop.scheduleTask(in: .nanoseconds(limit.nanoseconds)) {
@@ -49,16 +57,12 @@ final class ToystoreHTTPWriter: Sendable {
             deadline.cancel()
             _ = connections.withLock { $0.removeValue(forKey: ObjectIdentifier(channel)) }
         }
-        let answer = try? await connection.executeThenClose { inbound, outbound in
-            var request: [HTTPClientRequestPart] = [.head(head(of: put)), .end(nil)]
-            if case .value(let bytes, _) = put.content { request.insert(.body(.byteBuffer(bytes)), at: 1) }
+        return try? await connection.executeThenClose { inbound, outbound in
             // All at once: the node may respond and close the connection as soon as it has the last byte, and further
             // writes would fail.
             try await outbound.write(contentsOf: request)
             return try await Self.answer(from: inbound)
         }
-        guard let (head, body) = answer else { return nil }
-        return Self.response(head, body, to: put)
     }
 
     /// Closes all connections. Requests in flight fail.
