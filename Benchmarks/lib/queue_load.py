@@ -141,7 +141,6 @@ def await_rest(options: argparse.Namespace) -> float:
 
 def send_load(options: argparse.Namespace) -> int:
     """Returns how many requests have succeeded."""
-    Queue.options, PROTOCOLS["queue"] = options, Queue
     load = Load(options)
     opened = [load.open(options.ports[index % len(options.ports)]) for index in range(16 if options.fill else 64)]
     for connection in opened:
@@ -177,4 +176,5 @@ def measure(options: argparse.Namespace) -> dict[str, float]:
 
 
 if __name__ == "__main__":
-    print(json.dumps(measure(read_options())))
+    Queue.options, PROTOCOLS["queue"] = read_options(), Queue
+    print(json.dumps(measure(Queue.options)))
