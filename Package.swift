@@ -291,6 +291,7 @@ let package = Package(
                 "index.html", "icon.svg", "theme.css", "parts.css", "pictures.css", "main.js", "api.js", "dom.js",
                 "format.js", "cluster.js", "summary.js", "ring.js", "charts.js", "members.js", "maintenance.js",
                 "keys.js", "bytes.js", "editor.js", "listing.js", "live.js", "explanation.js", "changes.js",
+                "tables.js", "items.js", "attributes.js",
             ].map { "Page/\($0)" }),
         module("HTTPServing", in: "Interfaces", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1]),
         tests("HTTPServing", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1, nioEmbedded, nioPosix]),

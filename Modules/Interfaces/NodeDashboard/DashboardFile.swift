@@ -40,6 +40,9 @@ public struct DashboardFile: Hashable, Sendable {
         script("live", PackageResources.live_js),
         script("explanation", PackageResources.explanation_js),
         script("changes", PackageResources.changes_js),
+        script("tables", PackageResources.tables_js),
+        script("items", PackageResources.items_js),
+        script("attributes", PackageResources.attributes_js),
     ]
 
     /// Returns the file at a path, or `nil` if there is none.

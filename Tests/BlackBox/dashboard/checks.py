@@ -11,6 +11,7 @@ from urllib.request import Request, urlopen
 
 import browsing
 import made_up
+import tables
 from browser import chromium, expect, open_page
 
 URL, OWN_PID, OTHER_PID = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
@@ -245,6 +246,13 @@ with chromium() as browser:
         assert all(re.search("status of (400|410|503)", complaint) for complaint in complaints), complaints
         print("ok:", check.__name__.replace("_", " "), flush=True)
         other.close()
+    page.close()
+    page, complaints = open_page(browser, URL)
+    visit(page, "Tables")
+    for check in tables.CHECKS:
+        check(page)
+        assert all("status of 400" in complaint for complaint in complaints), complaints
+        print("ok:", check.__name__.replace("_", " "), flush=True)
     page.close()
     page = run(browser, URL, a_killed_node_appears_as_down, a_key_is_read_while_a_node_is_down, every_view_fits_a_phone)
     os.kill(OWN_PID, signal.SIGTERM)

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from browser import TIMEOUT_MILLISECONDS, chromium, expect
 from playwright.sync_api import Error
+from tables import definition
 
 TOYSTORE, URL = sys.argv[1], f"https://127.0.0.1:{sys.argv[2]}/"
 FOREIGN_PORT, FOLDER = int(sys.argv[3]), Path(sys.argv[4])
@@ -134,6 +135,22 @@ def a_limited_token_works_as_far_as_its_grants_go(page):
     expect(page.locator("#listed a")).to_have_text(["cart/0", "cart/1", "cart/2"])
 
 
+def a_token_sees_only_its_tables(page):
+    log_in(page, "reader", "--read-table", "shop-", view="#tables")
+    expect(page.locator("#tables-outcome")).to_have_text("There are no tables that your token may use.")
+    writer = toystore("token", "create", "writer", "--write-table", "")
+    headers = {"Authorization": f"Bearer {writer}", "X-Amz-Target": "DynamoDB_20120810.CreateTable"}
+    for name in ("shop-orders", "salaries"):
+        request = {"method": "POST", "headers": headers, "body": json.dumps(definition(name, {"id": "S"}))}
+        assert page.evaluate("request => fetch('/', request).then(answer => answer.ok)", request)
+    press(page, "Refresh")
+    expect(page.locator("#table-list a")).to_have_text(["shop-orders"])
+    page.get_by_role("link", name="shop-orders").click()
+    expect(page.locator("#items-outcome")).to_contain_text("0 items")
+    page.goto(f"{URL}#tables/salaries")
+    expect(page.locator("#table-list")).to_contain_text("Not allowed: the token reader may not read the table salaries")
+
+
 def a_revocation_returns_to_the_form(page):
     # One follows the stream of events, and the other asks for the status.
     for name, *grants in (("streaming", "--admin"), ("asking", "--read", "cart/")):
@@ -207,6 +224,7 @@ with chromium(home=FOLDER / "home") as browser:
         a_wrong_token_is_refused_and_the_right_one_accepted,
         an_administrator_works_and_logs_out,
         a_limited_token_works_as_far_as_its_grants_go,
+        a_token_sees_only_its_tables,
         a_revocation_returns_to_the_form,
         the_form_does_not_repeat_its_requests,
         a_page_of_another_origin_cannot_use_the_login,

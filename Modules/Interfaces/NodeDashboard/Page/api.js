@@ -42,9 +42,17 @@ export const loginNeeded = refusal.promise;
 // Without a token, the field is left to the browser, which may have a login for a proxy.
 const authorization = (bearer) => (bearer ? { Authorization: `Bearer ${bearer}` } : {});
 
-async function exchange(method, path, { body, bearer, signal, tag, seconds = 0, isAnswer }) {
+/** Turns an error of DynamoDB's interface into a problem. */
+function tableProblem({ __type: type, message }) {
+  const needsLogin = /#(MissingAuthenticationToken|UnrecognizedClient|ExpiredToken)Exception$/.test(type);
+  const kind = needsLogin ? "unauthorized" : type.endsWith("#AccessDeniedException") ? "denied" : "table";
+  return { type: `urn:toystore:${kind}`, detail: message.replace(/\.$/, "") };
+}
+
+async function exchange(method, path, { body, bearer, signal, tag, seconds = 0, isAnswer, target }) {
   const headers = { "Content-Type": "application/json", ...authorization(bearer) };
   if (tag) headers["If-None-Match"] = tag;
+  if (target) Object.assign(headers, { "Content-Type": "application/x-amz-json-1.0", "X-Amz-Target": target });
   let response, answer;
   try {
     signal = AbortSignal.any([signal, AbortSignal.timeout((30 + seconds) * 1000)].filter(Boolean));
@@ -57,9 +65,9 @@ async function exchange(method, path, { body, bearer, signal, tag, seconds = 0, 
   } catch {
     const isProxy = response?.ok === false;
     const detail = isProxy ? `a proxy has answered with ${response.status}` : "the node has not answered";
-    throw new RequestError({ detail, outcome: method === "POST" && "unknown" });
+    throw new RequestError({ detail, outcome: method === "POST" && !target && "unknown" });
   }
-  if (!response.ok) throw new RequestError(answer);
+  if (!response.ok) throw new RequestError(answer.__type ? tableProblem(answer) : answer);
   return answer;
 }
 
@@ -81,6 +89,10 @@ export const commit = (plan, force) => request("POST", "v1/cluster/commit", { pl
 
 /** Sends a POST without any effect. A browser names its origin in that, so it reveals whether that is refused. */
 export const checkAccess = () => request("POST", "v1/kv:batch", []);
+
+/** Calls an operation of DynamoDB's interface that only reads. */
+export const readTables = (operation, parameters, signal) =>
+  request("POST", "./", parameters, signal, { target: `DynamoDB_20120810.${operation}` });
 
 // Keys and values are arrays of bytes.
 

@@ -12,6 +12,7 @@ import { renderEvents, renderMaintenance, setUpMaintenance } from "./maintenance
 import { renderMembers } from "./members.js";
 import { RingPicture } from "./ring.js";
 import { renderSummary } from "./summary.js";
+import { setUpTables } from "./tables.js";
 
 const cluster = new Cluster();
 const ring = new RingPicture(cluster);
@@ -143,6 +144,7 @@ byId("members").addEventListener("pointerleave", () => ring.highlight(null));
 setUpKeys();
 setUpListing();
 setUpMaintenance();
+setUpTables();
 showView();
 api.checkAccess().catch(({ problem }) => {
   if (problem.status === 403) showRefusal(problem);
