@@ -7,11 +7,12 @@
 #   guides.sh --transcript FILE     prints what the commands of one document print now, without checking it
 source "$(dirname "${BASH_SOURCE[0]}")/../../tools/lib/install.sh"
 require_packages curl jq nodejs python3 python3-requests redis-tools || exit 1
+bash -c 'source "$0" && require_aws_clients' "$(dirname "${BASH_SOURCE[0]}")/lib/tables.sh" || exit 1
 source "$(dirname "${BASH_SOURCE[0]}")/lib/namespace.sh"
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 cd "$root" || exit 1
 
-documents=(Modules/Guides/{OperatorsGuide,Security,ApplicationGuide,Concepts}.md README.md
+documents=(Modules/Guides/{OperatorsGuide,Security,DynamoDB,ApplicationGuide,Concepts}.md README.md
     Modules/Guides/{HTTP,Redis,RedisRecipes,AtomicRedis,Backups,CommandLine,Settings,Overload}.md)
 options=()
 [[ ${1-} == --transcript ]] && options=("$1") documents=("${2?which document?}")
