@@ -192,6 +192,7 @@ let package = Package(
         module(
             "TableEngine", in: "Tables",
             ["PlantedBugs", "StateMachines", "Hashing", "Causality", "RowGroups", "TableItems", heap]),
+        tests("TableEngine", ["StateMachines", "Causality", "RowGroups", "TableItems"]),
         module(
             "DynamoProtocol", in: "Tables",
             ["StateMachines", "Hashing", "JSONText", "RowGroups", "TableItems", "TableEngine"]),

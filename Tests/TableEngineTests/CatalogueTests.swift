@@ -1,0 +1,71 @@
+import Causality
+import RowGroups
+import StateMachines
+import TableItems
+import Testing
+
+@testable import TableEngine
+
+@Suite struct CatalogueTests {
+    let shop = Shop()
+
+    @Test func `a node that has cached a table notices its deletion, and another key`() throws {
+        shop.write([put("p=a c=red t=1900000000")], at: 1)
+        shop.edit { $0.isDeleting = true }
+        #expect(throws: TableFailure.notFound(table: "t")) { try shop.get(["a"], at: 1) }
+        #expect(try shop.census() == [.record: 1])
+        shop.create()
+        #expect(try shop.get(["a"], at: 1) == [nil])
+        shop.edit { $0.isDeleting = true }
+        shop.create(key: KeySchema(partition: KeyAttribute("q", .number)))
+        #expect(shop.write([put("q=1")], at: 1) == "written")
+    }
+
+    @Test func `the upkeep completes an index and a deletion whose fences have failed`() throws {
+        shop.edit { $0.schema.indexes = [] }
+        for number in 0..<20 { shop.write([put("p=k\(number) c=red")]) }
+        shop.failing = [.fence]
+        shop.edit { $0.schema.indexes = [Shop.index] }
+        #expect(try shop.census()[.item] == 20)
+        shop.failing = []
+        shop.tables.wait(.seconds(5))
+        #expect(try shop.census()[.item] == 40)
+        shop.failing = [.fence]
+        shop.edit { $0.isDeleting = true }
+        shop.create()
+        #expect(shop.write([put("p=a")]) == "notFound")
+        shop.failing = []
+        shop.tables.wait(.seconds(5))
+        #expect(try shop.census() == [:] && shop.rows(of: .catalogue).count == 1)
+    }
+
+    @Test func `tables work after the catalogue has gone back`() {
+        let old = shop.tables.groups[TableGroup.catalogue.name]
+        shop.edit { $0.schema.expiry = nil }
+        shop.tables.groups[TableGroup.catalogue.name] = old
+        #expect(shop.write([put("p=a")], at: 1) == "written")
+    }
+
+    @Test func `an item goes after its time with its entries, unless that is five years ago or has changed`() throws {
+        for text in ["p=a t=1800000010 c=red", "p=b t=1600000000", "p=c t=soon", "p=d t=1800000010", "p=d"] {
+            shop.write([put(text)])
+        }
+        shop.tables.wait(.seconds(10))
+        #expect(try shop.census() == [.item: 5, .expiry: 1])
+        for _ in 0..<2 { shop.tables.wait(.seconds(1)) }
+        #expect(try shop.census() == [.item: 3] && shop.get(["a"]) == [nil])
+    }
+
+    @Test func `nothing expires by a clock that nobody has checked`() throws {
+        shop.write([put("p=a t=1800000010")], name: .invocation(isRetry: false))
+        shop.tables.intercept = { [unowned shop] request, name in
+            let end = try? shop.tables.groups[name]?.run(seed: 0) { rows throws(GroupFailure) in
+                try TableInterpreter.run(request.program, on: rows, at: CommonTime(1_810_000_000_000, .unchecked))
+            }
+            return end.map { .done($0.output) }
+        }
+        shop.tables.wait(.zero)
+        #expect(try shop.get(["a"]) != [nil])
+        #expect(shop.write([put("p=a")], name: .invocation(isRetry: true)) == "repeated")
+    }
+}

@@ -1,0 +1,69 @@
+import Causality
+import RowGroups
+import StateMachines
+import TableItems
+import Testing
+
+@testable import TableEngine
+
+@Suite struct FormatTests {
+    let shop = Shop()
+
+    /// The group, the key and the value of each kind of row. Later releases have to read these.
+    static let golden = """
+        tables/18: 02afa78247c6a82034 = 000001a3185c500001011e;
+        tables/18: 03000000000000000030313233343536373839616263646566 =
+            000001a3185c5000010000000000000007010003000100;
+        tables/30: 01051a28690da8a8d0577a98a95701620000 =
+            12afa78247c6a82034000001a3185c500001011061954dcc47b1e89d0206010170000162;
+        tables/33: 02bf733e63d139683d = 000001a3185c5000010131;
+        tables/33: 042f1829af001ef20500000000713fb300051a28690da8a8d0578555556501610000 = ;
+        tables/33: 051a28690da8a8d0578555556501610000 = 92f89756082a4514091303016300037265640170000161017401028b13;
+        tables/49: 05b9bb8042daedd58ac610901c0372656400000161 =
+            92f89756082a4514091303016300037265640170000161017401028b13;
+        tables/catalogue: 00 = 010100000000000000000000000000000000;
+        tables/catalogue: 0574 = 011a28690da8a8d057017401017001530001b9bb8042daedd58a01630101630153000100013c69a1b6d
+            15cf0d001750000000001a3185c5000013c69a1b6d15cf0d0000101012f1829af001ef205;
+        """
+
+    @Test func `rows have these bytes, in these groups`() throws {
+        func hex(_ buffer: ByteBuffer) -> String {
+            buffer.readableBytesView.map { String(Int($0) + 256, radix: 16).dropFirst() }.joined()
+        }
+        shop.write([put("p=a c=red t=1900000000")])
+        shop.failing = [.resolve, .fence]
+        shop.write([put("p=b")], name: .token(content: 7))
+        shop.edit { $0.schema.expiry = ExpirySchema(attribute: "u") }
+        let words = try TableLimits().groups.flatMap { group in
+            try shop.rows(of: group).map { "\(String(buffer: group.name)):\(hex($0.key))=\(hex($0.value));" }
+        }
+        #expect(words.joined() == Self.golden.filter { !$0.isWhitespace })
+    }
+
+    @Test func `a program that is cut fails, and one that is changed does not trap`() throws {
+        let shop = Shop(shards: 2)
+        shop.failing = [.resolve]
+        shop.write((0..<4).map { put("p=k\($0) c=c\($0) t=1800000001") }, name: .token(content: 1))
+        shop.failing = []
+        _ = try (shop.get(["k1", "b"]), shop.page(PageRequest(table: 0, .segment(0, of: 1))))
+        shop.edit { $0.schema.indexes = [Shop.index] }
+        _ = (shop.tables.perform(.list), shop.tables.perform(.describe("t", withSizes: true)))
+        let groups = shop.tables.groups
+        shop.tables.wait(.seconds(5))
+        #expect(Set(shop.steps).count == 11)
+        for (program, name) in shop.programs {
+            for place in 0..<program.readableBytes {
+                shop.tables.groups = [:]
+                let cut = shop.tables.run(
+                    GroupRequest(program: try #require(program.getSlice(at: 0, length: place))), on: name)
+                if case .done = cut { Issue.record("\(program) runs with \(place) bytes") }
+                for byte in [0, 1, 255] as [UInt8] {
+                    var changed = program
+                    changed.setInteger(byte, at: place)
+                    shop.tables.groups = groups
+                    _ = shop.tables.run(GroupRequest(program: changed), on: name)
+                }
+            }
+        }
+    }
+}

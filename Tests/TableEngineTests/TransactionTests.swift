@@ -1,0 +1,91 @@
+import Causality
+import RowGroups
+import StateMachines
+import TableItems
+import Testing
+
+@testable import TableEngine
+
+@Suite struct TransactionTests {
+    let shop = Shop()
+
+    @Test func `a write takes only the steps that its shards need`() throws {
+        shop.write([put("p=a")])
+        #expect(exchange(&shop.steps, with: []) == [.prepare])
+        shop.write([put("p=a c=red")])
+        #expect(exchange(&shop.steps, with: []) == [.prepare, .prepare, .decide, .resolve])
+        shop.write([put("p=a c=red")])
+        #expect(exchange(&shop.steps, with: []) == [.prepare])
+        #expect(try shop.census() == [.item: 2])
+    }
+
+    @Test func `a dead coordinator blocks a writer for three seconds, and no reader`() throws {
+        shop.failing = [.decide]
+        #expect(shop.write([put("p=a n=1"), put("p=b n=1")]) == "unknown")
+        shop.failing = []
+        #expect(try shop.get(["b"]) == [nil] && shop.tables.now == .zero)
+        #expect(shop.write([put("p=b n=2")], at: 1) == "written")
+        #expect(shop.tables.now == Instant.zero.advanced(by: .seconds(3)))
+        #expect(try shop.get(["a", "b"]) == [nil, item("p=b n=2")])
+    }
+
+    @Test(arguments: [StepKind.decide, .resolve])
+    func `the upkeep finishes what a coordinator has left`(lost: StepKind) throws {
+        shop.failing = [lost]
+        shop.write([put("p=a"), put("p=b c=red")])
+        shop.failing = []
+        guard case .table(_, let sizes) = try shop.tables.perform(.describe("t", withSizes: true)).get() else {
+            throw Shop.fault
+        }
+        #expect(sizes?.map(\.intentCount) == [lost == .decide ? 2 : 1, 1])
+        for _ in 0..<4 { shop.tables.wait(.seconds(5)) }
+        #expect(try shop.census() == (lost == .decide ? [:] : [.item: 3]))
+    }
+
+    @Test func `a token counts for ten minutes, for one content, and then leaves nothing`() throws {
+        #expect(shop.write([put("p=a")], name: .token(content: 1)) == "written")
+        for _ in 0..<3 { shop.tables.wait(.seconds(200)) }
+        #expect(shop.write([put("p=a")], name: .token(content: 1), at: 1) == "repeated")
+        #expect(shop.write([put("p=b")], name: .token(content: 2)) == "tokenIsUsed")
+        shop.tables.wait(.seconds(1))
+        #expect(shop.write([put("p=b")], name: .token(content: 2)) == "written")
+        for _ in 0..<2 { shop.tables.wait(.seconds(601)) }
+        #expect(try shop.census() == [.item: 2])
+    }
+
+    @Test func `a first try that arrives after its retry was rejected is not applied`() throws {
+        var change = put("p=a n=1")
+        change.condition = try Condition(parsing: bytes("attribute_exists(p)"), as: "", with: Substitutions())
+        #expect(shop.write([change], name: .invocation(isRetry: true)) == "rejected")
+        shop.write([put("p=a")])
+        #expect(shop.write([change], name: .invocation(isRetry: false)) == "rejected")
+    }
+
+    @Test(arguments: [1, 64]) func `a transaction has at most 4 MB`(shards: Int) throws {
+        let shop = Shop(shards: shards)
+        let keys = (0..<11).map { "k\($0)" }
+        let large = Item.Attribute(bytes("v"), .binary(ByteBuffer(repeating: 1, count: 400_000)))
+        let changes = keys.map { ItemChange(.put, Item(item("p=\($0)").attributes + [large])) }
+        #expect(shop.write(changes) == "transactionIsTooLarge")
+        #expect(try shop.census() == [:])
+        #expect(shop.write(Array(changes[..<10])) == "written" && shop.write([changes[10]]) == "written")
+        #expect(throws: TableFailure.transactionIsTooLarge) { try shop.get(keys) }
+        let page = try shop.page(PageRequest(table: 0, .segment(0, of: 1)))
+        #expect(page.items.count == 3 && page.isCut)
+    }
+
+    @Test func `only steps that store an item do without the reserve of a full disk`() throws {
+        var usesReserve: [Bool?] = []
+        shop.tables.intercept = { [unowned shop] request, name in
+            var copy = shop.tables.groups[name] ?? IdealGroup()
+            let end = try? copy.run(seed: 0) { rows throws(GroupFailure) in
+                try TableInterpreter.run(request.program, on: rows, at: CommonTime(0))
+            }
+            usesReserve.append(end?.usesReserve)
+            return nil
+        }
+        shop.write([put("p=a c=red")])
+        shop.write([delete("a")])
+        #expect(usesReserve == [false, false, true, true] + [true, true, true, true])
+    }
+}
