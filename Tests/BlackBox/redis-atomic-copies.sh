@@ -58,6 +58,19 @@ kill_now $!
 files=(backup/segments/atomic-db-0-*)
 ((${#files[@]} == 1)) || fail "the file of the earlier backup is left"
 
+# Exports into pipes that nobody reads keep their pins. They leave room for an administrator.
+new_token slow --atomic-db 0 --read ''
+for pipe in first second; do
+    mkfifo "$pipe"
+    "$toystore" export --atomic-db 0 - --token-file slow --tls-ca ca.pem >"$pipe" &
+    started+=($!)
+    exec {unread}<"$pipe"
+    read -r -u "$unread" || fail "the $pipe export has not begun"
+done
+prints 'too many backups, exports' as slow export --atomic-db 0 third
+succeeds as root export --atomic-db 0 fourth
+kill_now "${started[@]: -2}"
+
 succeeds other restore backup
 has 0 original
 succeeds other import --atomic-db 6 all

@@ -1,9 +1,12 @@
 import Causality
 import Coordinator
+import Hashing
 import KeyQueries
 import NIOCore
 import NodeCore
 import NodeGate
+import RedisCommands
+import RowGroups
 import StateMachines
 import Testing
 
@@ -28,6 +31,22 @@ import Testing
             #expect(throws: refusal) { try gate.perform(.explain(key), in: context) { _ in } }
             try gate.admit(ClientOperation(.publish, of: .key(key)), in: context)
         }
+        await cluster.stop()
+    }
+
+    @Test func `the explanation of a token leaves out the head of a group`() async throws {
+        let cluster = try await LocalCluster(1) { _ in }
+        let (node, group) = (cluster.nodes[0].server, DatabaseStep.groups[0])
+        let pin = GroupRequest(program: CopyRequest(.pin, in: 0, copy: 1).encoded, timeout: .seconds(60))
+        let outcome = await withCheckedContinuation { waiter in
+            _ = node.groups.perform(pin, on: group) { waiter.resume(returning: $0) }
+        }
+        #expect(outcome == .done(CopyAnswer().encoded))
+        let token = Token(key: GroupKeys.standard.head(of: group)).value
+        let explanation = await withCheckedContinuation { waiter in
+            node.explain(key: nil, token: token) { waiter.resume(returning: $0) }
+        }
+        #expect(explanation.key == nil && explanation.versions.isEmpty)
         await cluster.stop()
     }
 }

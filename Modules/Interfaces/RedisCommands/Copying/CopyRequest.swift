@@ -10,7 +10,7 @@ package struct CopyRequest: Equatable, Sendable {
     package enum Action: UInt8, Sendable {
         /// Counts the keys, and names the draft that was last installed.
         case survey = 128
-        /// Makes a pin, and surveys it.
+        /// Makes a pin, and surveys it. Like `draft`, it fails unless `number` further ones fit; the node sets that.
         case pin
         case draft
         case release

@@ -39,8 +39,11 @@ struct CopyRun {
         case .survey, .locate: return try survey()
         case .pin:
             try rows.pin(as: request.copy)
+            try checkRoomForOthers()
             return try survey()
-        case .draft: try rows.beginDraft(as: request.copy)
+        case .draft:
+            try rows.beginDraft(as: request.copy)
+            try checkRoomForOthers()
         case .release: try rows.release(request.copy)
         case .readRows:
             try rows.select(request.copy)
@@ -60,6 +63,12 @@ struct CopyRun {
             return try survey()
         }
         return CopyAnswer()
+    }
+
+    /// Throws unless the group can have as many further pins or drafts as the request has to leave.
+    private func checkRoomForOthers() throws {
+        for index in 0..<request.number { try rows.beginDraft(as: rows.seed &+ index) }
+        for index in 0..<request.number { try rows.release(rows.seed &+ index) }
     }
 
     private func survey() throws -> CopyAnswer {

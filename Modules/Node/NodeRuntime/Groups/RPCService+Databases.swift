@@ -7,6 +7,9 @@ import RowGroups
 import StateMachines
 
 extension RPCService {
+    /// The pins and drafts that other tokens leave free. An interrupted backup or restore needs a second one.
+    private static let copiesForAdministrators: UInt64 = 2
+
     /// Runs a client's request on a database of the atomic Redis port. Passes an encoded `CopyAnswer`, on any thread.
     func serve(
         _ request: CopyRequest, within timeout: Duration, in client: RequestContext,
@@ -26,8 +29,12 @@ extension RPCService {
             try gate.admit(operation, in: client)
             return node.readView { completion(Self.locate(request.database, in: $0).encoded) }
         }
+        var admitted: CopyRequest = request
+        if request.action == .pin || request.action == .draft {
+            admitted.number = client.caller?.writablePrefixes == nil ? 0 : Self.copiesForAdministrators
+        }
         try gate.perform(
-            GroupRequest(program: request.encoded, isRead: request.isRead, timeout: timeout),
+            GroupRequest(program: admitted.encoded, isRead: request.isRead, timeout: timeout),
             on: DatabaseStep.groups[request.database], as: operation, in: client
         ) { outcome in
             switch outcome {

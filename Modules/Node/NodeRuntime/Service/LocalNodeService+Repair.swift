@@ -44,12 +44,22 @@ extension LocalNodeService {
             }
             for member in asked {
                 self.control.ask(member.id, .describe(token: token)) { report in
-                    reports.withLock { $0[member.id] = report }
+                    reports.withLock { $0[member.id] = report?.withoutClosedKeys }
                     countdown.countDown()
                 }
             }
         } stopped: {
             completion(KeyExplanation(key: key, token: token, in: $0.view.ring, reports: [:], at: 0))
         }
+    }
+}
+
+extension CopyReport {
+    /// The description of a token without the heads and pages of groups.
+    fileprivate var withoutClosedKeys: CopyReport {
+        guard case .described(let entries, let isDamaged, let hints, let isQuarantined) = self else { return self }
+        return .described(
+            entries.filter { !ClosedKeys.contains($0.key) }, isDamaged: isDamaged, hintRecipients: hints,
+            isQuarantined: isQuarantined)
     }
 }
