@@ -142,4 +142,15 @@ import Testing
             #expect(try DatabaseStep(decoding: &bytes) == step && bytes.readableBytes == 0)
         }
     }
+
+    @Test(arguments: [1, 257]) func `a flush leaves no page, and keeps the settings and a few watches`(watches: Int) {
+        let database = TestDatabase()
+        let events = database.perform(.events(KeyEvents(rawValue: 0xff)))
+        for index in 0..<100 { database.run("RPUSH list\(index) element") }
+        let keys = (0..<watches).map { ByteBuffer(string: "absent\($0)") }
+        let stamps = database.perform(.watch(keys))
+        database.run("FLUSHDB")
+        #expect(database.pages.isEmpty && database.perform(.events(nil)) == events)
+        #expect((database.perform(.watch(keys)) == stamps) == (watches == 1))
+    }
 }

@@ -133,7 +133,7 @@ final class DatabaseLine {
         }
         guard isUncertain || failure.isTransient else {
             // Only the first step has failed.
-            if failure.kind == .damaged, operation.isFlush {
+            if failure.kind == .damaged || failure.kind == .full, operation.isFlush {
                 first.databaseOperation?.replace(work: .clear)
             } else {
                 connection.api.refusals.note(

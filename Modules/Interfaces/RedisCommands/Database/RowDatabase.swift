@@ -20,6 +20,8 @@ package final class RowDatabase {
 
     /// What monitors see of the scripts of a step. They must not make it fail.
     private static let traceByteLimit: Int = 256 << 10
+    /// The most watches of missing keys that outlast a flush. If there are more, their keys count as changed.
+    private static let flushedWatchLimit: Int = 256
 
     let access: RowAccess
     let step: DatabaseStep
@@ -189,9 +191,19 @@ package final class RowDatabase {
         }
     }
 
-    /// Removes all keys, in constant time.
+    /// Removes all keys, in constant time. It keeps none of the pages, so that it ends any damage, and usually needs no
+    /// new one.
     func flush() throws {
-        for area in [RowAccess.Area.records, .expiries, .contents] { try access[area].removeAll() }
+        let keepsWatches: Bool = try access[.watches].count() <= Self.flushedWatchLimit
+        let areas: [RowAccess.Area] = keepsWatches ? [.settings, .watches, .watchExpiries] : [.settings]
+        let kept: [Section.Row] = try areas.flatMap {
+            try access.rows.rows(in: KeyRange(prefix: access[$0].prefix), limit: Self.flushedWatchLimit)
+        }
+        try access.spend(kept.count)
+        if try access.rows.count(in: Section.everything) > kept.count {
+            try access.rows.clear()
+            for row in kept { try access.rows.set(row.key, to: row.value) }
+        }
         try change(.lastNumber, to: 0)
         numbers = nil
     }

@@ -96,7 +96,18 @@ package struct GroupKeys: Sendable {
             case .unsupported, .invalid: .invalid
             default: .unavailable
             }
-        return .failed(GroupFailure(kind, failure.description), isCertain: failure.outcome == .notApplied)
+        // A page may be stored although its program is not applied, so the reason must not speak of an outcome.
+        let cause: KeyFailure =
+            switch failure {
+            case .full(let what, _): .full(what, outcome: .notApplied)
+            case .storage(let what, _): .storage(what, outcome: .notApplied)
+            case .timeout(let required, let available, let missing, _):
+                .timeout(required: required, available: available, missing: missing, outcome: .notApplied)
+            case .unavailable(let required, let available, let missing, _):
+                .unavailable(required: required, available: available, missing: missing, outcome: .notApplied)
+            default: failure
+            }
+        return .failed(GroupFailure(kind, cause.description), isCertain: failure.outcome == .notApplied)
     }
 
     private func key(of group: ByteBuffer, kind: ClosedKeys.Kind) -> ByteBuffer {
