@@ -33,6 +33,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     static let stopped: GroupFailure = GroupFailure(.unavailable, "this node is stopping: use another one")
 
     let tables: TableDriver
+    let scrub: GroupScrub
     /// What other threads have left; `nil` once the driver has stopped.
     private let inbox: Mutex<[Input]?> = Mutex([])
     private let lastClient: Atomic<UInt64> = Atomic(0)
@@ -59,6 +60,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         (self.view, self.shards, self.control, self.limits) = (view, shards, control, limits)
         shard = shards[shards.count - 1]
         tables = TableDriver(on: shard.eventLoop)
+        scrub = GroupScrub(control: control)
         var own: GroupLimits = GroupLimits()
         own.cacheBytes = min(own.cacheBytes, (memoryLimit ?? .max) / 32)
         plane = GroupPlane(own: view.own, limits: own, seed: .random(in: 0 ... .max))
@@ -67,6 +69,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     // MARK: - From any thread
 
     func start(dialer: PeerDialer) {
+        scrub.start(with: self)
         shard.eventLoop.execute {
             self.peers = PeerConnections(
                 with: dialer, on: self.shard.eventLoop, delegate: self, seed: .random(in: 0 ... .max))
@@ -90,6 +93,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
 
     /// Closes the connections, and gives each request its outcome.
     func stop() async {
+        scrub.stop()
         try? await shard.eventLoop.submit {
             self.timer.cancel()
             self.tables.stop()
@@ -174,7 +178,11 @@ final class GroupDriver: GroupService, @unchecked Sendable {
             let keys: GroupKeys = .standard
             switch keys.request(for: call, of: group, usesReserve: usesReserve) {
             case .key(let request):
-                shard.serve(request, via: .redis) { self.receive(.stored(keys.result(of: $0), call: number)) }
+                shard.serve(request, via: .redis) { [control] response in
+                    PageSearch.settle(response, to: call, of: group, through: control) {
+                        self.receive(.stored($0, call: number))
+                    }
+                }
             case .listing(let request):
                 control.eventLoop.execute {
                     self.control.list(request) { self.receive(.stored(keys.result(of: $0), call: number)) }
@@ -187,7 +195,9 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         control.storage.programs.perform { [view, limits, storage = control.storage] in
             let end: Instant = Clock.now().advanced(by: Self.batchTime)
             let result: BatchResult = batch.perform { (program, rows) throws(GroupFailure) in
-                try batch.group.begins(with: TableGroup.prefix)
+                if let end = try GroupScrubProgram.run(program, on: rows) { return end }
+                defer { self.scrub.note(rows.failure, in: batch.group) }
+                return try batch.group.begins(with: TableGroup.prefix)
                     ? TableInterpreter.run(program, on: rows, at: storage.time.read())
                     : RedisInterpreter.run(program, on: rows, at: storage.time.read(), within: limits)
             } load: { name in
