@@ -2,7 +2,8 @@
 # runs: release
 # Three nodes of release 0.3 are upgraded one after another, while clients put, delete and get at all of them. No
 # acknowledged write is lost, nothing that was replaced comes back, and each release's command line works with the
-# other's nodes. Atomic operations begin with the last upgrade, and from then on keep the old release out.
+# other's nodes. Atomic operations begin with the last upgrade, and from then on keep the old release out. Until
+# then, the atomic Redis port names the members to upgrade.
 #
 # The release is built from the history of the repository, which takes minutes. OLD_PROGRAMS can name a folder that
 # already has its toystore-node and toystore. With RELEASE=0.4, the nodes are of that release.
@@ -64,7 +65,7 @@ for index in 1 2 3; do
     ((status == 0)) || fail "n$index has ended with $status" "$folder/n$index.log"
     # The others keep hints for it.
     serves $((index % 3 + 1))
-    start "n$index" --port "${ports[index]}" --data-dir "$folder/n$index"
+    with_atomic_port=1 start "n$index" --port "${ports[index]}" --data-dir "$folder/n$index"
     pids[index]=$pid
     says "n$index" '^ready ' 60
     settle
@@ -72,6 +73,13 @@ for index in 1 2 3; do
     for programs in "$old" "$new"; do
         for port in "${ports[@]}"; do eventually "$programs/toystore" status --check --node "127.0.0.1:$port"; done
     done
+    if ((index < 3)); then
+        names=('' 'n2, n3 run' 'n3 runs')
+        for command in 'RPUSH jobs early' 'LLEN jobs' 'BLPOP jobs 0' 'PUBLISH news early'; do
+            reply=$(resp $((ports[index] + 3)) "$command")
+            [[ $reply == -*" ${names[index]} "*upgrade* ]] || fail "a mixed cluster answers $command with $reply"
+        done
+    fi
     if [[ $version == 0.3 ]]; then
         ((index == 3)) || refuses 'n3 runs? .* upgrade (it|them) first' "$new/toystore" increment counter
         continue
@@ -88,7 +96,14 @@ ends "$load" 300
 ((status == 0)) || fail "a client has seen a wrong result" "$folder/load.log"
 eventually "$new/toystore" repair --now --check
 echo "a rolling upgrade from $release: $(tail -n 1 "$folder/load.log")"
-[[ $version == 0.3 ]] || exit 0
+if [[ $version != 0.3 ]]; then
+    # Not after release 0.3, because the steps below need a cluster without registers.
+    for index in 1 2 3; do
+        reply=$(resp $((ports[index] + 3)) 'RPUSH jobs late')
+        [[ $reply == ":$index" ]] || fail "the atomic port of the upgraded n$index answers $reply"
+    done
+    exit 0
+fi
 
 # Without registers, the old release still joins, and reads the new one's backups.
 eventually "$new/toystore" backup "$folder/backup"
