@@ -355,7 +355,7 @@ let package = Package(
                 "StateMachines", "Causality", "Coordinator", "Gossip", "Ring", "Storage", "VirtualDisk", "PosixDisk",
                 "NodeCore", "AsyncNodeService", "RPC", "StoreFixture", "Backup", "ReplicaHandoff",
                 "WireFormat", "KeyQueries", "NodeGate", "NodeMetrics", nioCore,
-                nioPosix, logging, "RequestTracing", tracing, inMemoryTracing,
+                nioPosix, logging, "RequestTracing", tracing, inMemoryTracing, "Hashing", "RedisCommands", "RowGroups",
             ]),
         module(
             "NodeSettings", in: "Node",

@@ -5,7 +5,8 @@ import Testing
 @testable import NodeRuntime
 
 @Suite struct GroupScrubTests {
-    private let (start, middle) = (ByteBuffer(), ByteBuffer(string: "m"))
+    private let start = ByteBuffer()
+    private let middle = ByteBuffer(string: "m")
     private let lost = GroupOutcome.notApplied(GroupFailure(.damaged, ""))
     private let down = GroupOutcome.notApplied(GroupFailure(.unavailable, ""))
     private var progress = GroupScrubProgress()
