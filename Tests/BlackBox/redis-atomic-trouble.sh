@@ -57,6 +57,9 @@ use_memory() {
     done
 }
 
+# It pauses after a success, so that jobs are left when the nodes notice their limit.
+pop_fails() { matches '^-REFUSED.*memory' ask 1 'LPOP jobs' || ! sleep 1; }
+
 memory_limit() {
     TOYSTORE_MEMORY_LIMIT=500MiB start_cluster 3 0
     push_jobs
@@ -64,7 +67,6 @@ memory_limit() {
     for index in 1 2 3; do says "n$index" 'memory is nearly used up' 60; done
     refuses_only_growth 'memory is nearly used up'
     # Half of the reserve is used too, so not even a pop may write a page.
-    pop_fails() { matches '^-REFUSED.*memory' ask 1 'LPOP jobs' || ! sleep 1; }
     use_memory 90
     eventually pop_fails
     grep -q 'may or may not' answer && fail "a refusal doubts its own outcome" answer
