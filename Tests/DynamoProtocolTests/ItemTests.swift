@@ -120,7 +120,7 @@ import Testing
             (.notApplied(GroupFailure(.unavailable, "why")), "ServiceUnavailable", 503),
             (.notApplied(GroupFailure(.full, "why")), "InternalServerError", 500),
             (.unknown(GroupFailure(.busy, "why")), "InternalServerError", 500),
-            (.conflict([0]), "TransactionConflictException", 400),
+            (.conflict([0]), "ThrottlingException", 400),
         ]
         for (failure, type, status) in cases {
             let reply = client.send("DeleteItem", key, alter: failing(0, with: failure))

@@ -39,6 +39,51 @@ import Testing
         #expect(try shop.census() == [:] && shop.rows(of: .catalogue).count == 1)
     }
 
+    @Test func `a change takes over what an interrupted one had left to do`() throws {
+        let shop = Shop(shards: 1)
+        for number in 0..<300 { shop.write([put("p=k\(number) c=red")]) }
+        shop.failing = [.fence]
+        shop.edit { $0.schema.indexes = [] }
+        var prepares = 0
+        shop.tables.intercept = { request, _ in
+            guard request.patience > .zero else { return nil }
+            prepares += 1
+            // The second batch is outdated, so the progress is saved, and the third fails.
+            return [2: .done(ByteBuffer(bytes: [1, 0])), 3: .notApplied(Shop.fault)][prepares]
+        }
+        shop.edit { $0.schema.indexes = [Shop.index] }
+        #expect(try shop.census()[.item] == 300 + 256)
+        let interrupted = shop.tables.groups
+        shop.tables.wait(.zero)
+        #expect(try shop.census()[.item] == 600 && prepares == 4)
+        shop.tables.groups = interrupted
+        shop.edit { $0.schema.indexes.append(Shop.index) }
+        #expect(try shop.census()[.item] == 900)
+    }
+
+    @Test func `a late answer of the catalogue is not cached under a later version`() {
+        let catalogue = Catalogue(Calls(limits: TableLimits(), seed: 0))
+        for (call, version) in [(1, 2), (2, 1)] {
+            catalogue.lookUp(LookUp()) { _ in }
+            var output = ByteBuffer()
+            output.pack(
+                false, Excerpt(version: version, tables: [Table(TableSchema(name: "v\(version)", key: Shop.key))]))
+            catalogue.calls.receive(.done(output), of: UInt64(call))
+        }
+        #expect(catalogue.cached(["v2"])?.version == 2 && catalogue.cached(["v1"]) == nil)
+    }
+
+    @Test func `the backfill holds each item until its entries are written`() throws {
+        let shop = Shop(shards: 2)
+        for number in 0..<20 { shop.write([put("p=k\(number) c=red")]) }
+        shop.failing = [.decide]
+        shop.edit { $0.schema.indexes = [Shop.index] }
+        let counts = try (0..<2).map {
+            try shop.rows(of: .shard($0)).map(\.key).count(where: RowKeys.all(.intent).contains)
+        }
+        #expect(counts[0] > 1 && counts[0] == counts[1])
+    }
+
     @Test func `tables work after the catalogue has gone back`() {
         let old = shop.tables.groups[TableGroup.catalogue.name]
         shop.edit { $0.schema.expiry = nil }

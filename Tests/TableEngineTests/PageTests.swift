@@ -63,6 +63,20 @@ import Testing
         #expect(all.count == 150 && Set(all).count == 150)
     }
 
+    @Test(arguments: [("p=b c=red n=2", true), ("p=b n=2", false)])
+    func `a local index gives the item of a committed intent, if that has an entry`(text: String, hasEntry: Bool) throws
+    {
+        let shop = Shop()
+        let key = KeySchema(partition: KeyAttribute("p", .string), sort: KeyAttribute("c", .string))
+        shop.edit { $0.schema.indexes = [IndexSchema(name: "l", key: key, isGlobal: false, projected: [])] }
+        shop.write([put("p=b c=red n=1")])
+        shop.failing = [.resolve]
+        shop.write([put("p=a"), put(text)])
+        var request = PageRequest(table: 0, .segment(0, of: 1))
+        (request.index, request.fetchesItems) = (0, true)
+        #expect(try shop.page(request).items == (hasEntry ? [item(text)] : []))
+    }
+
     @Test func `the intent on an entry with the longest keys fits into a group`() {
         let key = ItemKey(partition: ByteBuffer(repeating: 0, count: 2048), sort: ByteBuffer(repeating: 0, count: 1024))
         #expect(Intents.key(on: RowKeys.row(key, in: 1, of: key)).readableBytes <= GroupLimits.keyBytes)

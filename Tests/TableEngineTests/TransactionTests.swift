@@ -32,19 +32,19 @@ import Testing
     @Test(arguments: [StepKind.decide, .resolve])
     func `the upkeep finishes what a coordinator has left`(lost: StepKind) throws {
         shop.failing = [lost]
-        shop.write([put("p=a"), put("p=b c=red")])
+        shop.write([put("p=a"), put("p=b c=red"), put("p=c")])
         shop.failing = []
         guard case .table(_, let sizes) = try shop.tables.perform(.describe("t", withSizes: true)).get() else {
             throw Shop.fault
         }
-        #expect(sizes?.map(\.intentCount) == [lost == .decide ? 2 : 1, 1])
+        #expect(sizes?.map(\.intentCount) == [lost == .decide ? 3 : 2, 1])
         for _ in 0..<4 { shop.tables.wait(.seconds(5)) }
-        #expect(try shop.census() == (lost == .decide ? [:] : [.item: 3]))
+        #expect(try shop.census() == (lost == .decide ? [:] : [.item: 4]))
     }
 
     @Test func `a token counts for ten minutes, for one content, and then leaves nothing`() throws {
         #expect(shop.write([put("p=a")], name: .token(content: 1)) == "written")
-        for _ in 0..<3 { shop.tables.wait(.seconds(200)) }
+        for seconds in [0, 301, 299] { shop.tables.wait(.seconds(seconds)) }
         #expect(shop.write([put("p=a")], name: .token(content: 1), at: 1) == "repeated")
         #expect(shop.write([put("p=b")], name: .token(content: 2)) == "tokenIsUsed")
         shop.tables.wait(.seconds(1))
@@ -61,6 +61,13 @@ import Testing
         #expect(shop.write([change], name: .invocation(isRetry: false)) == "rejected")
     }
 
+    @Test func `a named transaction is rejected only once its home has looked for the receipt`() throws {
+        var change = put("p=b")
+        change.condition = try Condition(parsing: bytes("attribute_exists(p)"), as: "", with: Substitutions())
+        shop.failing = [.decide]
+        #expect(shop.write([put("p=a"), change], name: .token(content: 1)) == "notApplied")
+    }
+
     @Test(arguments: [1, 64]) func `a transaction has at most 4 MB`(shards: Int) throws {
         let shop = Shop(shards: shards)
         let keys = (0..<11).map { "k\($0)" }
@@ -70,8 +77,44 @@ import Testing
         #expect(try shop.census() == [:])
         #expect(shop.write(Array(changes[..<10])) == "written" && shop.write([changes[10]]) == "written")
         #expect(throws: TableFailure.transactionIsTooLarge) { try shop.get(keys) }
+        #expect(shop.write(keys.map(delete)) == "transactionIsTooLarge")
         let page = try shop.page(PageRequest(table: 0, .segment(0, of: 1)))
         #expect(page.items.count == 3 && page.isCut)
+    }
+
+    @Test func `intents that are too large for one step are resolved in several, the item last`() throws {
+        var left: [[Bool]] = []
+        shop.tables.intercept = { [unowned shop] request, name in
+            var program = request.program
+            guard program.readBytes(length: 2)?.first == UInt8(StepKind.resolve.rawValue) else { return nil }
+            guard (try? Resolve(packed: program))?.limit == 1 else { return .notApplied(GroupFailure(.tooLarge, "")) }
+            let intents = try? shop.rows(of: .shard(30)).filter { RowKeys.all(.intent).contains($0.key) }.map {
+                try Intent(packed: $0.value)
+            }
+            left.append(intents?.map(\.isEntry) ?? [])
+            return nil
+        }
+        shop.write([put("p=a"), put("p=b c=b t=1900000000")])
+        #expect(left == [[true, false, true], [false, true], [false]])
+        #expect(try shop.census() == [.item: 3, .expiry: 1, .record: 1])
+    }
+
+    @Test func `a batch that is planned again repeats only what was not applied`() throws {
+        _ = try shop.get(["a"], at: 1)
+        shop.tables.intercept = { request, name in name == TableGroup.shard(33).name ? .unknown(Shop.fault) : nil }
+        shop.edit { $0.schema.expiry = nil }
+        var prepared: [String] = []
+        shop.tables.intercept = { _, name in
+            prepared.append(String(buffer: name))
+            return nil
+        }
+        let batch = TableRequest.perform(tables: ["t"]) { _ in
+            ["a", "b"].map {
+                .write([(ItemAddress(table: 0, key: ItemKey(partition: bytes($0))), put("p=\($0)"))], name: nil)
+            }
+        }
+        _ = shop.tables.perform(batch, at: 1)
+        #expect(prepared == ["tables/33", "tables/30", "tables/catalogue", "tables/30"])
     }
 
     @Test func `only steps that store an item do without the reserve of a full disk`() throws {

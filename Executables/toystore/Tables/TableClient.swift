@@ -42,7 +42,7 @@ struct TableClient: Sendable {
             let reply: JSONSlice = JSONSlice(bytes: Array(json.readableBytesView)[...])
             guard status != 200 else { return reply }
             let type: String = String(reply["__type"]?.string?.split(separator: "#").last ?? "")
-            guard status >= 500 || ["ThrottlingException", "TransactionConflictException"].contains(type),
+            guard status >= 500 || type == "ThrottlingException",
                 let pause = pauses.popFirst()
             else { throw Refusal(type: type, description: (reply["message"] ?? reply["Message"])?.string ?? type) }
             try await Task.sleep(for: pause)

@@ -10,10 +10,12 @@ package struct TableLimits: Sendable {
     package var shardCount: Int = 64
     /// The items that one transaction adds to a new index, or deletes because they have expired.
     package var batchItems: Int = 256
+    /// The intents that one step resolves, unless that would rewrite too many pages.
+    package var batchIntents: Int = 1024
     /// The time after which a request begins nothing again.
     package var timeout: Duration = .seconds(8)
-    /// How long a write waits for an intent before it asks the record.
-    package var patience: Duration = .milliseconds(500)
+    /// How long a write waits for an intent before it asks the record, and loses its place in the line.
+    package var patience: Duration = .seconds(3)
     /// The milliseconds after which a blocked write aborts a pending transaction.
     package var pendingAge: UInt64 = 3000
     /// The milliseconds after which the upkeep finishes a transaction.

@@ -8,7 +8,7 @@ struct TableCalls: Sendable {
                 switch errorType {
                 case nil: .ok
                 case _ where status >= 500: .failed
-                case "ConditionalCheckFailedException", "TransactionCanceledException", "TransactionConflictException":
+                case "ConditionalCheckFailedException", "TransactionCanceledException":
                     .rejected
                 case "ThrottlingException": .throttled
                 case "AccessDeniedException", "UnrecognizedClientException", "InvalidSignatureException",

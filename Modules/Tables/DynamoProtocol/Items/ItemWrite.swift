@@ -67,11 +67,12 @@ extension DynamoCall.Origin {
 
     private func digest(_ write: (inout ByteBuffer) -> Void) -> ByteBuffer {
         var bytes: ByteBuffer = ByteBuffer(capacity: 128)
-        bytes.pack(caller)
         write(&bytes)
         let (high, low): (UInt64, UInt64) = Murmur3.hash128(bytes)
         bytes.clear()
         bytes.pack(high, low)
+        // Not hashed, because collisions of Murmur3 can be made.
+        bytes.writeString(caller)
         return bytes
     }
 }

@@ -18,7 +18,7 @@ final class Backfill {
 
     init(of table: Table, at version: Int, in catalogue: Catalogue, then next: @escaping () -> Void) {
         (self.table, self.version, self.catalogue, completion) = (table, version, catalogue, next)
-        (row, lastSave) = (RowKeys.start(ofHash: table.builtHash, in: table.schema.id), catalogue.calls.now)
+        (row, lastSave) = (table.builtRow ?? RowKeys.start(ofHash: 0, in: table.schema.id), catalogue.calls.now)
         wanted = table.schema
         wanted.indexes.removeAll { !table.building.contains($0.id) }
         if let expiry = wanted.expiry, !table.building.contains(expiry.id) { wanted.expiry = nil }
@@ -45,7 +45,7 @@ final class Backfill {
     /// Writes the progress down, which also shows that the table is the same at the latest version.
     private func save(isComplete: Bool) {
         var next: Table = table
-        (next.building, next.builtHash) = isComplete ? ([], 0) : (table.building, RowKeys.hash(inRow: row))
+        (next.building, next.builtRow) = isComplete ? ([], nil) : (table.building, row)
         let least: Int = catalogue.calls.latestVersion
         catalogue.replace(wanted.name, table, by: next) { [self] result in
             guard case .success(let excerpt?) = result, excerpt.version >= least, !isComplete else {

@@ -43,7 +43,7 @@ struct ReplaceTable: Step {
         table.fence = Fence(
             version: context.state.version, dropped: (old.fence?.dropped ?? []) + before.filter { !after.contains($0) })
         table.building = after.filter { old.building.contains($0) || !before.contains($0) }
-        if !after.allSatisfy(before.contains) { (table.builtHash, context.addsData) = (0, true) }
+        if !after.allSatisfy(before.contains) { (table.builtRow, context.addsData) = (nil, true) }
     }
 }
 

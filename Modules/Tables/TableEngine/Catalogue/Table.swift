@@ -15,8 +15,8 @@ package struct Table: Equatable, Sendable {
     package internal(set) var creationTime: UInt64 = 0
     /// The IDs of the indexes, and of the time to live, that older items are still being added to.
     package internal(set) var building: [UInt64] = []
-    /// The hash before which all partition keys have been added.
-    var builtHash: Int = 0
+    /// The row before which all items have been added; `nil` at first.
+    var builtRow: ByteBuffer?
     /// What each shard has to be told before the table's last change is complete.
     var fence: Fence?
 
@@ -25,7 +25,7 @@ package struct Table: Equatable, Sendable {
     }
 
     /// The share of the items that the indexes in ``building`` have, from 0 to 1.
-    package var progress: Double { Double(builtHash) / 0x1p32 }
+    package var progress: Double { Double(builtRow.map(RowKeys.hash(inRow:)) ?? 0) / 0x1p32 }
 
     var hasWork: Bool { fence != nil || !building.isEmpty }
 
@@ -40,10 +40,10 @@ extension Table: Packable {
         guard try buffer.unpack() == Self.format else { throw .invalid("format") }
         (schema, settings, isDeleting) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
         (creationTime, building) = try (buffer.unpack(), buffer.unpack())
-        (builtHash, fence) = try (buffer.decodeCount(limit: Int(UInt32.max), "hash"), buffer.unpack())
+        (builtRow, fence) = try (buffer.unpack(), buffer.unpack())
     }
 
     package func encode(into buffer: inout ByteBuffer) {
-        buffer.pack(Self.format, schema, settings, isDeleting, creationTime, building, builtHash, fence)
+        buffer.pack(Self.format, schema, settings, isDeleting, creationTime, building, builtRow, fence)
     }
 }

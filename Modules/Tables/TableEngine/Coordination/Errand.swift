@@ -1,4 +1,5 @@
 import PlantedBugs
+import RowGroups
 import StateMachines
 
 /// The way of one operation to the shards: under one version of the catalogue, and until a deadline.
@@ -36,7 +37,7 @@ struct Errand {
                     return next(.success((items, answer.last)))
                 }
                 // A record is also gone if its attempt has committed and finished since the rows were read.
-                calls.send(decided, to: .shard(shard)) { result in
+                resolve(decided, in: shard) { result in
                     guard result.mapError(\.withoutEffect).value(else: next) != nil else { return }
                     if isLate { next(.failure(.timeout)) } else { read(step, in: shard, then: next) }
                 }
@@ -44,27 +45,41 @@ struct Errand {
         }
     }
 
-    /// Resolves a shard's intents of those attempts that are decided, and tells whether all were.
-    func settle(_ holders: [Attempt], in shard: Int, isImpatient: Bool, then next: @escaping Completion<Bool>) {
+    /// Resolves a shard's intents of those attempts that are decided or overdue, and tells whether all were.
+    func settle(_ holders: [Attempt], in shard: Int, then next: @escaping Completion<Bool>) {
         let attempts: [Attempt] = holders.distinct
-        inquire(after: attempts, isImpatient: isImpatient) { result in
+        inquire(after: attempts, isImpatient: true) { result in
             guard let decided = result.value(else: next) else { return }
             let count: Int = decided.committed.count + decided.aborted.count
             guard count > 0 else { return next(.success(attempts.isEmpty)) }
-            calls.send(decided, to: .shard(shard)) {
+            resolve(decided, in: shard) {
                 next($0.map { _ in count == attempts.count }.mapError(\.withoutEffect))
             }
         }
     }
 
-    /// Applies the intents of committed attempts in all of their shards, after which their records can go.
-    func finish(_ attempts: [Attempt], in shards: [Int], then next: @escaping (_ isFinished: Bool) -> Void = { _ in }) {
+    /// Applies the intents of a committed attempt in all of its shards, after which its record can go.
+    func finish(_ attempt: Attempt, in shards: [Int], then next: @escaping (_ isFinished: Bool) -> Void = { _ in }) {
         gatherAll(shards) {
-            calls.send(Resolve(committed: attempts), to: .shard($0), then: $1)
+            resolve(Resolve(committed: [attempt]), in: $0, then: $1)
         } then: { result in
             if case .failure = result, !PlantedBug.recordEndsBeforeIntents.isPlanted { return next(false) }
-            for attempt in attempts { calls.noteFinished(attempt) }
+            calls.noteFinished(attempt)
             next(true)
+        }
+    }
+
+    /// Resolves intents in as many steps as it takes, because what has committed must never be too large for that.
+    func resolve(_ decided: Resolve, in shard: Int, then next: @escaping Completion<Done>) {
+        var step: Resolve = decided
+        step.limit = min(step.limit, calls.limits.batchIntents)
+        calls.send(step, to: .shard(shard)) { result in
+            if case .failure(.failed(.notApplied(let failure))) = result, failure.kind == .tooLarge, step.limit > 1 {
+                step.limit = max(step.limit / 4, 1)
+                return resolve(step, in: shard, then: next)
+            }
+            guard let isComplete = result.value(else: next) else { return }
+            if isComplete { next(.success(Done())) } else { resolve(step, in: shard, then: next) }
         }
     }
 

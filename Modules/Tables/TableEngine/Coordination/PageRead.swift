@@ -9,6 +9,7 @@ final class PageRead {
     private let errand: Errand
     private let completion: Completion<OperationResult>
     private let isReversed: Bool
+    private let isScan: Bool
     private let fetched: TableSchema?
     private var range: KeyRange
     private var shards: Range<Int>
@@ -28,11 +29,11 @@ final class PageRead {
         switch request.extent {
         case .partition(let key, let sortKeys, let isReversed):
             (range, self.isReversed) = (RowKeys.rows(of: key, in: space, sortKeys: sortKeys), isReversed)
-            lastHash = RowKeys.hash(of: key)
+            (lastHash, isScan) = (RowKeys.hash(of: key), false)
         case .segment(let number, let count):
             lastHash = RowKeys.firstHash(ofPart: number + 1, among: count) - 1
             range = RowKeys.rows(withHashes: RowKeys.firstHash(ofPart: number, among: count)..<lastHash + 1, in: space)
-            isReversed = false
+            (isReversed, isScan) = (false, true)
         }
         if let (item, entry) = request.after {
             range = range.after(
@@ -59,7 +60,8 @@ final class PageRead {
                     }
                 }
                 if let last = rows.last {
-                    // Intents have counted towards the limit.
+                    // Intents have counted towards the limit. Backups rely on one read of a shard for each page.
+                    if isScan, !items.isEmpty { return completion(.success(.page(items, isCut: true))) }
                     range = range.after(last, isReversed: isReversed)
                     return run()
                 }

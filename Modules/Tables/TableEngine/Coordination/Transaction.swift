@@ -88,7 +88,7 @@ final class Transaction {
         calls.send(step, to: .shard(plan.home)) { [self] result in
             switch result {
             case .success(let answer) where answer.isCommitted:
-                errand.finish([attempt], in: others)
+                errand.finish(attempt, in: others)
                 for part in late { Self.run(WritePlan(part.work, in: part.shard), for: errand) { _ in } }
                 end(with: results, isRepetition: false)
             case .success(let answer):
@@ -121,7 +121,7 @@ final class Transaction {
     }
 
     private func discardIntents() {
-        for shard in exchange(&others, with: []) { calls.send(Resolve(aborted: [attempt]), to: .shard(shard)) { _ in } }
+        for shard in exchange(&others, with: []) { errand.resolve(Resolve(aborted: [attempt]), in: shard) { _ in } }
     }
 
     /// The next attempt keeps the start, so it is soon the oldest, and gives way to nobody.
@@ -163,7 +163,7 @@ final class Transaction {
         calls.send(step, to: .shard(part.shard), version: errand.version) { [self] result in
             switch result {
             case .success(.blocked(let holders, let blocked, let mayWait)):
-                errand.settle(holders, in: part.shard, isImpatient: true) { [self] result in
+                errand.settle(holders, in: part.shard) { [self] result in
                     guard let isFree = result.value(else: next) else { return }
                     guard errand.isLate || !isFree && !mayWait else {
                         return prepare(part, opening: opening, then: next)

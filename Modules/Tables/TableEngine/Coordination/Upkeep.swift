@@ -30,18 +30,26 @@ final class Upkeep {
         calls.send(Tidy(finished: calls.takeFinished(in: shard)), to: .shard(shard)) { [self] result in
             guard case .success(let found) = result else { return next() }
             let errand: Errand = Errand(calls, version: calls.latestVersion)
-            errand.settle(found.holders, in: shard, isImpatient: false) { [self] _ in
-                errand.finish(found.committed.map { Attempt(home: shard, id: $0) }, in: found.shards) {
-                    [self] isFinished in
-                    if isFinished, found.committed.count == Tidy.attemptLimit { return tidy(shard, then: next) }
-                    guard !found.expiring.isEmpty else { return next() }
-                    forEachTable(of: LookUp(spaces: found.expiring)) { table, version, next in
-                        self.expire(table.schema, at: version, in: shard, batches: Self.batchLimit, then: next)
-                    } then: {
-                        next()
-                    }
+            // Each attempt by itself, so that one with a shard that is down does not hold up the others.
+            gather(found.holders) {
+                errand.settle([$0], in: shard, then: $1)
+            } then: { [self] _ in
+                gather(Array(zip(found.committed, found.shards))) {
+                    errand.finish(Attempt(home: shard, id: $0.0), in: $0.1, then: $1)
+                } then: { [self] areFinished in
+                    if areFinished.count(where: \.self) == Tidy.attemptLimit { return tidy(shard, then: next) }
+                    expire(found.expiring, in: shard, then: next)
                 }
             }
+        }
+    }
+
+    private func expire(_ spaces: [UInt64], in shard: Int, then next: @escaping () -> Void) {
+        guard !spaces.isEmpty else { return next() }
+        forEachTable(of: LookUp(spaces: spaces)) { table, version, next in
+            self.expire(table.schema, at: version, in: shard, batches: Self.batchLimit, then: next)
+        } then: {
+            next()
         }
     }
 

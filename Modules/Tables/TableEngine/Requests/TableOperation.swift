@@ -17,7 +17,7 @@ package enum OperationResult: Equatable, Sendable {
     case written(reports: [ByteBuffer], isRepetition: Bool)
     /// The error of each change that has one. Nothing was written.
     case rejected([TableError?])
-    /// A page that is cut has reached one of its limits, and is not empty. Otherwise it is the last.
+    /// A page that is cut is not empty, and has usually reached a limit. Any other is the last.
     case page([StoredItem], isCut: Bool)
 }
 
@@ -33,13 +33,13 @@ package struct ItemAddress: Hashable, Sendable {
 /// What the repetitions of a write have in common, so that only one of them is applied within ten minutes.
 package struct RequestName: Equatable, Sendable {
     package enum Kind: Equatable, Sendable {
-        /// The digest covers the content. If the client has sent it before, a rejection is final too.
+        /// The digest covers the content. If a retry for one item is rejected, that is final too.
         case invocation(isRetry: Bool)
         /// The client has chosen the name, and must not use it for another content, of which this is the digest.
         case token(content: UInt64)
     }
 
-    /// 16 bytes of a hash.
+    /// A hash, and the caller, who must not be able to choose the name of another.
     package let digest: ByteBuffer
     package let kind: Kind
 

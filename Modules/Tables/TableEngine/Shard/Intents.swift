@@ -22,15 +22,18 @@ struct RowChange: Packable {
     let key: ByteBuffer
     /// The row's next value, which may be none; `nil` if the row is only held.
     let next: ByteBuffer??
+    /// Whether the row belongs to an index or a time to live.
+    let isEntry: Bool
 
-    init(_ key: ByteBuffer, next: ByteBuffer??) {
-        (self.key, self.next) = (key, next)
+    init(_ key: ByteBuffer, next: ByteBuffer??, isEntry: Bool = false) {
+        (self.key, self.next, self.isEntry) = (key, next, isEntry)
     }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        (key, next) = try (buffer.unpack(), buffer.unpack())
+        (key, next, isEntry) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
     }
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(key, next) }
+
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(key, next, isEntry) }
 
     var isSetting: Bool { next.map { $0 != nil } ?? false }
 
@@ -46,16 +49,17 @@ struct Intent: Packable {
     /// When the transaction's first attempt has begun.
     let start: UInt64
     let next: ByteBuffer??
+    let isEntry: Bool
 
-    init(of attempt: Attempt, start: UInt64, next: ByteBuffer??) {
-        (self.attempt, self.start, self.next) = (attempt, start, next)
+    init(_ change: RowChange, of attempt: Attempt, start: UInt64) {
+        (self.attempt, self.start, next, isEntry) = (attempt, start, change.next, change.isEntry)
     }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        (attempt, start, next) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
+        (attempt, start, next, isEntry) = try (buffer.unpack(), buffer.unpack(), buffer.unpack(), buffer.unpack())
     }
 
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(attempt, start, next) }
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(attempt, start, next, isEntry) }
 }
 
 /// The intents of a shard. They lie side by side, apart from their rows, so that all of them are found at once.
@@ -84,14 +88,21 @@ struct Intents {
     }
 
     func add(_ change: RowChange, of attempt: Attempt, start: UInt64) throws(GroupFailure) {
-        try context.rows.set(Self.key(on: change.key), to: Intent(of: attempt, start: start, next: change.next).packed)
+        try context.rows.set(Self.key(on: change.key), to: Intent(change, of: attempt, start: start).packed)
     }
 
-    /// Removes the intents of some attempts, and applies those of the committed ones.
-    func resolve(committed: [Attempt], aborted: [Attempt]) throws(GroupFailure) {
-        for (row, intent) in try all() where committed.contains(intent.attempt) || aborted.contains(intent.attempt) {
+    /// Removes intents of some attempts, and applies those of the committed ones. Returns whether none is left.
+    ///
+    /// Entries come first. So a writer that finds its item free need not look at that item's entries in this shard.
+    @discardableResult
+    func resolve(committed: [Attempt], aborted: [Attempt], limit: Int = .max) throws(GroupFailure) -> Bool {
+        let own: [Held] = try all().filter {
+            committed.contains($0.intent.attempt) || aborted.contains($0.intent.attempt)
+        }
+        for (row, intent) in (own.filter(\.intent.isEntry) + own.filter { !$0.intent.isEntry }).prefix(limit) {
             try context.rows.remove(Self.key(on: row))
             if committed.contains(intent.attempt) { try RowChange(row, next: intent.next).apply(to: context.rows) }
         }
+        return own.count <= limit
     }
 }

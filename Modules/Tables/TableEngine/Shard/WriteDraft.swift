@@ -14,7 +14,7 @@ struct WriteDraft {
     private(set) var results: [ActionResult] = []
     /// The intents in the way, with the places of their actions. If there are any, all else is void.
     private(set) var obstacles: [(place: Int, held: Intents.Held)] = []
-    /// The size of the items that actions have read or made.
+    /// The size of the items of the actions: for each, the larger of before and after.
     private(set) var itemBytes: Int = 0
     private var entryBytes: Int = 0
     private let context: StepContext
@@ -31,6 +31,8 @@ struct WriteDraft {
             }
         case .entries(let changes):
             try findObstacles(on: changes.map(\.key))
+            // A page that is lost has to fail the write now, and not its resolution.
+            for change in changes { _ = try context.rows.value(for: change.key) }
             own = changes
         case .backfill(let schema, let row):
             results = [.done(report: try backfill(schema, from: row).packed)]
@@ -47,9 +49,9 @@ struct WriteDraft {
 
     private mutating func add(_ action: Work.Action, in schema: TableSchema) throws(GroupFailure) -> ActionResult {
         let stored: StoredItem? = try context.value(for: action.row)
+        itemBytes += stored?.byteCount ?? 0
         guard let change = action.change else {
             own.append(RowChange(action.row, next: nil))
-            itemBytes += stored?.byteCount ?? 0
             return .done(report: stored.packed)
         }
         let old: Item? = if let stored { try Item(stored: stored.bytes) } else { nil }
@@ -61,7 +63,7 @@ struct WriteDraft {
         }
         let next: StoredItem? = new.map { StoredItem($0, stamp: context.rows.seed) }
         own.append(RowChange(action.row, next: .some(next?.packed)))
-        itemBytes += next?.byteCount ?? 0
+        itemBytes += max((next?.byteCount ?? 0) - (stored?.byteCount ?? 0), 0)
         if new != nil || isSole || !PlantedBug.transactionLeavesEntries.isPlanted {
             changeEntries(of: action.row, from: old, to: new, in: schema)
         }
@@ -104,7 +106,7 @@ struct WriteDraft {
                 own.append(RowChange(row, next: .some(nil)))
                 changeEntries(of: row, from: try item(in: value), to: nil, in: schema)
             } else {
-                own += [RowChange(row, next: nil), RowChange(key, next: .some(nil))]
+                own += [RowChange(row, next: nil), RowChange(key, next: .some(nil), isEntry: true)]
             }
             count += 1
             return hasRoom(after: count)
@@ -155,10 +157,7 @@ struct WriteDraft {
 
     private mutating func addEntry(_ key: ByteBuffer, _ value: ByteBuffer?, isOwn: Bool) {
         entryBytes += key.readableBytes + (value?.readableBytes ?? 0)
-        if isOwn {
-            own.append(RowChange(key, next: .some(value)))
-        } else {
-            foreign.append(RowChange(key, next: .some(value)))
-        }
+        let change: RowChange = RowChange(key, next: .some(value), isEntry: true)
+        if isOwn { own.append(change) } else { foreign.append(change) }
     }
 }

@@ -62,7 +62,8 @@ struct Prepare: Step {
             if opening.isSole, foreign.isEmpty {
                 for change in own { try change.apply(to: context.rows) }
                 // After the rejection of a retry, the delayed first try must not be applied.
-                if !isRejected || opening.name?.kind == .invocation(isRetry: true) {
+                if !isRejected || opening.name?.kind == .invocation(isRetry: true) && work.changesOneItem {
+                    context.addsData = context.addsData || isRejected
                     try context.receipts.add(draft.results, of: opening.name)
                 }
                 return .ended(draft.results)

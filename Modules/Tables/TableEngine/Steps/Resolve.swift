@@ -9,16 +9,18 @@ struct Resolve: Step {
 
     var committed: [Attempt] = []
     var aborted: [Attempt] = []
+    /// The most intents to resolve.
+    var limit: Int = .max
 
-    func run(in context: StepContext) throws(GroupFailure) -> Done {
-        try context.intents.resolve(committed: committed, aborted: aborted)
-        return Done()
+    /// Returns whether none is left.
+    func run(in context: StepContext) throws(GroupFailure) -> Bool {
+        try context.intents.resolve(committed: committed, aborted: aborted, limit: limit)
     }
 }
 
 extension Resolve {
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        (committed, aborted) = try (buffer.unpack(), buffer.unpack())
+        (committed, aborted, limit) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
     }
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(committed, aborted) }
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(committed, aborted, limit) }
 }

@@ -7,9 +7,9 @@ struct Tidy: Step {
     struct Answer {
         /// The attempts that have old intents here.
         var holders: [Attempt] = []
-        /// The IDs of old records that have committed, and the shards that any of them names.
+        /// The IDs of old records that have committed, and the shards of each.
         var committed: [UInt64] = []
-        var shards: [Int] = []
+        var shards: [[Int]] = []
         /// The spaces that have expired items.
         var expiring: [UInt64] = []
     }
@@ -27,19 +27,17 @@ struct Tidy: Step {
         try context.receipts.dropExpired()
         var answer: Answer = Answer()
         let age: UInt64 = context.limits.orphanAge
-        var shards: Set<Int> = []
         try context.scan(RowKeys.all(.record)) { key, value throws(GroupFailure) in
             let record: Record = try Record(stored: value)
             guard context.isOverdue(record.time, by: age) else { return true }
-            if record.isCommitted {
+            if let shards = record.shards {
+                answer.shards.append(shards)
                 answer.committed.append(RowKeys.number(0, in: key))
             } else {
                 try context.rows.remove(key)
             }
-            shards.formUnion(record.shards ?? [])
             return answer.committed.count < Self.attemptLimit
         }
-        answer.shards = shards.sorted()
         let old: [Intent] = try context.intents.all().map(\.intent).filter { context.isOverdue($0.start, by: age) }
         answer.holders = Array(old.map(\.attempt).distinct.prefix(Self.attemptLimit))
         var rest: KeyRange? = RowKeys.all(.expiry)

@@ -36,13 +36,13 @@ extension ModelItem {
     init(_ item: Item) {
         self.init(
             writer: item.number("w") ?? -1, count: item.number("n") ?? 0, colour: item.number("c"),
-            isDoomed: item["t"] != nil)
+            isDoomed: item.number("t") == TableNodes.epoch - 1)
     }
 }
 
 /// A change of an item, for the model and for the real table.
 struct ModelAction: Sendable {
-    enum Kind: Sendable {
+    enum Kind: Equatable, Sendable {
         case put(colour: Int?, isDoomed: Bool)
         /// Counts, rescues the item from its expiry, and may give it another colour.
         case update(colour: Int?)
@@ -74,7 +74,8 @@ struct ModelAction: Sendable {
         switch kind {
         case .put(let colour, let isDoomed):
             let rest: Item = Item([
-                "w": number(writer), "c": number(colour), "t": number(isDoomed ? TableNodes.epoch - 1 : nil),
+                "w": number(writer), "c": number(colour),
+                "t": number(isDoomed ? TableNodes.epoch - 1 : TableNodes.epoch + 100 * 86_400),
             ])
             change = ItemChange(.put, Item(name.key.attributes + rest.attributes))
         case .update(let colour):

@@ -56,7 +56,7 @@ final class SimulatedWrite {
             case (let time, .success(.written(let reports, _)))?:
                 applied.append((time, reports))
             case (let time, .success(.rejected(let errors)))?:
-                isRefused = isRefused || naming == .invocation && number > 0
+                isRefused = isRefused || naming == .invocation && number > 0 && actions[0].kind != .check
                 for case (let action, let error?) in zip(actions, errors) {
                     let item: ModelItem? = error.item.map(ModelItem.init)
                     guard item?.writer != action.writer, !action.admits(item) else {

@@ -68,7 +68,7 @@ struct TableAudit {
             }
             if !own.isEmpty { clients.note(own.map { .equals($0.place, byName[$0]) }, in: round, since: began) }
         }
-        var count: Int = items.count
+        var count: Int = items.count + items.count { $0["t"] != nil }
         for (place, index) in schema.indexes.enumerated() {
             let expected: [Item] = items.filter { ModelItem($0).colour != nil }.map {
                 index.isGlobal ? $0 : $0.keeping(["p", "s", "c"])

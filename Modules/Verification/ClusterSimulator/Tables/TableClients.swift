@@ -16,10 +16,14 @@ final class TableClients {
     /// What is left of the round. A failed write takes more, because it makes the search longer.
     private var budget: Int = 30
     private let longestPause: Int64
+    /// Whether all writes move an item between two keys, so that items come and go during a read.
+    private let isMoving: Bool
+    private var violation: Violation?
     private var generator: SeededGenerator
 
     init(in cluster: any TableCluster, longestPause: Int64, seed: UInt64) {
         (self.longestPause, generator) = (longestPause, SeededGenerator(seed: seed ^ 0x7ab1e5))
+        isMoving = generator.chance(1, in: 4)
         nodes = TableNodes(in: cluster, seed: generator.next())
         administrator = TableAdministrator(of: nodes, seed: generator.next())
     }
@@ -39,6 +43,7 @@ final class TableClients {
 
     /// Judges the replies before some time.
     func judge(before end: Int64) throws(Violation) {
+        if let violation, end == .max { throw violation }
         var judged: [TableHistory] = histories.map { TableHistory(events: $0.events.filter { $0.ended ?? end < end }) }
         for write in writes { judged[write.actions[0].name.round].events += try write.events(before: end) }
         for (round, history) in judged.enumerated() {
@@ -60,10 +65,12 @@ final class TableClients {
                 budget = 10 + Int(generator.below(40))
             }
             budget -= 1
-            let names: [ItemName] = ItemName.places.shuffled(using: &generator).map {
+            let names: [ItemName] = ItemName.places.suffix(isMoving ? 2 : 4).shuffled(using: &generator).map {
                 ItemName(round: histories.count - 1, place: $0)
             }
             switch generator.below(10) {
+            case 0..<3 where isMoving: send(move(from: names[0], to: names[1]))
+            case _ where isMoving: get(names, then: waiting { [unowned self] _ in scheduleTurn() })
             case 0..<5: send(drawWrite(of: names.prefix(max(Int(generator.below(4)), 1))))
             case 5..<8:
                 get(
@@ -98,6 +105,15 @@ final class TableClients {
         writes.append(
             SimulatedWrite(
                 actions, naming: naming, reachesFurther: names.count > 1 && generator.chance(1, in: 6), at: now))
+        return writes[writes.count - 1]
+    }
+
+    private func move(from source: ItemName, to target: ItemName) -> SimulatedWrite {
+        let actions: [ModelAction] = [
+            ModelAction(name: source, kind: .delete, writer: writes.count, mustExist: nil),
+            ModelAction(name: target, kind: .update(colour: nil), writer: writes.count, mustExist: nil),
+        ]
+        writes.append(SimulatedWrite(actions, naming: .none, reachesFurther: false, at: now))
         return writes[writes.count - 1]
     }
 
@@ -147,6 +163,13 @@ final class TableClients {
             let index: IndexSchema? = query(tables[0]).index.map { tables[0].schema.indexes[$0] }
             guard index.map({ administrator.dropped.contains($0.name) }) != true else { return next(true) }
             let found: [Item] = rows.map(Item.init(row:))
+            let isAsked: (Item) -> Bool = {
+                index?.isGlobal == true ? ModelItem($0).colour == colour : $0.name.partition == name.partition
+            }
+            if Set(found.map(\.name)).count < found.count || !found.allSatisfy(isAsked) {
+                violation = Violation(
+                    .tablesAreSerializable, "a query in round \(name.round) has an item twice, or a foreign one")
+            }
             for item in found { note([.equals(item.name.place, ModelItem(item))], in: item.name.round, since: now) }
             for other in ItemName.places.map({ ItemName(round: name.round, place: $0) })
             where !isCut && other.table == name.table && !found.contains(where: { $0.name == other }) {

@@ -36,6 +36,7 @@ final class TableNodes {
         (self.cluster, generator) = (cluster, SeededGenerator(seed: seed))
         limits.shardCount = 2 + Int(generator.below(4))
         limits.batchItems = 1 << generator.below(6)
+        limits.batchIntents = 1 << generator.below(8)
         if generator.chance(1, in: 2) {
             limits.patience = .nanoseconds(generator.logUniform(5_000_000...500_000_000))
             limits.pendingAge = UInt64(generator.logUniform(20...3000))

@@ -30,7 +30,7 @@ private struct TableReply: Decodable {
 
     var failure: RedisCall.Outcome {
         switch error?.split(separator: "#").last {
-        case "ServiceUnavailable", "ThrottlingException", "TransactionConflictException": .notApplied
+        case "ServiceUnavailable", "ThrottlingException": .notApplied
         case "TransactionCanceledException" where reasons?.contains { $0["Code"] == "TransactionConflict" } == true:
             .notApplied
         // DynamoDB has one type for a full disk, an unknown outcome and an internal error.
