@@ -42,6 +42,14 @@ import Testing
         #expect(try shop.census() == (lost == .decide ? [:] : [.item: 4]))
     }
 
+    @Test(arguments: [30, 49]) func `a record outlasts the outage of any of its shards`(shard: Int) throws {
+        shop.failing = [.resolve]
+        shop.write([put("p=a"), put("p=b c=red"), put("p=c")])
+        shop.tables.intercept = { _, name in name == TableGroup.shard(shard).name ? .notApplied(Shop.fault) : nil }
+        for _ in 0..<4 { shop.tables.wait(.seconds(5)) }
+        #expect(try shop.census() == [.item: 3, .intent: 1, .record: 1])
+    }
+
     @Test func `a token counts for ten minutes, for one content, and then leaves nothing`() throws {
         #expect(shop.write([put("p=a")], name: .token(content: 1)) == "written")
         for seconds in [0, 301, 299] { shop.tables.wait(.seconds(seconds)) }

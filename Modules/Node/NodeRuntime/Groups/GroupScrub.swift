@@ -43,7 +43,7 @@ final class GroupScrub: Sendable {
     private static let tables: [Group] = TableLimits().groups.map { group in
         Group(
             name: group.name,
-            message: "the tables have lost data that no owner has: restore the tables from a backup")
+            message: "the tables have lost data that no owner has: restore a backup into a new cluster")
     }
 
     private let state: Mutex<State> = Mutex(State())
