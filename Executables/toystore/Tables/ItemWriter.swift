@@ -11,7 +11,7 @@ struct ItemWriter {
     /// With the waiting items, such a one still fits into a frame.
     static let itemByteLimit: Int = 8 << 20
     private static let batchLimit: Int = 25
-    private static let waitingLimit: (count: Int, bytes: Int) = (16 * batchLimit, 2 << 20)
+    private static let waitingLimit: (count: Int, bytes: Int) = (8 * batchLimit, 2 << 20)
 
     private let table: RemoteTable
     private let keyNames: [String]

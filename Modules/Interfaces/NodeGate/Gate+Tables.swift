@@ -50,7 +50,7 @@ extension Gate {
             }
         }
         guard let line = context.line else { return perform(with: nil) }
-        line.enter(programOf: body.readableBytes, isRead: isRead, in: context) { passage in
+        line.enter(programOf: body.readableBytes, itemCount: call.itemCount, isRead: isRead, in: context) { passage in
             switch passage {
             case .open(let pass): perform(with: pass)
             case .refused(let failure): finish(with: DynamoReply(refusedByLine: failure))

@@ -81,11 +81,12 @@ package final class WaitingLine: Sendable {
 
     /// Tells whether the program of a group may begin, at once or after its wait.
     func enter(
-        programOf byteCount: Int, isRead: Bool, in context: RequestContext,
+        programOf byteCount: Int, itemCount: Int = 1, isRead: Bool, in context: RequestContext,
         then goOn: @escaping @Sendable (Passage<Pass>) -> Void
     ) {
-        let demand: Demand = Demand(
+        var demand: Demand = Demand(
             isRead ? .read : .write, byteCount: byteCount, principal: context.party, patience: timeout(asked: nil) / 2)
+        demand.itemCount = UInt8(clamping: itemCount)
         let decision: AdmissionQueue.Decision = traffic.enter(demand, in: self) {
             { [self] effect, waited in
                 guard case .begin(let ticket) = effect else {

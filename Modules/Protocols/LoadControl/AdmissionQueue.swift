@@ -93,6 +93,7 @@ package struct AdmissionQueue: Sendable {
             }
         lastNumber += 1
         var ticket = Ticket(connection: id, number: lastNumber, arrival: now, kind: demand.kind, byteCount: byteCount)
+        ticket.itemCount = demand.itemCount
         // What was announced includes the framing, so the write is a little smaller.
         let followsBody: Bool = demand.kind == .write && connection.body.map { 2 * byteCount >= $0.byteCount } == true
         ticket.isInReserve = followsBody && connection.body?.isInReserve == true

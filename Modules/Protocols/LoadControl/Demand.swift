@@ -19,6 +19,8 @@ package struct Demand: Hashable, Sendable {
     package let principal: UInt64
     /// How long it may wait, in nanoseconds.
     package let patience: Int64
+    /// The number of items of a batch or a transaction, each of which is the work of a request.
+    package var itemCount: UInt8 = 1
 
     package init(_ kind: Kind, byteCount: Int, principal: UInt64, patience: Int64) {
         self.kind = kind
@@ -41,8 +43,9 @@ package struct Ticket: Hashable, Sendable {
     let byteCount: Int
     /// Whether it is in the reserve for clients that pause.
     var isInReserve: Bool = false
+    var itemCount: UInt8 = 1
 
     /// The work, in units of a small request.
-    var cost: Int { 1 + byteCount / Self.bytesOfUnit }
-    var isSmall: Bool { byteCount < Self.bytesOfUnit }
+    var cost: Int { Int(itemCount) + byteCount / Self.bytesOfUnit }
+    var isSmall: Bool { cost == 1 }
 }

@@ -69,6 +69,8 @@ package struct DynamoCall: Sendable {
     }
 
     package var accesses: [Access] { translation.accesses }
+    /// The number of items of a batch or a transaction; otherwise 1.
+    package var itemCount: Int { translation.itemCount }
     /// What the tables have to do, unless the reply needs nothing of them.
     package var request: TableRequest? { translation.request }
 

@@ -13,6 +13,7 @@ struct Translation: Sendable {
     var write: (@Sendable (TableAnswer?, inout JSONWriter) throws -> Void)?
     /// Returns the reply if a table does not exist.
     var absence: @Sendable (String) -> DynamoReply = { DynamoReply(.notFound(table: $0)) }
+    var itemCount: Int = 1
 }
 
 extension Translation {
@@ -21,10 +22,11 @@ extension Translation {
 
     /// Creates a call for items. Its plan gets a table for each access, and returns `count` operations.
     init(
-        _ accesses: [DynamoCall.Access], count: Int = 1, plan: @escaping TableRequest.Plan,
+        _ accesses: [DynamoCall.Access], count: Int = 1, itemCount: Int? = nil, plan: @escaping TableRequest.Plan,
         reply: @escaping @Sendable ([Table], Results, inout JSONWriter) throws -> Void
     ) {
         self.init(accesses: accesses, request: .perform(tables: accesses.map(\.table), plan))
+        self.itemCount = itemCount ?? count
         write = { answer, json in
             guard case .performed(let tables, let results) = answer, tables.count == accesses.count,
                 results.count == count

@@ -57,7 +57,8 @@ final class APIHandler: HTTPHandler {
             guard head.method != .OPTIONS else { return .respond(try Reply(optionsFor: head)) }
             if let tableCall {
                 let hasRoom: Bool = !isRestricted && api.answers.haveRoom
-                let decision = tableCall.accept(head, fields: fields, hasRoom: hasRoom, limits: api.configuration)
+                let decision: Acceptance<ParsedRequest> = tableCall.accept(
+                    head, fields: fields, hasRoom: hasRoom, limits: api.configuration)
                 if case .receive = decision, let tracer = api.tracer { trace.begin(call: tableCall, head, in: tracer) }
                 return decision
             }

@@ -22,7 +22,7 @@ enum TransactionCalls {
             let key: Item = try get.required("Key").item()
             reads.append(ItemRead(table: table, key: key, projection: try ItemRead.projection(get), rate: 2))
         }
-        return Translation(accesses) { [reads] tables throws(TableError) in
+        return Translation(accesses, itemCount: reads.count) { [reads] tables throws(TableError) in
             let addresses: [ItemAddress] = try reads.map { read throws(TableError) in try read.address(in: tables) }
             guard Set(addresses).count == reads.count else { throw duplicates }
             return [.get(addresses)]
@@ -56,7 +56,7 @@ enum TransactionCalls {
         let token: String? = try given["ClientRequestToken"]?.text(1...36)
         let name: RequestName? =
             token.map { origin.name(token: $0, content: content) } ?? origin.names(of: "transaction", given)?[0]
-        return Translation(accesses) { [writes] tables throws(TableError) in
+        return Translation(accesses, itemCount: writes.count) { [writes] tables throws(TableError) in
             let steps: [(item: ItemAddress, change: ItemChange)] = try writes.map { write throws(TableError) in
                 try write.step(in: tables)
             }
