@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct TableRouteTests {
     private static func head(
-        _ target: String = "DynamoDB_20120810.DescribeLimits", host: String = "localhost", _ fields: String
+        target: String = "DynamoDB_20120810.DescribeLimits", host: String = "localhost", _ fields: String
     ) -> String {
         "POST / HTTP/1.1\r\nHost: \(host)\r\nX-Amz-Target: \(target)\r\n\(fields)\r\n\r\n"
     }
@@ -32,8 +32,11 @@ import Testing
     static let refusals: [(String, Int, String)] = [
         (head("Content-Length: 99000000\r\nExpect: 100-continue"), 413, "#ValidationException"),
         (head("Content-Length: 2\r\nContent-Encoding: gzip"), 400, "#ValidationException"),
-        (head("DynamoDBStreams_20120810.ListStreams", "Content-Length: 2"), 400, "does not support DynamoDB Streams"),
-        (head("AmazonSQS.SendMessage", "Content-Length: 2"), 400, "#UnknownOperationException"),
+        (
+            head(target: "DynamoDBStreams_20120810.ListStreams", "Content-Length: 2"), 400,
+            "does not support DynamoDB Streams"
+        ),
+        (head(target: "AmazonSQS.SendMessage", "Content-Length: 2"), 400, "#UnknownOperationException"),
         (head(host: "other.example", "Content-Length: 2"), 403, "--allow-host"),
         (head("Content-Length: 2\r\nOrigin: https://other.example"), 403, "--allow-origin"),
     ]
