@@ -50,6 +50,15 @@ import Testing
         #expect(try shop.census() == [.item: 3, .intent: 1, .record: 1])
     }
 
+    @Test func `after a conflict, a transaction waits in line, at one shard after the other`() {
+        shop.failing = [.decide]
+        shop.write([put("p=b"), put("p=c")])
+        (shop.failing, shop.programs) = ([], [])
+        #expect(shop.write([put("p=a"), put("p=b")]) == "written")
+        let prepares = shop.programs.filter { $0.program.readableBytesView.first == UInt8(StepKind.prepare.rawValue) }
+        #expect(prepares.map { String(buffer: $0.group).suffix(2) } == ["33", "30"] + ["33", "30", "30", "30", "33"])
+    }
+
     @Test func `a token counts for ten minutes, for one content, and then leaves nothing`() throws {
         #expect(shop.write([put("p=a")], name: .token(content: 1)) == "written")
         for seconds in [0, 301, 299] { shop.tables.wait(.seconds(seconds)) }

@@ -16,7 +16,7 @@ package struct TableLimits: Sendable {
     package var timeout: Duration = .seconds(8)
     /// How long a write waits for an intent before it asks the record, and loses its place in the line.
     package var patience: Duration = .seconds(3)
-    /// The milliseconds after which a blocked write aborts a pending transaction.
+    /// The milliseconds for which an intent may block writes, before they abort its attempt.
     package var pendingAge: UInt64 = 3000
     /// The milliseconds after which the upkeep finishes a transaction.
     package var orphanAge: UInt64 = 10_000

@@ -45,10 +45,10 @@ struct Errand {
         }
     }
 
-    /// Resolves a shard's intents of those attempts that are decided or overdue, and tells whether all were.
-    func settle(_ holders: [Attempt], in shard: Int, then next: @escaping Completion<Bool>) {
+    /// Resolves a shard's intents of those attempts that are decided, and tells whether all were.
+    func settle(_ holders: [Attempt], in shard: Int, isImpatient: Bool, then next: @escaping Completion<Bool>) {
         let attempts: [Attempt] = holders.distinct
-        inquire(after: attempts, isImpatient: true) { result in
+        inquire(after: attempts, isImpatient: isImpatient) { result in
             guard let decided = result.value(else: next) else { return }
             let count: Int = decided.committed.count + decided.aborted.count
             guard count > 0 else { return next(.success(attempts.isEmpty)) }

@@ -6,11 +6,10 @@ import TableItems
 final class Transaction {
     typealias Outcome = (results: [ActionResult], isRepetition: Bool)
 
-    private let plan: WritePlan
+    private var plan: WritePlan
     private let errand: Errand
     private let completion: Completion<Outcome>
     private var attempt: Attempt
-    private var start: UInt64?
     /// The shards besides its home to which the attempt has sent work.
     private var others: [Int] = []
     private var backoff: Backoff = Backoff()
@@ -42,27 +41,34 @@ final class Transaction {
     private func open() {
         let rest: [WritePlan.Part] = Array(plan.parts.dropFirst())
         guard PlantedBug.intentPrecedesRecord.isPlanted else { return openHome(before: rest, after: []) }
-        collectPromises(of: rest) { self.openHome(before: [], after: $0) }
+        collectPromises(of: rest, mayWait: false) { self.openHome(before: [], after: $0) }
     }
 
     private func openHome(before rest: [WritePlan.Part], after early: [Prepare.Promise]) {
         let opening: Prepare.Opening = Prepare.Opening(
             name: plan.name, isSole: plan.parts.count == 1, finished: calls.takeFinished(in: plan.home))
-        prepare(plan.parts[0], opening: opening) { [self] result in
+        prepare(plan.parts[0], opening: opening, mayWait: true) { [self] result in
             switch result {
             case .success(.ended(let results)):
                 end(with: results, isRepetition: false)
             case .success(.repeated(let receipt)):
                 end(with: receipt)
             case .success(.promised(let promise)):
-                start = promise.start
-                collectPromises(of: rest) { self.judge([promise] + early + $0) }
+                holdItems(of: rest[...], after: [promise] + early)
             case .success:
                 completion(.failure(.malformed))
             case .failure(let setback):
                 if case .failed(.unknown) = setback { calls.send(abortion, to: .shard(plan.home)) { _ in } }
                 completion(.failure(opening.isSole ? setback : setback.withoutEffect))
             }
+        }
+    }
+
+    private func holdItems(of rest: ArraySlice<WritePlan.Part>, after promises: [Prepare.Promise]) {
+        guard !rest.isEmpty else { return judge(promises) }
+        let count: Int = plan.isOrdered ? 1 : rest.count
+        collectPromises(of: Array(rest.prefix(count)), mayWait: plan.isOrdered) {
+            self.holdItems(of: rest.dropFirst(count), after: promises + $0)
         }
     }
 
@@ -79,7 +85,8 @@ final class Transaction {
             WritePlan.Part(shard: shard, work: .entries(places.map { entries[$0] }), places: [])
         }
         guard !PlantedBug.entriesFollowTheCommit.isPlanted else { return commit(results, before: parts) }
-        collectPromises(of: parts) { _ in self.commit(results, before: []) }
+        // Whoever still holds one of these entries has let go of its item, and so is decided.
+        collectPromises(of: parts, mayWait: true) { _ in self.commit(results, before: []) }
     }
 
     private func commit(_ results: [ActionResult], before late: [WritePlan.Part]) {
@@ -124,10 +131,10 @@ final class Transaction {
         for shard in exchange(&others, with: []) { errand.resolve(Resolve(aborted: [attempt]), in: shard) { _ in } }
     }
 
-    /// The next attempt keeps the start, so it is soon the oldest, and gives way to nobody.
     private func beginAgain(after conflicts: [Int]) {
         guard !errand.isLate else { return completion(.failure(.failed(.conflict(conflicts)))) }
         if !PlantedBug.attemptIsReused.isPlanted { attempt = Attempt(home: plan.home, id: calls.generator.next()) }
+        plan.order()
         calls.pause(&backoff, then: open)
     }
 
@@ -141,10 +148,12 @@ final class Transaction {
     }
 
     /// Prepares some parts in parallel, and aborts unless all of them promise.
-    private func collectPromises(of parts: [WritePlan.Part], then next: @escaping ([Prepare.Promise]) -> Void) {
+    private func collectPromises(
+        of parts: [WritePlan.Part], mayWait: Bool, then next: @escaping ([Prepare.Promise]) -> Void
+    ) {
         others = (others + parts.map(\.shard)).distinct.filter { $0 != plan.home }
         gatherAll(parts) { part, next in
-            prepare(part, opening: nil) { result in
+            prepare(part, opening: nil, mayWait: mayWait) { result in
                 next(
                     result.flatMap {
                         if case .promised(let promise) = $0 { .success(promise) } else { .failure(.malformed) }
@@ -157,16 +166,17 @@ final class Transaction {
 
     /// Sends a part until no intent is in its way, or it has to give way itself.
     private func prepare(
-        _ part: WritePlan.Part, opening: Prepare.Opening?, then next: @escaping Completion<Prepare.Answer>
+        _ part: WritePlan.Part, opening: Prepare.Opening?, mayWait: Bool,
+        then next: @escaping Completion<Prepare.Answer>
     ) {
-        let step: Prepare = Prepare(attempt: attempt, start: start, opening: opening, work: part.work)
+        let step: Prepare = Prepare(attempt: attempt, mayWait: mayWait, opening: opening, work: part.work)
         calls.send(step, to: .shard(part.shard), version: errand.version) { [self] result in
             switch result {
-            case .success(.blocked(let holders, let blocked, let mayWait)):
-                errand.settle(holders, in: part.shard) { [self] result in
+            case .success(.blocked(let holders, let blocked, let areOverdue)):
+                errand.settle(holders, in: part.shard, isImpatient: areOverdue) { [self] result in
                     guard let isFree = result.value(else: next) else { return }
                     guard errand.isLate || !isFree && !mayWait else {
-                        return prepare(part, opening: opening, then: next)
+                        return prepare(part, opening: opening, mayWait: mayWait, then: next)
                     }
                     let places: [Int] = blocked.filter(part.places.indices.contains).map { part.places[$0] }
                     next(.failure(.failed(.conflict(places.isEmpty ? plan.places : places))))
@@ -174,7 +184,7 @@ final class Transaction {
             case .success(.tooLarge):
                 next(.failure(.failed(.transactionIsTooLarge)))
             case .failure(.failed(.unknown)) where opening == nil && PlantedBug.unknownPrepareIsRepeated.isPlanted:
-                prepare(part, opening: nil, then: next)
+                prepare(part, opening: nil, mayWait: mayWait, then: next)
             default:
                 next(result)
             }

@@ -32,7 +32,7 @@ final class Upkeep {
             let errand: Errand = Errand(calls, version: calls.latestVersion)
             // Each attempt by itself, so that one with a shard that is down does not hold up the others.
             gather(found.holders) {
-                errand.settle([$0], in: shard, then: $1)
+                errand.settle([$0], in: shard, isImpatient: true, then: $1)
             } then: { [self] _ in
                 gather(Array(zip(found.committed, found.shards))) {
                     errand.finish(Attempt(home: shard, id: $0.0), in: $0.1, then: $1)

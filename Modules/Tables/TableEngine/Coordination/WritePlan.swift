@@ -10,7 +10,9 @@ struct WritePlan {
         let places: [Int]
     }
 
-    let parts: [Part]
+    private(set) var parts: [Part]
+    /// Whether the parts are prepared one after the other, by their shards. Only then can they wait without a deadlock.
+    private(set) var isOrdered: Bool = false
     let name: RequestName?
 
     /// Plans work of the upkeep.
@@ -43,6 +45,12 @@ struct WritePlan {
 
     var home: Int { parts[0].shard }
     var places: [Int] { parts.flatMap(\.places) }
+
+    mutating func order() {
+        let sorted: [Part] = parts.filter { !$0.places.isEmpty }.sorted { $0.shard < $1.shard }
+        parts = sorted[0].shard == home ? sorted : [Part(shard: home, work: .items([], []), places: [])] + sorted
+        isOrdered = true
+    }
 }
 
 extension ItemAddress {

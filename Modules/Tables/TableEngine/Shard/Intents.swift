@@ -1,3 +1,4 @@
+import Causality
 import RowGroups
 import StateMachines
 import TableItems
@@ -46,20 +47,20 @@ struct RowChange: Packable {
 /// A change that takes effect if its attempt commits. No other write passes it.
 struct Intent: Packable {
     let attempt: Attempt
-    /// When the transaction's first attempt has begun.
-    let start: UInt64
+    /// When it was left.
+    let time: UInt64
     let next: ByteBuffer??
     let isEntry: Bool
 
-    init(_ change: RowChange, of attempt: Attempt, start: UInt64) {
-        (self.attempt, self.start, next, isEntry) = (attempt, start, change.next, change.isEntry)
+    init(_ change: RowChange, of attempt: Attempt, time: UInt64) {
+        (self.attempt, self.time, next, isEntry) = (attempt, time, change.next, change.isEntry)
     }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        (attempt, start, next, isEntry) = try (buffer.unpack(), buffer.unpack(), buffer.unpack(), buffer.unpack())
+        (attempt, time, next, isEntry) = try (buffer.unpack(), buffer.unpack(), buffer.unpack(), buffer.unpack())
     }
 
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(attempt, start, next, isEntry) }
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(attempt, time, next, isEntry) }
 }
 
 /// The intents of a shard. They lie side by side, apart from their rows, so that all of them are found at once.
@@ -87,8 +88,8 @@ struct Intents {
         return held
     }
 
-    func add(_ change: RowChange, of attempt: Attempt, start: UInt64) throws(GroupFailure) {
-        try context.rows.set(Self.key(on: change.key), to: Intent(change, of: attempt, start: start).packed)
+    func add(_ change: RowChange, of attempt: Attempt) throws(GroupFailure) {
+        try context.rows.set(Self.key(on: change.key), to: Intent(change, of: attempt, time: context.time.wall).packed)
     }
 
     /// Removes intents of some attempts, and applies those of the committed ones. Returns whether none is left.

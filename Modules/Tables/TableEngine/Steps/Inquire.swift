@@ -8,14 +8,12 @@ struct Inquire: Step {
     static let isRead: Bool = true
 
     let id: UInt64
-    /// Whether to abort the attempt if it has been pending for long. That is always safe, so no clock has to be right.
+    /// Whether to abort the attempt if it is pending. That is always safe, so no clock has to be right.
     let isImpatient: Bool
 
     func run(in context: StepContext) throws(GroupFailure) -> Record? {
         guard let record = try Record.find(id, in: context) else { return nil }
-        guard isImpatient, !record.isCommitted, context.isOverdue(record.time, by: context.limits.pendingAge) else {
-            return record
-        }
+        guard isImpatient, !record.isCommitted else { return record }
         try Record.remove([id], in: context)
         return nil
     }

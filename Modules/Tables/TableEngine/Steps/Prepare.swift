@@ -15,7 +15,6 @@ struct Prepare: Step {
     }
 
     struct Promise {
-        let start: UInt64
         let results: [ActionResult]
         let entries: [RowChange]
         let itemBytes: Int
@@ -27,8 +26,9 @@ struct Prepare: Step {
         /// The whole write is over, without a record.
         case ended([ActionResult])
         case repeated(Receipt)
-        /// Nothing has happened, because these attempts hold the rows of these actions.
-        case blocked(by: [Attempt], places: [Int], mayWait: Bool)
+        /// Nothing has happened, because these attempts hold the rows of these actions. If some have done so for too
+        /// long, it names only those.
+        case blocked(by: [Attempt], places: [Int], areOverdue: Bool)
         case tooLarge
     }
 
@@ -36,22 +36,21 @@ struct Prepare: Step {
     static let isRead: Bool = false
 
     let attempt: Attempt
-    /// When the transaction has begun; `nil` if it does so now.
-    let start: UInt64?
+    /// Whether it waits for an intent that is in its way.
+    let mayWait: Bool
     let opening: Opening?
     let work: Work
 
     func run(in context: StepContext) throws(GroupFailure) -> Answer {
         if let receipt = try context.receipts.receipt(of: opening?.name) { return .repeated(receipt) }
-        let start: UInt64 = start ?? context.time.wall
         let draft: WriteDraft = try WriteDraft(work, isSole: opening?.isSole ?? false, in: context)
         if let first = draft.obstacles.first {
-            // An attempt that may hold rows waits only for younger ones, so there is no deadlock ("wait-die":
-            // Rosenkrantz, Stearns and Lewis, 1978).
             let intents: [Intent] = draft.obstacles.map(\.held.intent)
-            let mayWait: Bool = opening != nil || intents.allSatisfy { (start, attempt.id) < ($0.start, $0.attempt.id) }
-            if mayWait { context.awaited = Intents.key(on: first.held.row) }
-            return .blocked(by: intents.map(\.attempt), places: draft.obstacles.map(\.place), mayWait: mayWait)
+            let overdue: [Intent] = intents.filter { context.isOverdue($0.time, by: context.limits.pendingAge) }
+            if mayWait, overdue.isEmpty { context.awaited = Intents.key(on: first.held.row) }
+            return .blocked(
+                by: (overdue.isEmpty ? intents : overdue).map(\.attempt), places: draft.obstacles.map(\.place),
+                areOverdue: !overdue.isEmpty)
         }
         guard draft.itemBytes <= TableLimits.transactionBytes else { return .tooLarge }
         let isRejected: Bool = draft.results.contains { $0.error != nil }
@@ -70,17 +69,17 @@ struct Prepare: Step {
             }
             try Record(time: context.time.wall, shards: nil).store(as: attempt.id, in: context)
         }
-        for change in own { try context.intents.add(change, of: attempt, start: start) }
-        return .promised(Promise(start: start, results: draft.results, entries: foreign, itemBytes: draft.itemBytes))
+        for change in own { try context.intents.add(change, of: attempt) }
+        return .promised(Promise(results: draft.results, entries: foreign, itemBytes: draft.itemBytes))
     }
 }
 
 extension Prepare {
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        (attempt, start, opening, work) = try (buffer.unpack(), buffer.unpack(), buffer.unpack(), buffer.unpack())
+        (attempt, mayWait, opening, work) = try (buffer.unpack(), buffer.unpack(), buffer.unpack(), buffer.unpack())
     }
 
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(attempt, start, opening, work) }
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(attempt, mayWait, opening, work) }
 }
 
 extension Prepare.Opening: Packable {
@@ -97,11 +96,11 @@ extension Prepare.Answer: Packable {
         case 0:
             self = try .promised(
                 Prepare.Promise(
-                    start: buffer.unpack(), results: buffer.unpack(), entries: buffer.unpack(),
+                    results: buffer.unpack(), entries: buffer.unpack(),
                     itemBytes: buffer.unpack()))
         case 1: self = try .ended(buffer.unpack())
         case 2: self = try .repeated(buffer.unpack())
-        case 3: self = try .blocked(by: buffer.unpack(), places: buffer.unpack(), mayWait: buffer.unpack())
+        case 3: self = try .blocked(by: buffer.unpack(), places: buffer.unpack(), areOverdue: buffer.unpack())
         case 4: self = .tooLarge
         default: throw .invalid("answer")
         }
@@ -109,10 +108,10 @@ extension Prepare.Answer: Packable {
 
     func encode(into buffer: inout ByteBuffer) {
         switch self {
-        case .promised(let promise): buffer.pack(0, promise.start, promise.results, promise.entries, promise.itemBytes)
+        case .promised(let promise): buffer.pack(0, promise.results, promise.entries, promise.itemBytes)
         case .ended(let results): buffer.pack(1, results)
         case .repeated(let receipt): buffer.pack(2, receipt)
-        case .blocked(let attempts, let places, let mayWait): buffer.pack(3, attempts, places, mayWait)
+        case .blocked(let attempts, let places, let areOverdue): buffer.pack(3, attempts, places, areOverdue)
         case .tooLarge: buffer.pack(4)
         }
     }

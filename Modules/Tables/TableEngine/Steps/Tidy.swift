@@ -38,7 +38,7 @@ struct Tidy: Step {
             }
             return answer.committed.count < Self.attemptLimit
         }
-        let old: [Intent] = try context.intents.all().map(\.intent).filter { context.isOverdue($0.start, by: age) }
+        let old: [Intent] = try context.intents.all().map(\.intent).filter { context.isOverdue($0.time, by: age) }
         answer.holders = Array(old.map(\.attempt).distinct.prefix(Self.attemptLimit))
         var rest: KeyRange? = RowKeys.all(.expiry)
         while let range = rest, let first = try context.rows.rows(in: range, limit: 1).first?.key {
