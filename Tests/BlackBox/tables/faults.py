@@ -74,9 +74,9 @@ KINDS = (transfer, read_accounts, increment, put_or_delete)
 done, failed, repeated = ({kind: set() for kind in KINDS} for _ in range(3))
 
 
-def run_client(dynamodb, kind):
-    while not is_over.wait(random.random() / 10):
-        call = next(numbers)
+def run_client(dynamodb):
+    while not is_over.wait(random.random() / 50):
+        call, kind = next(numbers), random.choice(KINDS)
         try:
             if kind(dynamodb, call)["ResponseMetadata"]["RetryAttempts"]:
                 repeated[kind].add(call)
@@ -100,9 +100,9 @@ def balanced_client():
 
 
 def run_load():
-    clients = [*map(client, NODES), balanced_client(), balanced_client()]
-    with ThreadPoolExecutor(len(clients) * len(KINDS)) as pool:
-        runs = [pool.submit(run_client, each, kind) for each in clients for kind in KINDS]
+    clients = [*map(client, NODES), *(balanced_client() for _ in range(3))]
+    with ThreadPoolExecutor(len(clients)) as pool:
+        runs = [pool.submit(run_client, each) for each in clients]
         while not Path("finish").exists() and not wait(runs, 0.1, FIRST_EXCEPTION).done:
             Path("next").write_text(str(min(map(len, done.values()))))
             Path("next").rename("progress")
