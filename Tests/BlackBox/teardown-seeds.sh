@@ -18,4 +18,4 @@ passes_with() {
 for seed in 0 9 173; do passes_with "$seed" --atomic; done
 passes_with 2 --workload jobs --workload transfers --nemeses kill,join
 passes_with 9 --workload jobs --workload transfers
-passes_with 9 --workload table-transfers --workload table-counter
+passes_with 2 --workload table-transfers --workload table-counter --nemeses kill,join
