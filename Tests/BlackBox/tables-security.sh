@@ -14,7 +14,7 @@ use_tables "${ports[2]}" https
 # as KEYS COMMAND…: runs a command with the keys in a file.
 as() (
     set -a
-    # shellcheck disable=SC1090
+    # shellcheck source=/dev/null
     source "./$1" && "${@:2}"
 )
 advises() { admin security --json | grep -q "\"rotation\" : \"$1\""; }

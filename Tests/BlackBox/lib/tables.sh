@@ -8,6 +8,7 @@ venv=$root/.build/venv-tables
 require_aws_clients() {
     require_packages python3-venv && mkdir -p "$venv" || exit 1
     # Another script may be installing too.
+    # shellcheck disable=SC2094
     (
         flock 9
         [[ -f $venv/complete ]] && exit
