@@ -83,4 +83,11 @@ succeeds tar xf "$root/Tests/EarlierReleases/table-backup.tar.gz"
 succeeds other restore earlier --table orders --replace
 has orders orders.gz
 prints '^orders +p, s +40 .* ends +local, global$' other tables
+succeeds tar xf "$root/Tests/EarlierReleases/table-data-directory.tar.gz"
+new_port
+other_port=$port
+start rows --port "$port" --data-dir rows
+says rows '^ready ' 60
+has orders orders.gz
+prints '^orders +p, s +40 .* ends +local, global$' other tables
 echo "tables are exported, imported, backed up and restored"

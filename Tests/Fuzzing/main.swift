@@ -18,7 +18,7 @@ extension FuzzTarget {
         "frames": frames, "messages": messages, "datagrams": datagrams, "redis": redis, "redis-values": redisValues,
         "http": http, "http-bodies": httpBodies, "contexts": contexts, "cursors": cursors, "records": records,
         "manifests": manifests, "segments": segments, "backups": backups, "imports": imports, "access": access,
-        "expressions": expressions, "dynamodb": dynamoDB, "items": items,
+        "expressions": expressions, "dynamodb": dynamoDB, "items": items, "steps": tableSteps,
         "queries": queries, "groups": groups, "databases": databases,
     ]
 
