@@ -39,6 +39,19 @@ import Testing
         #expect(most <= 2 * Membership.generationSize + 5)
     }
 
+    @Test func `a replacement whose departure is cancelled has its seat, although records were dropped`() throws {
+        var membership = founders
+        for (old, new) in [(makeID(1), makeID(9)), (makeID(9), makeID(8))] {
+            membership.enroll(makeMember(new, state: .joining))
+            membership.apply(.replace(old, with: new, isAlive: false))
+        }
+        membership.apply(.leave(makeID(8)))
+        membership = turnover(10..<220, in: membership)
+        membership.apply(.stay(makeID(8)))
+        #expect(membership[makeID(9)] == nil)
+        #expect(HashRing(membership, configuration: try makeConfiguration(8, 3)).seat(of: makeID(8)) == makeID(1))
+    }
+
     @Test func `a node that still has a dropped record does not bring it back`() throws {
         var current = founders
         current.apply(.remove(makeID(1)))

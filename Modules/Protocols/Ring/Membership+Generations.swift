@@ -58,9 +58,20 @@ extension Membership {
     /// chain of replacements, only the first member is needed, if it names the last one.
     private static func withoutFormerMembers(_ records: [Member], before horizon: UInt16) -> [Member] {
         let seats = Seats(records)
+        // A departure can be cancelled, and the member then needs its seat again.
+        var spared: Set<NodeID> = Set(
+            records.filter { $0.effectiveState.isInRing && !$0.effectiveState.isPlaced }.map(\.id))
+        while let next = records.first(where: {
+            $0.directive.replacement.map(spared.contains) == true && !spared.contains($0.id)
+        }) {
+            spared.insert(next.id)
+        }
+        spared.subtract(records.compactMap(\.directive.replacement))
         var kept = records
         for record in records where record.generation < horizon && !record.effectiveState.isInRing {
-            guard let index = kept.firstIndex(where: { $0.id == record.id }) else { continue }
+            guard !spared.contains(record.id), let index = kept.firstIndex(where: { $0.id == record.id }) else {
+                continue
+            }
             var rest = kept
             let dropped = rest.remove(at: index).directive
             for index in rest.indices
