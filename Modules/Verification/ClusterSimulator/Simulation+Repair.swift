@@ -59,6 +59,10 @@ extension Simulation {
         try checkGaugeUnderLoad()
         try direct(.resume)
         if ClusterChecker(world: world).checkCopies() != nil { try awaitRepair() }
+        // Not earlier: while repair is paused, comparisons of the divergent keys can follow each other without a gap.
+        guard try run(for: Self.restLimit, until: isAtRest) else {
+            throw Violation(.comesToRest, "the cluster does not come to rest after the count of divergent keys")
+        }
         for entry in merged {
             let token = ring.tokenSpace.token(of: entry.key)
             for host in owners(of: token, ring)
@@ -84,9 +88,6 @@ extension Simulation {
         let reported = RepairChecker(world: world).status.divergentKeys
         workload.isStopped = true
         try run(for: workload.options.timeout + FaultInjector.second)
-        guard try run(for: Self.restLimit, until: isAtRest) else {
-            throw Violation(.comesToRest, "the cluster does not come to rest after the count under load")
-        }
         world.marks.count(.gaugedUnderLoad)
         guard abs(reported - actual) * 100 <= actual else {
             throw Violation(
