@@ -7,9 +7,10 @@ import TableItems
 extension FuzzTarget {
     /// The programs of tables, on a shard with rows. The samples are those of a write, a new index, reads and a visit.
     static func tableSteps() -> FuzzTarget {
-        var limits = TableLimits()
-        limits.shardCount = 1
-        func run(_ program: ByteBuffer, on group: inout IdealGroup) -> ByteBuffer? {
+        var small = TableLimits()
+        small.shardCount = 1
+        let limits = small
+        @Sendable func run(_ program: ByteBuffer, on group: inout IdealGroup) -> ByteBuffer? {
             try? group.run(seed: 0) { rows throws(GroupFailure) in
                 try TableInterpreter.run(program, on: rows, at: CommonTime(1 << 40), limits: limits)
             }.output
@@ -42,8 +43,9 @@ extension FuzzTarget {
                 }
             }
         }
-        return FuzzTarget(seeds: seeds) { program in
-            for var group in groups.values { _ = run(program, on: &group) }
+        return FuzzTarget(seeds: seeds) { [seeds] program in
+            var group = IdealGroup()
+            for next in seeds + [program] { _ = run(next, on: &group) }
         }
     }
 }
