@@ -20,7 +20,7 @@ plan=$(sed -n 's/.*"plan" *: *"\([^"]*\)".*/\1/p' out)
 commands=(
     'get k' 'put k v' 'put k v --if-absent' 'put k v --atomic' 'delete k' 'delete --prefix k --yes' 'increment k' keys
     'keys --sorted' 'watch k' 'watch --prefix k' 'watch --prefix k --existing' 'export -' 'import keys.jsonl' 'locate k'
-    'explain k' 'plan --leave n1' "commit $plan" 'leave n1' 'leave n1 --stop' 'leave n1 --cancel' 'remove n1'
+    'explain k' 'plan --leave n1' 'leave n1' 'leave n1 --stop' 'leave n1 --cancel' 'remove n1'
     'replace n1 n1' 'weight n1 200' 'zone n1 a' repair 'repair --now' verify reap 'reap --now' quarantine
     'backup other' 'restore backup' 'restore backup --no-revive' 'restore backup --as-writes k' 'token create more'
     'token list' 'token revoke reader' security 'security require'
@@ -29,6 +29,8 @@ for command in "${commands[@]}"; do
     read -ra words <<<"$command"
     refused 6 'nothing' timeout 60 "$toystore" "${words[@]}" --token-file nothing --tls-ca ca.pem
 done
+# A plan can begin with a dash.
+refused 6 'nothing' timeout 60 "$toystore" commit --token-file nothing --tls-ca ca.pem -- "$plan"
 
 prints '^1$' python3 -c 'import ssl, sys, urllib.request as request
 passwords = request.HTTPPasswordMgrWithDefaultRealm()
