@@ -26,3 +26,4 @@ succeeds mount -t tmpfs -o size=64m none disk
 trap 'umount --lazy disk; clean_up' EXIT
 fills 'the disk is full' --data-dir disk/data
 fills 'memory is nearly used up' --engine memory --memory-limit 160MiB
+echo "tables cope with a full disk, and with the memory limit"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # runs: optimized
-# Six minutes of real clusters under faults. Together, the seeds draw every class that the nodes are meant to survive.
+# Seven minutes of real clusters under faults. Together, the seeds draw every class that the nodes are meant to survive.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 cd "$root" || exit 1
 source tools/lib/builds.sh
@@ -19,3 +19,4 @@ for seed in 0 9 173; do passes_with "$seed" --atomic; done
 passes_with 2 --workload jobs --workload transfers --nemeses kill,join
 passes_with 9 --workload jobs --workload transfers
 passes_with 2 --workload table-transfers --workload table-counter --nemeses kill,join
+passes_with 9 --workload table-transfers --workload table-counter

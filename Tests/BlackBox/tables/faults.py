@@ -100,7 +100,7 @@ def balanced_client():
 
 
 def run_load():
-    clients = [*map(client, NODES), *(balanced_client() for _ in range(3))]
+    clients = [*map(client, NODES), *(balanced_client() for _ in range(23))]
     with ThreadPoolExecutor(len(clients)) as pool:
         runs = [pool.submit(run_client, each) for each in clients]
         while not Path("finish").exists() and not wait(runs, 0.1, FIRST_EXCEPTION).done:
