@@ -142,6 +142,19 @@ struct LogEngineTests {
         #expect(try (0..<100).allSatisfy { try get(engine, $0) == 5 })
     }
 
+    @Test("without the manifest, damage at the end of a segment is a loss, although it looks like a torn write")
+    func manifestAndTailLost() throws {
+        let disk = VirtualFileSystem()
+        let engine = try open(disk)
+        try put(engine, 1, 5)
+        try put(engine, 2, 5)
+        let end = engine.statistics.logBytes
+        try engine.close()
+        disk.flipBits(255, in: directory + "/MANIFEST", at: 30)
+        disk.flipBits(1, in: directory + "/segment-0000000001.log", at: end - 64)
+        #expect(try open(disk).lossSequence > 0)
+    }
+
     @Test("compaction tries a segment again after the disk could not read it for a while")
     func readableAgain() throws {
         let disk = VirtualFileSystem()

@@ -19,7 +19,11 @@ extension Recovery {
                 unsyncedTails.append(Writer.UnsyncedTail(segment: state.number, offset: tail.durable))
                 catalog.segments[index].unsynced = tail.durable
             }
-            if end < image.end, !image.isZero(from: end) { report.bytesCut += image.end - end }
+            if end < image.end, !image.isZero(from: end) {
+                report.bytesCut += image.end - end
+                // Only the manifest knew how far the segment was durable, so this may be damage and no torn write.
+                if report.manifestLost { hasLoss = true }
+            }
             catalog.segments[index].end = end
             if state.end < start || end == start && !isSound(state, upTo: start) {
                 // The damage starts before the end of the checkpoint, and may hide everything that was written after
