@@ -75,15 +75,6 @@ memory_limit() {
     eventually matches '^:1$' ask 2 "RPUSH jobs $job"
 }
 
-# spoil INDEX: changes a byte of each marked job in the log of a node.
-spoil() {
-    local file offset
-    grep -Hoba MARKED "n$1"/store/segment-*.log >marks || fail "n$1 has no marked job"
-    while IFS=: read -r file offset _; do
-        printf m | dd of="$file" bs=1 seek="$offset" conv=notrunc status=none
-    done <marks
-}
-
 lost_page() {
     start_cluster 3 0
     for database in 1 2; do

@@ -100,6 +100,13 @@ import Testing
         }
     }
 
+    @Test func aRepeatedChangeOfATableHasItsFirstReply() {
+        for (invocation, isRetry, status) in [("1", false, 200), ("1", true, 200), ("2", true, 400)] {
+            (client.origin.invocation, client.origin.isRetry) = (invocation, isRetry)
+            #expect(client.send("DeleteTable", "").status == status)
+        }
+    }
+
     @Test func capacityCountsTheTableAndTheIndexesThatChange() {
         let client = Client(hasIndexes: true)
         func put(_ g: String) -> String {

@@ -9,6 +9,25 @@ import Testing
 @Suite struct CatalogueTests {
     let shop = Shop()
 
+    @Test func `a repeated deletion has its first reply, and spares a table that was made again`() throws {
+        func delete(_ call: String, isRetry: Bool) -> Bool {
+            let request = TableRequest.edit(
+                "t", request: RequestName(digest: bytes(call), .invocation(isRetry: isRetry))
+            ) { old throws(TableError) in
+                guard var table = old else { throw .validation("no table") }
+                table.isDeleting = true
+                return table
+            }
+            return (try? shop.tables.perform(request).get()) != nil
+        }
+        #expect(delete("applied", isRetry: false) && delete("applied", isRetry: true) && !delete("late", isRetry: true))
+        shop.create()
+        #expect(delete("applied", isRetry: true) && !delete("late", isRetry: false))
+        #expect(shop.write([put("p=a")]) == "written")
+        for _ in 0..<3 { shop.tables.wait(.seconds(601)) }
+        #expect(try shop.rows(of: .catalogue).count == 2, "the state and the table")
+    }
+
     @Test func `a node that has cached a table notices its deletion, and another key`() throws {
         shop.write([put("p=a c=red t=1900000000")], at: 1)
         shop.edit { $0.isDeleting = true }

@@ -78,6 +78,22 @@ import Testing
         #expect(shop.write([change], name: .invocation(isRetry: false)) == "rejected")
     }
 
+    @Test(arguments: [1, 64]) func `the cancellation of a retry is final for its invocation, and not for its token`(
+        shards: Int
+    ) throws {
+        let shop = Shop(shards: shards)
+        var change = put("p=a n=1")
+        change.condition = try Condition(parsing: bytes("attribute_exists(p)"), as: "", with: Substitutions())
+        func write(_ call: String, isRetry: Bool) -> String {
+            let invocation = RequestName(digest: bytes(call), .invocation(isRetry: isRetry))
+            return shop.write([put("p=b"), change], name: .token(content: 1, invocation: invocation))
+        }
+        #expect(write("first", isRetry: true) == "rejected")
+        shop.write([put("p=a")])
+        #expect(write("first", isRetry: false) == "rejected")
+        #expect(write("second", isRetry: false) == "written")
+    }
+
     @Test func `a named transaction is rejected only once its home has looked for the receipt`() throws {
         var change = put("p=b")
         change.condition = try Condition(parsing: bytes("attribute_exists(p)"), as: "", with: Substitutions())

@@ -47,6 +47,12 @@
     case fallbackSaysAbsent
     /// Read repair repairs only one of the stale replicas.
     case readRepairMendsOne
+    /// A replica says that it has the reader's copy, although it has another one.
+    case anyHashMatches
+    /// A reader asks by the hash of a copy whose value it has given up, and so misses the bytes that others have.
+    case shrunkenCopyIsCompared
+    /// A replica that may have forgotten a vote says that it has the reader's copy, and so counts for it.
+    case doubtedCopyMatches
     /// Read repair repairs only the coordinator (this project's predecessor in Go).
     case readRepairMendsItsCoordinatorOnly
     /// A strict read returns before the version that it saw has been written back, so that the next read may see an
@@ -271,6 +277,8 @@
     case atomicWriteIsStampedAnew
     /// A proposer that skips the first round overlooks the plain writes of other coordinators.
     case leaderIgnoresPlainWrites
+    /// A proposer that skips the first round counts replicas that have promised a higher ballot since.
+    case leadOutlivesPromise
     /// A strict read returns a vote that may never be chosen.
     case unsettledReadIsAnswered
     /// Each node decides by its own clock whether a lock has expired.
@@ -424,6 +432,10 @@
     case backfillSkipsIntents
     /// A transaction commits although a repetition of it has.
     case commitIgnoresReceipt
+    /// The delayed first try of a write is applied after its retry was rejected.
+    case rejectionLeavesNoReceipt
+    /// The repetition of a change of a table is applied again.
+    case editIgnoresReceipt
 
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between

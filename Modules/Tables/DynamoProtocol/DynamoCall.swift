@@ -53,7 +53,7 @@ package struct DynamoCall: Sendable {
     package static let operations: [String] = readers.keys.sorted()
     package static let bodyByteLimit: Int = 16 << 20
 
-    private let translation: Translation
+    private var translation: Translation
 
     /// Reads a request for an operation such as `PutItem`, and checks all that does not depend on its tables.
     package init(operation: String, body: ByteBuffer, from origin: Origin) throws(DynamoReply) {
@@ -62,7 +62,11 @@ package struct DynamoCall: Sendable {
             throw DynamoReply(error: "ValidationException", "The request has more than 16 MB", status: 413)
         }
         do {
-            translation = try read(Parameter(body).members(), origin)
+            let given: Parameters = try Parameter(body).members()
+            translation = try read(given, origin)
+            if case .edit(let table, _, let edit) = translation.request {
+                translation.request = .edit(table, request: origin.names(of: operation, given)?[0], edit)
+            }
         } catch {
             throw DynamoReply(error)
         }

@@ -57,10 +57,8 @@ package final class TablePlane: StateMachine {
             PlanRun(plan, on: names, in: catalogue, then: reply).run()
         case .describe(let name, let withSizes):
             catalogue.describe(name, withSizes: withSizes) { reply($0.mapError(\.failure)) }
-        case .edit(let name, let change):
-            catalogue.edit(name, by: change, until: calls.now.advanced(by: calls.limits.timeout)) {
-                reply($0.mapError(\.failure))
-            }
+        case .edit(let name, let request, let change):
+            TableEdit(of: name, by: change, as: request, in: catalogue) { reply($0.mapError(\.failure)) }.run()
         case .list:
             calls.send(ListNames(), to: .catalogue) { reply($0.map { .names($0) }.mapError(\.failure)) }
         }

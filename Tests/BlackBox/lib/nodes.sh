@@ -142,3 +142,12 @@ resp() {
     tr -d '\r' <&"$socket" | sed '$d' | grep -vE '^[$*][0-9]' | paste -sd ' '
     exec {socket}>&-
 }
+
+# spoil INDEX: changes a byte of each marked value in the log of a node.
+spoil() {
+    local file offset
+    grep -Hoba MARKED "n$1"/store/segment-*.log >marks || fail "n$1 has no marked value"
+    while IFS=: read -r file offset _; do
+        printf m | dd of="$file" bs=1 seek="$offset" conv=notrunc status=none
+    done <marks
+}

@@ -61,8 +61,9 @@ extension DynamoCall.Origin {
         }
     }
 
-    func name(token: String, content: ByteBuffer) -> RequestName {
-        RequestName(digest: digest { $0.pack(token) }, .token(content: Murmur3.hash128(content).0))
+    func name(token: String, content: ByteBuffer, in invocation: RequestName?) -> RequestName {
+        RequestName(
+            digest: digest { $0.pack(token) }, .token(content: Murmur3.hash128(content).0, invocation: invocation))
     }
 
     private func digest(_ write: (inout ByteBuffer) -> Void) -> ByteBuffer {

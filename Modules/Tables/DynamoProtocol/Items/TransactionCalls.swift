@@ -54,8 +54,8 @@ enum TransactionCalls {
         }
         guard writes.reduce(0, { $0 + $1.change.attributes.byteCount }) <= 4 << 20 else { throw tooLarge }
         let token: String? = try given["ClientRequestToken"]?.text(1...36)
-        let name: RequestName? =
-            token.map { origin.name(token: $0, content: content) } ?? origin.names(of: "transaction", given)?[0]
+        let invocation: RequestName? = origin.names(of: "transaction", given)?[0]
+        let name: RequestName? = token.map { origin.name(token: $0, content: content, in: invocation) } ?? invocation
         return Translation(accesses, itemCount: writes.count) { [writes] tables throws(TableError) in
             let steps: [(item: ItemAddress, change: ItemChange)] = try writes.map { write throws(TableError) in
                 try write.step(in: tables)

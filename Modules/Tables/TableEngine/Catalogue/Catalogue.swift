@@ -28,16 +28,12 @@ final class Catalogue {
     }
 
     /// Swaps an entry, and passes `nil` if that has changed.
-    func replace(_ name: String, _ old: Table?, by new: Table?, then next: @escaping Completion<Excerpt?>) {
+    func replace(_ name: String, _ old: Table, by new: Table?, then next: @escaping Completion<Excerpt?>) {
         calls.send(ReplaceTable(name: name, old: old, new: new), to: .catalogue) { result in
-            switch result {
-            case .success(.replaced(let excerpt)):
-                self.remember(excerpt)
-                next(.success(excerpt))
-            case .success(.outdated): next(.success(nil))
-            case .success(.tooManyTables): next(.failure(.failed(.tooManyTables)))
-            case .failure(let setback): next(.failure(setback))
-            }
+            guard let answer = result.value(else: next) else { return }
+            guard case .replaced(let excerpt) = answer else { return next(.success(nil)) }
+            self.remember(excerpt)
+            next(.success(excerpt))
         }
     }
 
@@ -58,29 +54,6 @@ final class Catalogue {
                     }
                 }
                 next(.success(.table(table, sizes: sums?.count == step.spaces.count ? sums : nil)))
-            }
-        }
-    }
-
-    /// Changes a table, and answers once the shards have been told, or the upkeep has to do that.
-    func edit(
-        _ name: String, by change: @escaping TableRequest.Edit, until deadline: Instant,
-        then next: @escaping Completion<TableAnswer>
-    ) {
-        guard calls.now < deadline else { return next(.failure(.timeout)) }
-        lookUp(LookUp(names: [name])) { [self] result in
-            guard let excerpt = result.value(else: next) else { return }
-            let (old, new): (Table?, Table)
-            old = excerpt.tables.first
-            do throws(TableError) { new = withIDs(try change(old)) } catch {
-                return next(.failure(.failed(.refused(error))))
-            }
-            replace(name, old, by: old?.isDeleting == true ? old : new) { [self] result in
-                guard let replaced = result.value(else: next) else { return }
-                guard let replaced, let table = replaced.tables.first else {
-                    return edit(name, by: change, until: deadline, then: next)
-                }
-                complete(table, at: replaced.version) { next(.success(.table(table, sizes: nil))) }
             }
         }
     }
@@ -106,19 +79,7 @@ final class Catalogue {
         }
     }
 
-    private func withIDs(_ draft: Table) -> Table {
-        var table: Table = draft
-        func fill(_ id: inout UInt64) { while id == 0 { id = calls.generator.next() } }
-        fill(&table.schema.id)
-        for place in table.schema.indexes.indices { fill(&table.schema.indexes[place].id) }
-        if var expiry = table.schema.expiry {
-            fill(&expiry.id)
-            table.schema.expiry = expiry
-        }
-        return table
-    }
-
-    private func remember(_ excerpt: Excerpt) {
+    func remember(_ excerpt: Excerpt) {
         calls.latestVersion = max(calls.latestVersion, excerpt.version)
         if excerpt.version > cache.version { cache = (excerpt.version, [:]) }
         for var table in excerpt.tables where excerpt.version == cache.version && !table.isDeleting {

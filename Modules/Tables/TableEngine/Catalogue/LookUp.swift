@@ -27,6 +27,7 @@ struct LookUp: Step {
 
     func run(in context: StepContext) throws(GroupFailure) -> Excerpt {
         try context.raiseVersion(to: leastVersion)
+        if findsWork { try context.receipts.dropExpired() }
         var tables: [Table] = []
         for name in names {
             if let table: Table = try context.value(for: Self.key(of: name)) { tables.append(table) }

@@ -1,4 +1,5 @@
 import Causality
+import PlantedBugs
 import RowGroups
 import StateMachines
 import TableItems
@@ -11,6 +12,7 @@ struct ReplaceTable: Step {
         case replaced(Excerpt)
         case outdated
         case tooManyTables
+        case repeated(Receipt)
     }
 
     static let kind: StepKind = .replaceTable
@@ -19,8 +21,12 @@ struct ReplaceTable: Step {
     let name: String
     let old: Table?
     let new: Table?
+    var request: RequestName?
 
     func run(in context: StepContext) throws(GroupFailure) -> Answer {
+        if !PlantedBug.editIgnoresReceipt.isPlanted, let receipt = try context.receipts.receipt(of: request) {
+            return .repeated(receipt)
+        }
         let key: ByteBuffer = LookUp.key(of: name)
         guard try context.rows.value(for: key) == old?.packed else { return .outdated }
         guard var table = new else {
@@ -34,6 +40,7 @@ struct ReplaceTable: Step {
             (table.creationTime, context.addsData) = (context.time.wall, true)
         }
         try context.rows.set(key, to: table.packed)
+        try context.receipts.add([.done(report: table.packed)], of: request)
         return .replaced(Excerpt(version: context.state.version, tables: [table]))
     }
 
@@ -49,9 +56,9 @@ struct ReplaceTable: Step {
 
 extension ReplaceTable {
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        (name, old, new) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
+        (name, old, new, request) = try (buffer.unpack(), buffer.unpack(), buffer.unpack(), buffer.unpack())
     }
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(name, old, new) }
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(name, old, new, request) }
 }
 
 extension ReplaceTable.Answer: Packable {
@@ -60,6 +67,7 @@ extension ReplaceTable.Answer: Packable {
         case 0: self = try .replaced(buffer.unpack())
         case 1: self = .outdated
         case 2: self = .tooManyTables
+        case 3: self = try .repeated(buffer.unpack())
         default: throw .invalid("answer")
         }
     }
@@ -69,6 +77,7 @@ extension ReplaceTable.Answer: Packable {
         case .replaced(let excerpt): buffer.pack(0, excerpt)
         case .outdated: buffer.pack(1)
         case .tooManyTables: buffer.pack(2)
+        case .repeated(let receipt): buffer.pack(3, receipt)
         }
     }
 }

@@ -58,7 +58,7 @@ final class Transaction {
             case .success:
                 completion(.failure(.malformed))
             case .failure(let setback):
-                if case .failed(.unknown) = setback { calls.send(abortion, to: .shard(plan.home)) { _ in } }
+                if case .failed(.unknown) = setback { calls.send(abortion(), to: .shard(plan.home)) { _ in } }
                 completion(.failure(opening.isSole ? setback : setback.withoutEffect))
             }
         }
@@ -111,12 +111,15 @@ final class Transaction {
         }
     }
 
-    private var abortion: Decide { Decide(attempt: attempt, name: plan.name, shards: nil, results: []) }
+    private func abortion(rejection: [ActionResult]? = nil) -> Decide {
+        let kept: [ActionResult]? = plan.name?.retry == nil ? nil : rejection.map(Receipt.results)
+        return Decide(attempt: attempt, name: plan.name, shards: nil, results: kept)
+    }
 
     /// Ends an attempt that cannot commit any more.
     private func abort(_ reason: Result<Outcome, Setback>) {
         discardIntents()
-        calls.send(abortion, to: .shard(plan.home)) { [self] result in
+        calls.send(abortion(rejection: try? reason.get().results), to: .shard(plan.home)) { [self] result in
             // A condition may have failed only because a repetition of this request was faster.
             if let receipt = try? result.get().receipt { return end(with: receipt) }
             switch (reason, result) {
@@ -140,6 +143,7 @@ final class Transaction {
 
     private func end(with receipt: Receipt) {
         guard receipt.content == plan.name?.content else { return completion(.failure(.failed(.tokenIsUsed))) }
+        guard !receipt.results.isEmpty else { return completion(.failure(.failed(.conflict(plan.places)))) }
         end(with: receipt.results, isRepetition: true)
     }
 

@@ -33,10 +33,11 @@ package struct ItemAddress: Hashable, Sendable {
 /// What the repetitions of a write have in common, so that only one of them is applied within ten minutes.
 package struct RequestName: Equatable, Sendable {
     package enum Kind: Equatable, Sendable {
-        /// The digest covers the content. If a retry for one item is rejected, that is final too.
+        /// The digest covers the content. If a retry is rejected, that is final too.
         case invocation(isRetry: Bool)
         /// The client has chosen the name, and must not use it for another content, of which this is the digest.
-        case token(content: UInt64)
+        /// A rejection is final only for the invocation, since the client may try again with its token.
+        indirect case token(content: UInt64, invocation: RequestName? = nil)
     }
 
     /// A hash, and the caller, who must not be able to choose the name of another.

@@ -15,7 +15,7 @@ package enum TableRequest: Sendable {
     /// Answered by `table`, with sizes if they are asked for and all shards answer.
     case describe(String, withSizes: Bool)
     /// Creates, changes or deletes a table. Answered by `table`, with what the edit has returned, its IDs and its time.
-    case edit(String, Edit)
+    case edit(String, request: RequestName? = nil, Edit)
     /// Answered by `names`, which are all, in their order.
     case list
 }

@@ -1,4 +1,5 @@
 import Causality
+import PlantedBugs
 import RowGroups
 import StateMachines
 import TableItems
@@ -27,6 +28,7 @@ enum ActionResult: Packable {
 struct Receipt: Packable {
     let time: UInt64
     let content: UInt64?
+    /// Empty for a rejection that was too large to keep.
     let results: [ActionResult]
 
     init(time: UInt64, content: UInt64?, results: [ActionResult]) {
@@ -38,6 +40,11 @@ struct Receipt: Packable {
     }
 
     func encode(into buffer: inout ByteBuffer) { buffer.pack(time, content, results) }
+
+    /// Returns what a receipt keeps of a rejection, whose errors may have whole items.
+    static func results(ofRejection all: [ActionResult]) -> [ActionResult] {
+        all.packed.readableBytes <= GroupLimits.valueBytes - 64 ? all : []
+    }
 }
 
 /// The receipts of a shard, in two generations. The older one goes as a whole, so that expiry costs no write for each.
@@ -48,6 +55,7 @@ struct Receipts {
 
     func receipt(of name: RequestName?) throws(GroupFailure) -> Receipt? {
         guard let name else { return nil }
+        if case .token(_, let invocation) = name.kind, let rejection = try receipt(of: invocation) { return rejection }
         for generation in [generation, generation &- 1] {
             guard let receipt: Receipt = try context.value(for: RowKeys.key(.receipt, generation, rest: name.digest))
             else { continue }
@@ -57,10 +65,14 @@ struct Receipts {
     }
 
     func add(_ results: [ActionResult], of name: RequestName?) throws(GroupFailure) {
-        guard let name else { return }
-        // Without a time that the node can vouch for, it lasts as long as its generation.
-        let receipt: Receipt = Receipt(time: context.time.latest ?? .max, content: name.content, results: results)
-        try context.rows.set(RowKeys.key(.receipt, generation, rest: name.digest), to: receipt.packed)
+        if let name { try add(results, content: name.content, under: name.digest) }
+    }
+
+    /// Keeps the rejection of a retry, so that a delayed first try is not applied after it.
+    func add(rejection results: [ActionResult], of name: RequestName?) throws(GroupFailure) {
+        guard let retry = name?.retry, !PlantedBug.rejectionLeavesNoReceipt.isPlanted else { return }
+        context.addsData = true
+        try add(Receipt.results(ofRejection: results), content: name?.content, under: retry.digest)
     }
 
     func dropExpired() throws(GroupFailure) {
@@ -74,23 +86,39 @@ struct Receipts {
         }
     }
 
+    private func add(_ results: [ActionResult], content: UInt64?, under digest: ByteBuffer) throws(GroupFailure) {
+        // Without a time that the node can vouch for, it lasts as long as its generation.
+        let receipt: Receipt = Receipt(time: context.time.latest ?? .max, content: content, results: results)
+        try context.rows.set(RowKeys.key(.receipt, generation, rest: digest), to: receipt.packed)
+    }
+
     private func hasExpired(_ time: UInt64) -> Bool {
         context.certainTime > time && context.certainTime - time > context.limits.receiptAge
     }
 }
 
 extension RequestName: Packable {
-    var content: UInt64? { if case .token(let content) = kind { content } else { nil } }
+    var content: UInt64? { if case .token(let content, _) = kind { content } else { nil } }
+
+    /// The name of the invocation, if this is not its first try.
+    var retry: RequestName? {
+        switch kind {
+        case .invocation(let isRetry): isRetry ? self : nil
+        case .token(_, let invocation): invocation?.retry
+        }
+    }
 
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         digest = try buffer.unpack()
-        kind = try buffer.unpack() ? .token(content: buffer.unpack()) : .invocation(isRetry: buffer.unpack())
+        let (isRetry, content, invocation): (Bool, UInt64?, ByteBuffer?) = try (
+            buffer.unpack(), buffer.unpack(), buffer.unpack()
+        )
+        let own: Kind = .invocation(isRetry: isRetry)
+        kind = content.map { .token(content: $0, invocation: invocation.map { RequestName(digest: $0, own) }) } ?? own
     }
 
     package func encode(into buffer: inout ByteBuffer) {
-        switch kind {
-        case .invocation(let isRetry): buffer.pack(digest, false, isRetry)
-        case .token(let content): buffer.pack(digest, true, content)
-        }
+        let invocation: RequestName? = if case .token(_, let invocation) = kind { invocation } else { nil }
+        buffer.pack(digest, retry != nil, content, invocation?.digest)
     }
 }

@@ -29,14 +29,6 @@ enum Work: Packable {
     /// Deletes some items that have expired. Reports whether there may be more.
     case expire(TableSchema)
 
-    var changesOneItem: Bool {
-        if case .items(_, let actions) = self {
-            actions.count == 1 && actions[0].change?.isCheck == false
-        } else {
-            false
-        }
-    }
-
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         switch try Int(decoding: &buffer) {
         case 0:

@@ -19,8 +19,8 @@ struct Decide: Step {
     let name: RequestName?
     /// The other shards, all of which have promised; `nil` to abort.
     let shards: [Int]?
-    /// What the receipt keeps.
-    let results: [ActionResult]
+    /// What the receipt keeps; `nil` if the attempt has neither been applied nor rejected.
+    let results: [ActionResult]?
 
     func run(in context: StepContext) throws(GroupFailure) -> Answer {
         let receipt: Receipt? = PlantedBug.commitIgnoresReceipt.isPlanted ? nil : try context.receipts.receipt(of: name)
@@ -29,11 +29,12 @@ struct Decide: Step {
         guard let shards, isPending, receipt == nil else {
             try Record.remove([attempt.id], in: context)
             try context.intents.resolve(committed: [], aborted: [attempt])
+            if shards == nil, receipt == nil, let results { try context.receipts.add(rejection: results, of: name) }
             return Answer(isCommitted: false, receipt: receipt)
         }
         try Record(time: context.time.wall, shards: shards).store(as: attempt.id, in: context)
         try context.intents.resolve(committed: [attempt], aborted: [])
-        try context.receipts.add(results, of: name)
+        try context.receipts.add(results ?? [], of: name)
         return Answer(isCommitted: true, receipt: nil)
     }
 }

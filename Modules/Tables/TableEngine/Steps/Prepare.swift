@@ -60,9 +60,9 @@ struct Prepare: Step {
             try Record.remove(opening.finished, in: context)
             if opening.isSole, foreign.isEmpty {
                 for change in own { try change.apply(to: context.rows) }
-                // After the rejection of a retry, the delayed first try must not be applied.
-                if !isRejected || opening.name?.kind == .invocation(isRetry: true) && work.changesOneItem {
-                    context.addsData = context.addsData || isRejected
+                if isRejected {
+                    try context.receipts.add(rejection: draft.results, of: opening.name)
+                } else {
                     try context.receipts.add(draft.results, of: opening.name)
                 }
                 return .ended(draft.results)

@@ -31,6 +31,7 @@ enum StepKind: Int {
     case inquire = 8
     case resolve = 9
     case tidy = 10
+    case rejectEdit = 11
 }
 
 /// The answer of a step that has nothing to tell.
@@ -76,6 +77,7 @@ package enum TableInterpreter {
         case .inquire: try run(Inquire.self)
         case .resolve: try run(Resolve.self)
         case .tidy: try run(Tidy.self)
+        case .rejectEdit: try run(RejectEdit.self)
         }
         // An older writer would not remove the entries that this one has added to a new index.
         if let version, rows.hasWritten, !PlantedBug.newerWriterLeavesFence.isPlanted {

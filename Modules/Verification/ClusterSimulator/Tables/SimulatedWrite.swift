@@ -25,10 +25,14 @@ final class SimulatedWrite {
     /// Sends a further try, and passes whether it has got a result.
     func send(to nodes: TableNodes, then next: @escaping (Bool) -> Void) {
         let (number, digest): (Int, ByteBuffer) = (tries.count, actions[0].writer.packed)
+        let invocation: RequestName = RequestName(digest: digest, .invocation(isRetry: number > 0))
         let name: RequestName? =
-            naming == .none
-            ? nil
-            : RequestName(digest: digest, naming == .token ? .token(content: 1) : .invocation(isRetry: number > 0))
+            switch naming {
+            case .none: nil
+            case .invocation: invocation
+            case .token:
+                RequestName(digest: "token \(actions[0].writer)".packed, .token(content: 1, invocation: invocation))
+            }
         let tables: [String] = ItemName.tables + (reachesFurther ? [TableAdministrator.passing] : [])
         tries.append(nil)
         let request: TableRequest = .perform(tables: tables) { [actions] tables throws(TableError) in
@@ -56,7 +60,7 @@ final class SimulatedWrite {
             case (let time, .success(.written(let reports, _)))?:
                 applied.append((time, reports))
             case (let time, .success(.rejected(let errors)))?:
-                isRefused = isRefused || naming == .invocation && number > 0 && actions[0].kind != .check
+                isRefused = isRefused || number > 0
                 for case (let action, let error?) in zip(actions, errors) {
                     let item: ModelItem? = error.item.map(ModelItem.init)
                     guard item?.writer != action.writer, !action.admits(item) else {

@@ -1,3 +1,4 @@
+import Histories
 import StateMachines
 import TableEngine
 import TableItems
@@ -10,6 +11,8 @@ final class TableAdministrator {
     var isStopped: Bool = false
     /// The indexes that it has begun to drop. Their readers may miss writes from then on.
     private(set) var dropped: Set<String> = []
+    private(set) var violation: Violation?
+    private var editCount: Int = 0
     private var added: [(table: String, index: String)] = []
     private let nodes: TableNodes
     private var generator: SeededGenerator
@@ -50,8 +53,32 @@ final class TableAdministrator {
     private func scheduleTurn() {
         nodes.cluster.after(generator.logUniform(200_000_000...10_000_000_000)) { [unowned self] in
             guard !isStopped else { return }
-            nodes.send(drawChange()) { _ in }
+            editCount += 1
+            let change: TableRequest = drawChange()
+            send(change, number: editCount, isRetry: false)
+            if generator.chance(1, in: 3) {
+                nodes.cluster.after(generator.logUniform(100_000...200_000_000)) { [unowned self, editCount] in
+                    if !isStopped { send(change, number: editCount, isRetry: true) }
+                }
+            }
             scheduleTurn()
+        }
+    }
+
+    /// Sends one try of a change, which also adds its number to the table's settings.
+    private func send(_ request: TableRequest, number: Int, isRetry: Bool) {
+        guard case .edit(let name, _, let change) = request else { return }
+        let own: RequestName = RequestName(digest: number.packed, .invocation(isRetry: isRetry))
+        let noted: TableRequest = .edit(name, request: own) { old throws(TableError) in
+            var table: Table = try change(old)
+            table.settings = (((try? [Int](packed: table.settings)) ?? []) + [number]).packed
+            return table
+        }
+        nodes.send(noted) { [unowned self] outcome in
+            guard case .success(.table(let table, _)) = outcome, let numbers = try? [Int](packed: table.settings),
+                Set(numbers).count < numbers.count
+            else { return }
+            violation = Violation(.repetitionsCountOnce, "the table \(name) has had the changes \(numbers)")
         }
     }
 

@@ -43,7 +43,7 @@ final class TableClients {
 
     /// Judges the replies before some time.
     func judge(before end: Int64) throws(Violation) {
-        if let violation, end == .max { throw violation }
+        if let violation = violation ?? administrator.violation, end == .max { throw violation }
         var judged: [TableHistory] = histories.map { TableHistory(events: $0.events.filter { $0.ended ?? end < end }) }
         for write in writes { judged[write.actions[0].name.round].events += try write.events(before: end) }
         for (round, history) in judged.enumerated() {

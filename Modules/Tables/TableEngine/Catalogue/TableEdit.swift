@@ -1,0 +1,73 @@
+import StateMachines
+import TableItems
+
+/// Changes a table for a client, and answers once the shards have been told, or the upkeep has to do that.
+struct TableEdit {
+    private let name: String
+    private let change: TableRequest.Edit
+    private let request: RequestName?
+    private let catalogue: Catalogue
+    private let deadline: Instant
+    private let completion: Completion<TableAnswer>
+
+    init(
+        of name: String, by change: @escaping TableRequest.Edit, as request: RequestName?, in catalogue: Catalogue,
+        then next: @escaping Completion<TableAnswer>
+    ) {
+        (self.name, self.change, self.request, self.catalogue, completion) = (name, change, request, catalogue, next)
+        deadline = catalogue.calls.now.advanced(by: catalogue.calls.limits.timeout)
+    }
+
+    func run() {
+        guard catalogue.calls.now < deadline else { return completion(.failure(.timeout)) }
+        catalogue.lookUp(LookUp(names: [name])) { result in
+            guard let excerpt = result.value(else: completion) else { return }
+            let old: Table? = excerpt.tables.first
+            do throws(TableError) { replace(old, by: withIDs(try change(old))) } catch { reject(with: error) }
+        }
+    }
+
+    private func replace(_ old: Table?, by new: Table) {
+        let step: ReplaceTable = ReplaceTable(
+            name: name, old: old, new: old?.isDeleting == true ? old : new, request: request)
+        catalogue.calls.send(step, to: .catalogue) { result in
+            switch result.value(else: completion) {
+            case .replaced(let excerpt):
+                guard let table = excerpt.tables.first else { return completion(.failure(.malformed)) }
+                catalogue.remember(excerpt)
+                catalogue.complete(table, at: excerpt.version) { completion(.success(.table(table, sizes: nil))) }
+            case .outdated: run()
+            case .tooManyTables: completion(.failure(.failed(.tooManyTables)))
+            case .repeated(let receipt): end(with: receipt.results.first)
+            case nil: break
+            }
+        }
+    }
+
+    /// A retry may have been rejected only because its first try was applied.
+    private func reject(with error: TableError) {
+        guard let retry = request?.retry else { return end(with: .rejected(error)) }
+        catalogue.calls.send(RejectEdit(request: retry, error: error), to: .catalogue) { result in
+            guard let receipt = result.mapError(\.withoutEffect).value(else: completion) else { return }
+            end(with: receipt?.results.first ?? .rejected(error))
+        }
+    }
+
+    private func end(with result: ActionResult?) {
+        if let error = result?.error { return completion(.failure(.failed(.refused(error)))) }
+        let table: Table? = result?.report.flatMap { try? Table(packed: $0) }
+        completion(table.map { .success(.table($0, sizes: nil)) } ?? .failure(.malformed))
+    }
+
+    private func withIDs(_ draft: Table) -> Table {
+        var table: Table = draft
+        func fill(_ id: inout UInt64) { while id == 0 { id = catalogue.calls.generator.next() } }
+        fill(&table.schema.id)
+        for place in table.schema.indexes.indices { fill(&table.schema.indexes[place].id) }
+        if var expiry = table.schema.expiry {
+            fill(&expiry.id)
+            table.schema.expiry = expiry
+        }
+        return table
+    }
+}
