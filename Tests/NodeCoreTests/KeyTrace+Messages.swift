@@ -166,6 +166,7 @@ extension KeyTrace {
     private func text(ofResponse frame: Frame) -> String {
         var payload = frame.payload
         if !frame.flags.contains(.failure) {
+            if frame.kind == .replica, payload == ByteBuffer(bytes: [12]) { return "the same as yours" }
             if frame.kind == .replica, let response = try? ReplicaResponse(decoding: &payload) {
                 return text(of: response)
             }

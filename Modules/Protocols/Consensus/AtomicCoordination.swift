@@ -169,6 +169,11 @@ package struct AtomicCoordination: Sendable {
                 phase = .preparing(ballot, answers: answers, floor: floor)
             case .accepting(let attempt, let decision):
                 counts = copy.promise == decision.position.ballot && attempt.hasMissedNothing(of: copy)
+                if PlantedBug.leadOutlivesPromise.isPlanted, decision.position.step > 0,
+                    copy.promise > decision.position.ballot
+                {
+                    counts = true
+                }
             case .idle, .promising, .prepared, .proposing:
                 break
             }

@@ -1,34 +1,37 @@
 import Causality
 import StateMachines
 
-/// The last votes that a shard has got chosen, so that the next batch of a busy key can skip the first round.
+/// The last votes that a shard has got chosen, so that the next batch of a key can skip the first round.
 ///
-/// Keys share places by their tokens. A wrong entry does no harm: the store compares it with the key's vote.
+/// They are kept by token. A wrong entry does no harm: the store compares it with the key's vote.
 struct Leads {
     struct Lead {
-        let token: UInt64
         let position: Vote.Position
         let end: Instant
     }
 
-    /// How long after a first round further ones are skipped, in nanoseconds. Only that round raises timestamps, so
-    /// this limits for how long an old plain write can still win.
-    static let duration: Int64 = 1_000_000_000
-    private static let placeCount = 1021
+    /// How long after a first round further ones are skipped. Only that round raises timestamps, so this limits for
+    /// how long an old plain write can still win.
+    private static let duration: Duration = .seconds(10)
+    private static let halfCount: Int = 3072
 
-    private var places: [Lead?] = []
+    /// Leads are added to the young half. If that is full, it replaces the old one. Neither is iterated.
+    private var young: [UInt64: Lead] = [:]
+    private var old: [UInt64: Lead] = [:]
 
-    mutating func add(_ lead: Lead) {
-        if places.isEmpty { places = Array(repeating: nil, count: Self.placeCount) }
-        places[Self.place(of: lead.token)] = lead
+    /// Returns the end of the lead that a first round gives. No plain write reaches the head of a group.
+    static func end(for key: ByteBuffer, preparedAt now: Instant) -> Instant {
+        ClosedKeys.contains(key) ? .distantFuture : now.advanced(by: duration)
+    }
+
+    mutating func add(_ lead: Lead, for token: UInt64) {
+        if young.count == Self.halfCount { (old, young) = (young, [:]) }
+        young[token] = lead
     }
 
     /// Removes and returns the lead of a key, so that no position follows it twice.
     mutating func take(_ token: UInt64, at now: Instant) -> Lead? {
-        guard !places.isEmpty, let lead = places[Self.place(of: token)], lead.token == token else { return nil }
-        places[Self.place(of: token)] = nil
+        guard let lead = young.removeValue(forKey: token) ?? old.removeValue(forKey: token) else { return nil }
         return now < lead.end ? lead : nil
     }
-
-    private static func place(of token: UInt64) -> Int { Int(token % UInt64(placeCount)) }
 }

@@ -209,7 +209,7 @@ struct Proposers {
         case .chosen(let responses, let decision):
             proposer.respond(with: responses, into: &context.effects)
             if decision.renewsLead || decision.position.step > 0 {
-                leads.add(Leads.Lead(token: proposer.token.value, position: decision.position, end: proposer.leadEnd))
+                leads.add(Leads.Lead(position: decision.position, end: proposer.leadEnd), for: proposer.token.value)
             }
             if decision.needsFold { store(.fold(decision.position), of: proposer, call: .ignored, &context) }
             beginBatch(proposer, slot, &context)
@@ -303,7 +303,7 @@ struct Proposers {
         if proposer.coordination.round != nil { proposer.failures += 1 }
         attemptCount += 1
         context.effects.append(.countAttempt(isRetry: proposer.failures > 0))
-        proposer.leadEnd = context.now.advanced(byNanoseconds: Leads.duration)
+        proposer.leadEnd = Leads.end(for: proposer.key, preparedAt: context.now)
         let (bootID, attempt, generation) = (configuration.bootID, attemptCount, context.view.generation)
         beginRound(proposer, slot, &context) { round in
             proposer.coordination.prepare(in: round, bootID: bootID, attempt: attempt, generation: generation)

@@ -21,6 +21,8 @@ public final class ClusterView: Sendable {
     /// Whether all members have atomic operations.
     let hasAtomicOperations: Bool
     private let hasPrograms: Bool
+    /// Whether all members skip the fields of a message that they do not know.
+    let hasExtensionFields: Bool
     /// Why groups cannot be used, in a sentence that names the members to upgrade; `nil` if all members have them.
     package let refusalOfGroups: String?
     let standing: Standing
@@ -51,6 +53,7 @@ public final class ClusterView: Sendable {
         self.standing = standing
         hasAtomicOperations = ring.members.allSatisfy { $0.supports(.atomicOperations) }
         hasPrograms = ring.members.allSatisfy { $0.supports(.programs) }
+        hasExtensionFields = ring.members.allSatisfy { $0.supports(.extensionFields) }
         refusalOfGroups = Capabilities.groups.refusal(by: ring.members)
         self.generation = generation
         self.gossipAddresses = gossipAddresses

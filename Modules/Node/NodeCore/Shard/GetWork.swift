@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import Hashing
+import PlantedBugs
 import StateMachines
 
 /// The recipient of a read's result.
@@ -71,18 +72,36 @@ struct GetWork {
     var isStale = false
     /// Whether the local store rejected the written-back result. Its next commit does not contain the result then.
     var isRejected = false
+    /// The replicas that are asked once the own copy is read, so that they need not send the same.
+    var postponed: PositionSet = []
+    /// The copy whose hash they have got.
+    var compared: Object?
 
     /// Asks replicas for their copies, of which one may be the local store.
-    func ask(_ positions: PositionSet, as slot: SlotID, into effects: inout Effects<RequestEffect>) {
-        for position in positions {
+    func ask(
+        _ positions: PositionSet, knownHash: UInt64? = nil, as slot: SlotID, into effects: inout Effects<RequestEffect>
+    ) {
+        for position in positions - postponed {
             let (call, node) = (CallID(.gets, slot, position: position), plan.node(at: position))
             if node == plan.view.own {
                 effects.emit(.load(call, token: token.value, key: request.key))
             } else {
-                let read: PeerRequest = .read(key: request.key, view: plan.placement, generation: generation)
+                let read: PeerRequest = .read(
+                    key: request.key, view: plan.placement, generation: generation, knownHash: knownHash)
                 effects.emit(.send(read, to: node, call: call))
             }
         }
+    }
+
+    /// Asks the ``postponed`` replicas: after the read of the own copy, or when that is slow.
+    mutating func askPostponed(knowing own: Object?, as slot: SlotID, into effects: inout Effects<RequestEffect>) {
+        guard !postponed.isEmpty else { return }
+        // A value that a wrong clock has shrunk has kept its hash, and the others may have its bytes.
+        if own?.siblings.contains(where: \.isShrunken) == false || PlantedBug.shrunkenCopyIsCompared.isPlanted {
+            compared = own
+        }
+        let positions: PositionSet = exchange(&postponed, with: []) & coordination.outstanding
+        ask(positions, knownHash: compared?.hash(key: request.key), as: slot, into: &effects)
     }
 
     /// Passes a copy to the coordination: through the ``registers`` if the read has them, and otherwise directly.

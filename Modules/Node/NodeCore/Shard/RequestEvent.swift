@@ -14,6 +14,8 @@ package enum RequestEvent: Sendable {
     case reached(NodeID)
     case lost(NodeID)
     case loaded(CallID, Result<Object?, StorageFailure>)
+    /// The store has the copy that a ``RequestEffect/load(_:token:key:unless:)`` names, and has not read it.
+    case matched(CallID)
     case prepared(CallID, PreparedOperation)
     case committed(CallID, StorageFailure?)
     case viewChanged(ClusterView)
@@ -25,7 +27,7 @@ package enum RequestEffect: Sendable {
     case reply(KeyResponse, to: Caller)
     case answerPeer(PeerResponse, to: Caller)
     case send(PeerRequest, to: NodeID, call: CallID)
-    case load(CallID, token: UInt64, key: ByteBuffer)
+    case load(CallID, token: UInt64, key: ByteBuffer, unless: KnownCopy? = nil)
     case store(CallID, StoreOperation)
     case exchangeNeeded(with: NodeID)
     case transferNeeded(TransferCause)

@@ -69,7 +69,7 @@ extension RequestShard {
             effects.emit(.exchangeNeeded(with: node))
             forwards.change(call.slot) { $0.state = .disagreed }
             forwards.setAlarm(retryTime(of: put.began, before: put.deadline, now: now), of: call.slot)
-        case .failed, .damaged, .copy, .nonVotingCopy, .stored, .storedButUnseen, .farewell, .lacksRoom:
+        case .failed, .damaged, .copy, .nonVotingCopy, .same, .stored, .storedButUnseen, .farewell, .lacksRoom:
             forwardFailed(call.slot, call.position, mayBeApplied: true, at: now, into: &effects)
         }
     }

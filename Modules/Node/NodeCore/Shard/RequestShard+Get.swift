@@ -27,12 +27,18 @@ extension RequestShard {
         let fallbackTime = min(deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
         let canHedge = coordination.canHedge
         let alarmTime = canHedge ? min(fallbackTime, now.advanced(byNanoseconds: hedge.delay)) : fallbackTime
-        let work = GetWork(
+        var work = GetWork(
             request: request, recipient: recipient, token: token, began: began, deadline: deadline,
             generation: view.generation, plan: plan,
             coordination: coordination,
             registers: RegisterWatch(of: request, needing: requirement, in: plan.map, view.standing),
             fallbackTime: fallbackTime, alarm: canHedge ? .hedge : .fallback)
+        // A read of all holders has each of them verify its bytes.
+        if configuration.readsByHash, view.hasExtensionFields, canHedge, let own = plan.ownPosition,
+            step.ask.contains(own)
+        {
+            work.postponed = step.ask - PositionSet(own)
+        }
         guard let slot = gets.insert(consume work, alarm: alarmTime) else {
             fail(
                 .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), recipient, at: now,
@@ -51,6 +57,11 @@ extension RequestShard {
             replicaSentCopy(call, object, .replica(isVouched: true), at: now, into: &effects)
         case .nonVotingCopy(let object):
             replicaSentCopy(call, object, .replica(isVouched: false), at: now, into: &effects)
+        case .same:
+            guard let copy = gets.read(call.slot, { $0.compared }) ?? nil else {
+                return replicaFailedGet(call.slot, call.position, at: now, into: &effects)
+            }
+            replicaSentCopy(call, copy, .replica(isVouched: true), at: now, into: &effects)
         case .differentView:
             // Such a replica is waited for as long as a slow one.
             if let began = gets[call.slot]?.began, began.nanoseconds(to: now) >= configuration.fallbackDelay {
@@ -139,6 +150,7 @@ extension RequestShard {
     /// Handles the alarm of a read.
     mutating func expireGet(_ slot: SlotID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         guard let work = gets[slot] else { return }
+        gets.change(slot) { $0.askPostponed(knowing: nil, as: slot, into: &effects) }
         let step: GetStep?
         switch now < work.deadline ? work.alarm : .deadline {
         case .hedge:

@@ -51,7 +51,7 @@ extension ShardEffect {
         case .reply(let response, let caller): self = .reply(Response(response), to: caller)
         case .answerPeer(let response, let caller): self = .answerPeer(ReplicaResponse(response), to: caller)
         case .send(let request, let node, let call): self = .send(ReplicaRequest(request), to: node, call: call)
-        case .load(let call, let token, let key): self = .load(call, token: token, key: key)
+        case .load(let call, let token, let key, _): self = .load(call, token: token, key: key)
         case .store(let call, let operation): self = .store(call, operation)
         case .exchangeNeeded(let node): self = .exchangeNeeded(with: node)
         case .transferNeeded(let cause): self = .transferNeeded(cause)

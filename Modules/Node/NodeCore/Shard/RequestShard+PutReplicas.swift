@@ -44,7 +44,7 @@ extension RequestShard {
         case .lacksRoom:
             puts.change(call.slot) { $0.lacksRoom = true }
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)
-        case .busy, .failed, .damaged, .copy, .nonVotingCopy, .coordinated, .tooLate, .time, .farewell:
+        case .busy, .failed, .damaged, .copy, .nonVotingCopy, .same, .coordinated, .tooLate, .time, .farewell:
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         }
     }

@@ -33,8 +33,8 @@ extension RequestShard {
         _ request: PeerRequest, for caller: Caller, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         switch request {
-        case .read(let key, let placement, let generation):
-            serveRead(of: key, under: placement, generation, for: caller, at: now, into: &effects)
+        case .read(let key, let placement, let generation, let knownHash):
+            serveRead(of: key, under: placement, generation, unless: knownHash, for: caller, at: now, into: &effects)
         case .store(let key, let object, let purpose, let generation):
             serveStore(of: object, key: key, purpose, generation, for: caller, at: now, into: &effects)
         case .coordinate where isStopping && !PlantedBug.stoppingNodeCoordinates.isPlanted:
@@ -65,7 +65,8 @@ extension RequestShard {
 
     /// Has the store read the local copy. ``loadedForPeer(_:_:into:)`` answers.
     private mutating func serveRead(
-        of key: ByteBuffer, under placement: PlacementView, _ generation: ReapGeneration, for caller: Caller,
+        of key: ByteBuffer, under placement: PlacementView, _ generation: ReapGeneration, unless knownHash: UInt64?,
+        for caller: Caller,
         at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         let token: Token = view.ring.tokenSpace.token(of: key)
@@ -74,16 +75,20 @@ extension RequestShard {
             return effects.emit(.answerPeer(.differentView(view.ring.epoch), to: caller))
         }
         guard let slot = accept(caller, at: now, into: &effects) else { return }
-        noteDoubts(about: token, under: placement, in: slot)
-        effects.emit(.load(CallID(.served, slot), token: token.value, key: key))
+        let isDoubted: Bool =
+            noteDoubts(about: token, under: placement, in: slot) && !PlantedBug.doubtedCopyMatches.isPlanted
+        let known: KnownCopy? =
+            isDoubted ? nil : knownHash.map { KnownCopy(hash: $0, forgettings: view.standing.forgettings) }
+        effects.emit(.load(CallID(.served, slot), token: token.value, key: key, unless: known))
     }
 
-    /// Notes why the copy of a read may not be evidence of a vote. Only atomic operations depend on that.
-    private mutating func noteDoubts(about token: Token, under placement: PlacementView, in slot: SlotID) {
+    /// Notes why the copy of a read may not be evidence of a vote, and returns whether there is such a reason.
+    private mutating func noteDoubts(about token: Token, under placement: PlacementView, in slot: SlotID) -> Bool {
         let isCatchingUp: Bool = view.isCatchingUp(view.ring.partition(of: token))
         let hasSameMembership: Bool = placement.epoch == view.ring.epoch
-        guard isCatchingUp || !hasSameMembership else { return }
+        guard isCatchingUp || !hasSameMembership else { return false }
         served.change(slot) { ($0.isCatchingUp, $0.hasSameMembership) = (isCatchingUp, hasSameMembership) }
+        return true
     }
 
     /// Passes another node's object to the store. ``committedForPeer(_:_:at:into:)`` answers.

@@ -102,6 +102,8 @@ public struct RequestShard {
             lost(node, at: now, into: &effects)
         case .loaded(let call, let result):
             loaded(call, result, at: now, into: &effects)
+        case .matched(let call):
+            if let work = served.remove(call.slot) { effects.emit(.answerPeer(.same, to: work.caller)) }
         case .prepared(let call, let operation):
             prepared(call, operation, at: now, into: &effects)
         case .committed(let call, let failure):
@@ -183,6 +185,7 @@ public struct RequestShard {
     ) {
         switch call.table {
         case .gets:
+            gets.change(call.slot) { $0.askPostponed(knowing: try? result.get(), as: call.slot, into: &effects) }
             switch result {
             case .success(let object):
                 replicaSentCopy(call, object, .ownStore(forgettings: forgettings), at: now, into: &effects)

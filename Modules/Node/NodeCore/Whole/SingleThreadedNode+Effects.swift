@@ -59,7 +59,8 @@ extension SingleThreadedNode {
         case .send(let request, let node, let call):
             let frame = question(.replica, call.rawValue) { request.encode(into: &$0) }
             effects.emit(.ask(frame, of: node, lane: index))
-        case .load(let call, let token, let key):
+        case .load(let call, let token, let key, let known):
+            if let known, store.reader.has(known, at: token) { return inbox.emit(.shard(index, .matched(call))) }
             let rarity = configuration.slowReadRarity
             if rarity > 0, generator.chance(1, in: rarity) {
                 effects.emit(.begin(NodeTask(work: .load(call, shard: index, token: token, key: key))))

@@ -24,12 +24,11 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     private enum Input: Sendable {
         case request(GroupRequest, group: ByteBuffer, client: UInt64, Completion)
         case event(GroupEvent)
+        case ran([BatchResult])
         case view(ClusterView)
         case reconnect(NodeID)
     }
 
-    /// The time after which a batch begins no further program.
-    private static let batchTime: Duration = .milliseconds(50)
     static let stopped: GroupFailure = GroupFailure(.unavailable, "this node is stopping: use another one")
 
     let tables: TableDriver
@@ -42,6 +41,8 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     private let shard: ShardRunner
     private let control: ControlRunner
     private let limits: DatabaseLimits
+    /// The batches of tables in this turn.
+    private var tableBatches: [GroupBatch] = []
     private var view: ClusterView
     /// Why the cluster cannot have groups yet.
     private var refusal: GroupFailure?
@@ -122,6 +123,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         plane.expire(at: now, into: &effects)
         for database in upkeep.takeDue(at: now) { maintain(database, at: now) }
         for effect in effects.takeAll() { carryOut(effect, at: now) }
+        if !tableBatches.isEmpty { run(exchange(&tableBatches, with: [])[...]) }
         peers.flush()
         for (connection, own) in exchange(&answers, with: [:]) {
             ShardRunner.owner(of: connection, in: shards)?.answer(own, over: connection)
@@ -140,6 +142,8 @@ final class GroupDriver: GroupService, @unchecked Sendable {
             plane.receive(.requested(request, group: group, client: client), at: now, into: &effects)
         case .event(let event):
             plane.receive(event, at: now, into: &effects)
+        case .ran(let results):
+            for result in results { plane.receive(.ran(result), at: now, into: &effects) }
         case .view(let next):
             view = next
             refusal = next.refusalOfGroups.map { GroupFailure(.invalid, $0) }
@@ -170,7 +174,8 @@ final class GroupDriver: GroupService, @unchecked Sendable {
             answers[caller.connection, default: []].append((answer, caller.requestID))
         case .run(let batch):
             control.observers.count(.groupBatch)
-            run(batch)
+            // A database may have a slow script, for which no other group should wait.
+            if batch.group.begins(with: TableGroup.prefix) { tableBatches.append(batch) } else { run([batch]) }
         case .store(let call, let group, let number, let usesReserve):
             if case .swapHead = call, let database = DatabaseStep.groups.firstIndex(of: group) {
                 upkeep.noteChange(of: database, at: now)
@@ -191,24 +196,9 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         }
     }
 
-    private func run(_ batch: GroupBatch) {
-        control.storage.programs.perform { [view, limits, storage = control.storage] in
-            let end: Instant = Clock.now().advanced(by: Self.batchTime)
-            let result: BatchResult = batch.perform { (program, rows) throws(GroupFailure) in
-                if let end = try GroupScrubProgram.run(program, on: rows) { return end }
-                defer { self.scrub.note(rows.failure, in: batch.group) }
-                return try batch.group.begins(with: TableGroup.prefix)
-                    ? TableInterpreter.run(program, on: rows, at: storage.time.read())
-                    : RedisInterpreter.run(program, on: rows, at: storage.time.read(), within: limits)
-            } load: { name in
-                let key: ByteBuffer = GroupKeys.standard.page(name, of: batch.group)
-                return (try? storage.reader.read(token: view.ring.tokenSpace.token(of: key).value, key: key)).flatMap(
-                    GroupKeys.value)
-            } isOver: {
-                Clock.now() >= end
-            }
-            self.receive(.ran(result))
-        }
+    private func run(_ batches: ArraySlice<GroupBatch>) {
+        let runner: BatchThreads = BatchThreads(storage: control.storage, view: view, limits: limits, scrub: scrub)
+        runner.run(batches) { self.post(.ran($0)) }
     }
 
     /// Returns whether a group exists, and this node is its runner.

@@ -12,6 +12,7 @@ struct LocalReads {
         let call: CallID
         let token: UInt64
         let key: ByteBuffer
+        let known: KnownCopy?
     }
 
     /// The most reads whose results are in memory at once.
@@ -32,6 +33,10 @@ struct LocalReads {
         if let tokens = (next..<end).prefetchGroup({ waiting[$0].token }) { reader.prefetch(tokens) }
         for index in next..<end {
             let call: CallID = waiting[index].call
+            if let known = waiting[index].known, reader.has(known, at: waiting[index].token) {
+                events.emit(.matched(call))
+                continue
+            }
             do throws(StorageFailure) {
                 switch try reader.readIfCached(token: waiting[index].token, key: waiting[index].key) {
                 case .found(let object): events.emit(.loaded(call, .success(object)))

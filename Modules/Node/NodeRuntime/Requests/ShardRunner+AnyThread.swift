@@ -136,7 +136,7 @@ extension ShardRunner {
             for (answer, requestID) in answers where connection.reply(answer, requestID: requestID) {
                 self.unflushed.append(connection)
             }
-            self.finishBatch()
+            self.finishBatchSoon()
         }
     }
 

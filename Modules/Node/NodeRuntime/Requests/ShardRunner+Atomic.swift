@@ -42,7 +42,7 @@ extension ShardRunner: RegisterClient {
     func handle(_ events: [AtomicEvent]) {
         eventLoop.execute {
             for event in events { self.handle(.atomic(event)) }
-            self.finishBatch()
+            self.finishBatchSoon()
         }
     }
 

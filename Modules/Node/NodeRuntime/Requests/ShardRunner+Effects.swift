@@ -35,8 +35,8 @@ extension ShardRunner {
             reply(response, to: caller)
         case .answerPeer(let response, let caller):
             answerPeer(response, to: caller)
-        case .load(let call, let token, let key):
-            reads.add(LocalReads.Read(call: call, token: token, key: key))
+        case .load(let call, let token, let key, let known):
+            reads.add(LocalReads.Read(call: call, token: token, key: key, known: known))
         case .store(let call, let operation):
             operations.append(StoreQueue.Operation(call: call, operation: operation))
         case .exchangeNeeded(let node):

@@ -14,8 +14,9 @@ extension ShardTracing {
     func note(_ event: RequestEvent) {
         switch event {
         case .replicaResponse(let call, let response):
-            end(call, SpanOutcome(ReplicaResponse(response)), asksTime: response.isTime)
+            end(call, response.outcome, asksTime: response.isTime)
         case .loaded(let call, let result): end(call, SpanOutcome(result))
+        case .matched(let call): end(call, PeerResponse.same.outcome)
         case .prepared(let call, .refused(let refusal)): end(call, SpanOutcome(refusal))
         case .committed(let call, let failure): end(call, failure == nil ? .success("stored") : .error("storage"))
         case .lost(let node):
@@ -32,10 +33,10 @@ extension ShardTracing {
         case .reply(let response, let caller):
             respond(to: caller, SpanOutcome(of: response))
         case .answerPeer(let response, let caller):
-            if !response.isTime { respond(to: caller, SpanOutcome(ReplicaResponse(response))) }
+            if !response.isTime { respond(to: caller, response.outcome) }
         case .followUp(let caller):
             followedUp = caller
-        case .load(let call, _, _):
+        case .load(let call, _, _, _):
             begin("storage.read", call: call, of: shard)
         case .store(_, .hint(let recipient, _, _)):
             let span = startSpan("storage.hint", kind: .internal, for: followedUp)
@@ -132,6 +133,10 @@ extension PeerRequest {
 }
 
 extension PeerResponse {
+    fileprivate var outcome: SpanOutcome {
+        if case .same = self { .success("same") } else { SpanOutcome(ReplicaResponse(self)) }
+    }
+
     fileprivate var isTime: Bool {
         if case .time = self { true } else { false }
     }

@@ -4,7 +4,8 @@ import StateMachines
 
 /// A request from one node to another about one key. ``ReplicaRequest`` documents the cases.
 package enum PeerRequest: Equatable, Sendable {
-    case read(key: ByteBuffer, view: PlacementView, generation: ReapGeneration = .first)
+    /// With the hash of the reader's own copy, the answer may be ``PeerResponse/same``.
+    case read(key: ByteBuffer, view: PlacementView, generation: ReapGeneration = .first, knownHash: UInt64? = nil)
     case store(key: ByteBuffer, object: Object, purpose: StorePurpose, generation: ReapGeneration = .first)
     indirect case coordinate(WriteRequest, view: PlacementView, lease: WriteLease?)
     case time
@@ -16,6 +17,8 @@ package enum PeerResponse: Equatable, Sendable {
     case copy(Object?)
     /// The same from a replica that may lack a vote of an atomic operation.
     case nonVotingCopy(Object?)
+    /// The copy has the hash that the reader knows, and is evidence of a vote.
+    case same
     case stored(durable: Bool)
     /// The object was stored, but its write has not seen these dots of the copy, which comes without its values.
     case storedButUnseen(Object)

@@ -74,7 +74,7 @@ extension ReplicaRequest {
     package init(_ request: PeerRequest) {
         self =
             switch request {
-            case .read(let key, let view, let generation): .read(key: key, view: view, generation: generation)
+            case .read(let key, let view, let generation, _): .read(key: key, view: view, generation: generation)
             case .store(let key, let object, let purpose, let generation):
                 .store(key: key, object: object, purpose: purpose, generation: generation)
             case .coordinate(let write, let view, let lease): .coordinate(PutRequest(write), view: view, lease: lease)

@@ -64,7 +64,8 @@ extension ReplicaResponse {
         case .differentView(let epoch): self = .differentView(epoch)
         case .busy: self = .busy
         case .damaged: self = .damaged
-        case .failed, .lacksRoom: self = .failed
+        // A public request has no hash.
+        case .failed, .lacksRoom, .same: self = .failed
         }
     }
 }

@@ -81,9 +81,12 @@ package struct GroupKeys: Sendable {
     }
 
     /// Returns the bytes of a head or a page. All values of a page are the same, and a head has only one.
-    package static func value(of object: Object) -> ByteBuffer? {
+    package static func value(of object: Object) -> ByteBuffer? { slice(of: object)?.detached }
+
+    /// Returns the same without a copy, for an object that does not share its memory with other messages.
+    package static func slice(of object: Object) -> ByteBuffer? {
         for sibling in object.liveSiblings(at: 0) {
-            if case .value(let bytes, _) = sibling.content { return bytes.detached }
+            if case .value(let bytes, _) = sibling.content { return bytes }
         }
         return nil
     }

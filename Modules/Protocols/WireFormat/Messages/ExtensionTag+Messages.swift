@@ -59,4 +59,6 @@ extension ExtensionTag {
     static let failureCode: ExtensionTag = ExtensionTag(rawValue: 28)
     /// In the survey of a store, without content: it has had an object of a group.
     static let groups: ExtensionTag = ExtensionTag(rawValue: 29)
+    /// In a read of a replica: the hash of the reader's own copy, 8 bytes.
+    static let knownHash: ExtensionTag = ExtensionTag(rawValue: 30)
 }

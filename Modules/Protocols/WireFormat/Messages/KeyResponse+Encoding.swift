@@ -43,13 +43,22 @@ extension KeyResponse {
 }
 
 extension PeerResponse {
+    private static let sameTag: UInt8 = 12
+
     package func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
+        if case .same = self { return buffer.writeFields(byteLimit: 1) { $0.writeInteger(Self.sameTag) } }
         ReplicaResponse(self).encode(into: &buffer, isExtended: isExtended)
         if isExtended, case .coordinated(.failed(let failure), _) = self { failure.encodeCode(into: &buffer) }
         if isExtended, case .lacksRoom = self { buffer.writeExtension(.lacksRoom) { _ in } }
     }
 
     package init(decoding buffer: inout ByteBuffer, to question: Question) throws(DecodingFailure) {
+        if buffer.getInteger(at: buffer.readerIndex) == Self.sameTag {
+            buffer.moveReaderIndex(forwardBy: 1)
+            try buffer.decodeExtensions("replica response") { _, _ in }
+            self = .same
+            return
+        }
         var code: KeyFailure.Code?
         let response: ReplicaResponse = try ReplicaResponse(decoding: &buffer, code: &code)
         if let code, case .coordinated(.failed(let failure), let time) = response {

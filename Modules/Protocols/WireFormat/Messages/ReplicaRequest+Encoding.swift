@@ -15,7 +15,8 @@ public import StateMachines
 //
 // Releases before 0.2 do not read 6 and 7.
 //
-// Extension fields: of a read or a store, the generation; of 2, that the write has no context; of any, a TraceCarrier.
+// Extension fields: of a read or a store, the generation; of 1, the hash of the reader's copy;
+// of 2, that the write has no context; of any, a TraceCarrier.
 
 extension PeerRequest {
     private enum Tag: UInt8 {
@@ -26,14 +27,15 @@ extension PeerRequest {
     /// Writes the request, without allocations other than the buffer's.
     package func encode(into buffer: inout ByteBuffer) {
         switch self {
-        case .read(let key, let view, let generation):
+        case .read(let key, let view, let generation, let knownHash):
             let limit = 1 + PlacementView.byteCount + ByteBuffer.prefixedByteLimit(key.readableBytes)
-            buffer.writeFields(byteLimit: limit + ReapGeneration.fieldByteLimit) { writer in
+            buffer.writeFields(byteLimit: limit + ReapGeneration.fieldByteLimit + 11) { writer in
                 writer.writeInteger(Tag.read.rawValue)
                 view.encode(into: &writer)
                 writer.writePrefixed(key)
             }
             generation.encodeField(into: &buffer)
+            if let knownHash { buffer.writeExtension(.knownHash) { $0.writeInteger(knownHash) } }
         case .store(let key, let object, let purpose, let generation):
             let limit =
                 1 + PlacementView.byteCount + ByteBuffer.prefixedByteLimit(key.readableBytes) + object.encodedByteLimit
@@ -86,14 +88,16 @@ extension PeerRequest {
             case .coordinate, .time: false
             }
         var (generation, asksForUnseen): (ReapGeneration, Bool) = (.first, false)
+        var knownHash: UInt64?
         try buffer.decodeExtensions("replica request") { (tag, field) throws(DecodingFailure) in
             if tag == .trace { trace = try TraceCarrier(decoding: &field) }
             if tag == .asksForUnseen { asksForUnseen = true }
+            if tag == .knownHash { knownHash = try field.decodeInteger(as: UInt64.self, "hash of a copy") }
             if tag == .generation, hasGeneration { generation = try ReapGeneration(decoding: &field) }
         }
         switch self {
-        case .read(let key, let view, _):
-            self = .read(key: key, view: view, generation: generation)
+        case .read(let key, let view, _, _):
+            self = .read(key: key, view: view, generation: generation, knownHash: knownHash)
         case .store(let key, let object, var purpose, _):
             if case .write(var view) = purpose {
                 view.asksForUnseen = asksForUnseen

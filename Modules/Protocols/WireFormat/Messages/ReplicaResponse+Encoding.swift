@@ -16,6 +16,7 @@ public import StateMachines
 //     9   coordinated          the node's boot ID and time, 8 bytes each; Response+Encoding
 //    10   too late             the node's boot ID and time
 //    11   time                 the node's boot ID and time
+//    12   the same copy        only to a read with a hash (KeyResponse+Encoding)
 //
 // Releases before 0.2 do not read 9 to 11.
 //

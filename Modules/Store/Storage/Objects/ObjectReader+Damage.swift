@@ -5,7 +5,7 @@ extension ObjectReader {
 
     /// Returns the entries of objects without those that are known to be damaged. Never touches the disk.
     package func withoutKnownDamage(_ entries: [IndexEntry]) -> [IndexEntry] {
-        (engine as? LogEngine)?.withoutKnownDamage(entries) ?? entries
+        logEngine?.withoutKnownDamage(entries) ?? entries
     }
 
     /// Reads a record, and returns whether its bytes do not match their checks. Unlike one that the disk fails to read,

@@ -6,6 +6,8 @@ public import StateMachines
 /// Reads objects and hints. Any number of threads can use it, at the same time as the one that writes.
 public struct ObjectReader: Sendable {
     let engine: any StorageEngine
+    /// The same, if it has a log.
+    let logEngine: LogEngine?
     let shared = SharedStoreState()
     /// What the readers of the store's changes use.
     package let changes: ChangeLog = ChangeLog()
@@ -13,6 +15,7 @@ public struct ObjectReader: Sendable {
     /// Creates a reader of the objects in `engine`.
     public init(engine: any StorageEngine) {
         self.engine = engine
+        logEngine = engine as? LogEngine
     }
 
     /// The result of a read that may not touch the disk.

@@ -32,7 +32,7 @@ extension PlantedBug {
         switch self {
         case .epochsAreNotReserved: Circumstances(faults: [.powerCut, .slowDisk])
         case .restoredNodeGoesOn: Circumstances(faults: [.restoredBackup, .clone])
-        case .fallbackSaysAbsent: Circumstances(faults: [.partition, .kill, .pause, .clogging])
+        case .fallbackSaysAbsent, .anyHashMatches: Circumstances(faults: [.partition, .kill, .pause, .clogging])
         case .readRepairMendsOne, .readRepairMendsItsCoordinatorOnly: Circumstances(faults: [.kill, .powerCut])
         case .checkpointCoversLaterWrites: Circumstances(faults: [.kill], seconds: 120)
         case .failedReadIsAbsence: Circumstances(faults: [.failedRead, .kill, .partition])
@@ -81,7 +81,8 @@ extension PlantedBug {
         case .feedHoldsNothing, .feedSkipsUnreadKeys, .feedReadsOneReplica, .listingTakesCursorLate:
             Circumstances(faults: [.partition, .kill, .disconnection], hasFeeds: true)
         case .voteReplacesAtOnce, .ballotIgnoresGeneration, .refusalIsNotVoted, .retryRunsAgain, .lostVoteKeepsEpoch,
-            .atomicWriteIsStampedAnew, .leaderIgnoresPlainWrites, .unsettledReadIsAnswered, .fallbackOverlooksVote,
+            .atomicWriteIsStampedAnew, .leaderIgnoresPlainWrites, .leadOutlivesPromise, .unsettledReadIsAnswered,
+            .fallbackOverlooksVote,
             .staleRunIsCast:
             Circumstances(faults: [.partition, .clogging, .disconnection], isAtomic: true)
         case .atomicQuorumIgnoresHolders:
@@ -117,6 +118,8 @@ extension PlantedBug {
         case .reapingConfirmsOnce: .lateVote
         case .hidingVoteIsReaped: .hiddenValue
         case .youngTombstoneIsReaped: .hastyRound
+        case .doubtedCopyMatches: .forgottenVote
+        case .shrunkenCopyIsCompared: .shrunkenValue
         case .restartForgetsReaping, .feedIgnoresReaping: .longPause
         case .startVouchesForOwnClock, .disputedTimeIsTrusted: .disputedTime
         case .nonVoterIsReady, .quorumCountsNonVoters: .rollingRestart
@@ -143,7 +146,8 @@ extension PlantedBug {
             .abortedAttemptCommits, .unknownPrepareIsRepeated, .attemptIsReused, .unknownCommitAborts,
             .readerIgnoresIntents, .absentRecordMeansOldRow, .itemsAreReadOnce, .absentItemIsUnchanged,
             .entriesFollowTheCommit, .entryRemovalWinsTie, .transactionLeavesEntries, .outdatedWriterPasses,
-            .newerWriterLeavesFence, .backfillSkipsIntents, .commitIgnoresReceipt:
+            .newerWriterLeavesFence, .backfillSkipsIntents, .commitIgnoresReceipt, .rejectionLeavesNoReceipt,
+            .editIgnoresReceipt:
             .tables
         default: nil
         }

@@ -46,6 +46,10 @@ package enum Script: String, CaseIterable, Sendable {
     case hiddenValue
     /// A node with short generations advances those of a round, and an owner misses its drop.
     case hastyRound
+    /// A restored replica has the same old vote as the reader (``HashReadScripts``).
+    case forgottenVote
+    /// A reader has given up the bytes of a value that has not expired.
+    case shrunkenValue
     /// Two nodes start with clocks that disagree, and the third stays down (``DegradedScripts``).
     case disputedTime
     /// The nodes restart one after the other, each as soon as the last one is ready.
@@ -139,6 +143,8 @@ package enum Script: String, CaseIterable, Sendable {
         case .lateVote: try atomic.delayVote()
         case .hiddenValue: try atomic.uncoverValue()
         case .hastyRound: try atomic.hurryRound()
+        case .forgottenVote: try HashReadScripts(key: key).forgetVote()
+        case .shrunkenValue: try HashReadScripts(key: key).shrinkValue()
         case .disputedTime: try DegradedScripts(key: key).disputeTime()
         case .rollingRestart: try DegradedScripts(key: key).rollRestart()
         case .fullDisks: try DegradedScripts(key: key).fillDisks()

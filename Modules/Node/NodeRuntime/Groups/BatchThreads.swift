@@ -1,0 +1,54 @@
+import Hashing
+import NodeCore
+import RedisCommands
+import RedisScripts
+import Ring
+import RowGroups
+import StateMachines
+import Storage
+import TableEngine
+
+/// Runs the batches of groups on the ``ProgramThreads``.
+///
+/// Several short ones share a thread and end together. Their calls to the store then share messages and syncs too.
+struct BatchThreads: Sendable {
+    /// The time after which a batch begins no further program.
+    private static let batchTime: Duration = .milliseconds(50)
+    /// The time after which the batches that have not begun are spread over the threads.
+    private static let sharedTime: Duration = .milliseconds(1)
+
+    let storage: StorageRunner
+    let view: ClusterView
+    let limits: DatabaseLimits
+    let scrub: GroupScrub
+
+    /// Passes each result once, in one call or in several.
+    func run(_ batches: ArraySlice<GroupBatch>, then deliver: @escaping @Sendable ([BatchResult]) -> Void) {
+        storage.programs.perform {
+            let end: Instant = Clock.now().advanced(by: Self.sharedTime)
+            var (rest, results): (ArraySlice<GroupBatch>, [BatchResult]) = (batches, [])
+            while results.isEmpty || Clock.now() < end, let batch = rest.popFirst() { results.append(perform(batch)) }
+            deliver(results)
+            for half in [rest.prefix(rest.count / 2), rest.dropFirst(rest.count / 2)] where !half.isEmpty {
+                run(half, then: deliver)
+            }
+        }
+    }
+
+    private func perform(_ batch: GroupBatch) -> BatchResult {
+        let end: Instant = Clock.now().advanced(by: Self.batchTime)
+        return batch.perform { (program, rows) throws(GroupFailure) in
+            if let end = try GroupScrubProgram.run(program, on: rows) { return end }
+            defer { scrub.note(rows.failure, in: batch.group) }
+            return try batch.group.begins(with: TableGroup.prefix)
+                ? TableInterpreter.run(program, on: rows, at: storage.time.read())
+                : RedisInterpreter.run(program, on: rows, at: storage.time.read(), within: limits)
+        } load: { name in
+            let key: ByteBuffer = GroupKeys.standard.page(name, of: batch.group)
+            return (try? storage.reader.read(token: view.ring.tokenSpace.token(of: key).value, key: key)).flatMap(
+                GroupKeys.slice)
+        } isOver: {
+            Clock.now() >= end
+        }
+    }
+}
