@@ -44,6 +44,9 @@ struct WorldArguments: ParsableArguments {
     @Option(help: "Whether those clients use tables instead, which implies --groups true: true or false.")
     var tables: Bool = false
 
+    @Option(help: "Whether drills follow in which full nodes expire values early: true or false.")
+    var cache: Bool = false
+
     @Option(parsing: .unconditional, help: "Partition the network once more, for this many simulated days: 0 to 30.")
     var partitionDays = 0
 
@@ -79,6 +82,7 @@ struct WorldArguments: ParsableArguments {
         options.isAtomic = atomic || groups || tables
         options.hasGroups = groups || tables
         options.hasTables = tables
+        options.hasCache = cache
         options.hasFeeds = feeds
         options.partitionDays = partitionDays
         options.seconds = seconds ?? (minutes ?? 1) * 60

@@ -56,6 +56,7 @@ import Testing
         Limit(
             "disk-reserve", accepted: ["4MiB", "4194304", "1024GiB"],
             rejected: ["0", "4194303", "1025GiB", "5%", "off", ""]),
+        Limit("when-full", accepted: ["refuse", "expire-early"], rejected: words + ["on", "expireEarly"]),
         Limit("accept-loss", accepted: ["on", "off"], rejected: words + ["true", "yes"]),
         Limit("hint-limit", accepted: ["0", "100000000"], rejected: ["100000001", "-1", "1k"]),
         Limit("transfer-rate", accepted: ["64KiB", "1024GiB", "unlimited"], rejected: ["0", "65535", "1025GiB"]),

@@ -33,6 +33,7 @@ import Testing
                 engine: log
                 durability: sync
                 # disk-reserve: 1/32 of the disk, from 4MiB to 256MiB
+                when-full: refuse
                 accept-loss: "off"
                 hint-limit: 1000000
                 transfer-rate: unlimited
@@ -93,6 +94,7 @@ import Testing
                 engine: memory
                 durability: interval
                 disk-reserve: "64MiB"
+                when-full: expire-early
                 accept-loss: "on"
                 hint-limit: 0
                 transfer-rate: "20MiB"

@@ -1,5 +1,6 @@
 import Coordinator
 import Logging
+import NodeCore
 import NodeRuntime
 import NodeSettings
 import ProcessOutput
@@ -94,6 +95,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("engine", "memory", "log") { $0.server.engine == .memory },
         Sample("durability", "interval", "none") { $0.server.durability == .interval },
         Sample("disk-reserve", "64MiB", "1GiB") { $0.server.diskReserve == 64 << 20 },
+        Sample("when-full", "expire-early", "refuse") { $0.server.whenFull == .expireEarly },
         Sample("accept-loss", "on", "off") { $0.server.acceptsLoss },
         Sample("hint-limit", "0", "5") { $0.server.hintLimit == 0 },
         Sample("transfer-rate", "20MiB", "1GiB") { $0.server.transferRate == 20 << 20 },

@@ -77,6 +77,9 @@ let goldenHelp = """
                               second, or once 2 MiB are unsynced. (default: sync)
       --disk-reserve <size>   Disk space that new values leave free, so that deletes still work on a
                               full node. (default: 1/32 of the disk, from 4MiB to 256MiB)
+      --when-full <refuse|expire-early>
+                              Whether a node that is short of disk or memory first deletes values that
+                              have an expiry. (default: refuse)
       --accept-loss <on|off>  Whether to give up records that were lost with damaged files. Their keys
                               then count as absent. (default: off)
       --hint-limit <number>   The number of hints for single keys. Beyond it, a hint stands for a whole

@@ -436,6 +436,22 @@
     case rejectionLeavesNoReceipt
     /// The repetition of a change of a table is applied again.
     case editIgnoresReceipt
+    /// A key expires early although one of its values has no expiry.
+    case lastingSiblingExpiresEarly
+    /// A key with a register expires early.
+    case registerExpiresEarly
+    /// A key expires early although another replica has a register for it.
+    case earlyExpiryAsksNobody
+    /// Early expiry deletes what a key has now, and not what was chosen.
+    case earlyExpiryTakesLaterWrite
+    /// The tombstone of early expiry has the current time, and hides a concurrent write.
+    case earlyExpiryIsStampedAnew
+    /// The tombstones of early expiry are not sent to the other owners.
+    case earlyExpiryStaysLocal
+    /// The values that would expire last are deleted first.
+    case latestExpiresFirst
+    /// Early expiry goes on until reaping has freed the room.
+    case earlyExpiryOutrunsReaping
 
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between

@@ -47,6 +47,10 @@ public struct RedisAPIConfiguration: Sendable {
     package var warn: @Sendable (String) -> Void = { _ in }
     /// Counts a command that was refused or is unknown.
     package var countRefusal: @Sendable () -> Void = {}
+    /// Returns the number of keys that the node has expired early; `nil` if those of this port never do.
+    package var expiredEarly: (@Sendable () -> UInt64)?
+    /// What Redis calls that.
+    var memoryPolicy: String { expiredEarly == nil ? "noeviction" : "volatile-ttl" }
     /// Adds handlers in front of the protocol to each connection.
     package var prepareChannel: ChannelPreparation = { _, _ in }
 

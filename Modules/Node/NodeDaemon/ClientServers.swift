@@ -49,6 +49,9 @@ struct ClientServers {
         settings.isOnDisk = configuration.server.engine == .log
         settings.servesAlone = configuration.server.servesAlone
         settings.countRefusal = { [node] in node.observers.countRedisRefusal() }
+        if configuration.server.whenFull == .expireEarly, !isAtomic {
+            settings.expiredEarly = { [node] in node.expiredEarly }
+        }
         settings.warn = { [logger] in logger.warning("\($0)") }
         settings.prepareChannel = configuration.server.prepareChannel
         let api = RedisAPI(

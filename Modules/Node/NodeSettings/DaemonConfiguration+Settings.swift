@@ -1,5 +1,6 @@
 import ClusterSecrets
 import Coordinator
+import NodeCore
 import NodeRuntime
 import RequestTracing
 import Ring
@@ -110,6 +111,9 @@ extension DaemonConfiguration: Configurable {
                 "disk-reserve", \.server.diskReserve, .byteCount(in: 4 << 20...1 << 40),
                 default: standardReserve,
                 "Disk space that new values leave free, so that deletes still work on a full node."),
+            Setting(
+                "when-full", \.server.whenFull, .choice,
+                "Whether a node that is short of disk or memory first deletes values that have an expiry."),
             Setting(
                 "accept-loss", \.server.acceptsLoss, .onOrOff,
                 "Whether to give up records that were lost with damaged files. Their keys then count as absent."),

@@ -31,6 +31,9 @@ extension MetricCatalogue {
 
     static let reaping: [Metric] = [
         .gauge("toystore_tombstones", "Deleted keys in this node's store.") { $0.statistics.tombstones },
+        .counter("toystore_expired_early_total", "Keys that this node has deleted before their expiry, to make room.") {
+            $0.statistics.expiredEarly
+        },
         .counter("toystore_reaped_keys_total", "Keys that this node's rounds have removed from all owners.") {
             $0.statistics.reaping?.reapedKeys
         },

@@ -24,6 +24,8 @@ public struct RunOptions: Sendable {
     package var hasGroups: Bool = false
     /// Whether those clients use tables, in place of bare rows. It counts only together with ``hasGroups``.
     package var hasTables: Bool = false
+    /// Whether the run ends with the drills for early expiry. It counts only together with ``isReaping``.
+    package var hasCache: Bool = false
     /// The length in days of one more partition, in the middle of the faults; 0 for none. Requests and other faults
     /// pause, except during its first and last 30 seconds.
     public var partitionDays = 0
@@ -64,6 +66,9 @@ public struct RunOptions: Sendable {
         }
         if hasTables {
             command += " --tables true"
+        }
+        if hasCache {
+            command += " --cache true"
         }
         if partitionDays > 0 {
             command += " --partition-days \(partitionDays)"

@@ -295,6 +295,8 @@ public final class Simulation {
             ("security", isDrawn, { SecurityDrill(seed: seed, tracer: tracer).run() }),
             ("groups", groups != nil, { GroupDrill(seed: seed).run() }),
             ("tables", tables != nil, { TableDrill(seed: seed).run() }),
+            ("races of early expiry", options.hasCache, { CacheScript(seed: seed).run() }),
+            ("caches", options.hasCache, { CacheDrill(seed: seed, tracer: tracer).run() }),
             // The seed also chooses the kind of load, so this period has no factor in common with their number.
             ("load", isDrawn && seed % 7 == 5, { LoadDrill(seed: seed, tracer: tracer).run() }),
             ("backups", isDrawn && seed % 4 == 3, { BackupDrill(seed: seed, tracer: tracer).run() }),

@@ -13,7 +13,7 @@ enum ServerFacts {
             "databases": "\(Database.count)", "maxclients": "\(api.connections.limit)",
             "timeout": "\(api.configuration.idleTimeout.components.seconds)",
             "proto-max-bulk-len": "\(api.configuration.commandByteLimit)",
-            "maxmemory": "0", "maxmemory-policy": "noeviction",
+            "maxmemory": "0", "maxmemory-policy": api.configuration.memoryPolicy,
             "save": "", "appendonly": api.configuration.isOnDisk ? "yes" : "no",
             "notify-keyspace-events": "",
             "slowlog-log-slower-than": "-1", "latency-monitor-threshold": "0", "latency-tracking": "no",

@@ -71,14 +71,15 @@ struct ServerInfo {
             let bytes = ProcessReadings.readResidentBytes() ?? 0
             return [
                 "used_memory:\(bytes)", "used_memory_rss:\(bytes)", "number_of_cached_scripts:\(api.scripts.count)",
-                "maxmemory:0", "maxmemory_policy:noeviction",
+                "maxmemory:0", "maxmemory_policy:\(api.configuration.memoryPolicy)",
             ] + (api.atomic == nil ? [] : ["used_memory_human:\(bytes >> 20)M"])
         case .persistence:
             return ["loading:0", "rdb_bgsave_in_progress:0", "aof_rewrite_in_progress:0"]
         case .stats:
             return [
                 "total_connections_received:\(api.acceptedConnections.load(ordering: .relaxed))",
-                "total_commands_processed:\(api.commandCount.load(ordering: .relaxed))", "evicted_keys:0",
+                "total_commands_processed:\(api.commandCount.load(ordering: .relaxed))",
+                "evicted_keys:\(api.configuration.expiredEarly?() ?? 0)",
                 "keyspace_hits:\(api.hits.load(ordering: .relaxed))",
                 "keyspace_misses:\(api.misses.load(ordering: .relaxed))",
                 "pubsub_channels:\(api.subscriptions.channelCount)",

@@ -44,6 +44,8 @@ public struct ControlConfiguration: Sendable {
     public var evictAfter: Duration?
     /// How long a node that catches up waits for a holder that fails, before it trusts its own disk; `nil` for ever.
     package var trustDiskAfter: Duration? = CatchUp.standardPatience
+    /// What the node does when its disk or its memory fills up.
+    package var whenFull: WhenFull = .refuse
 
     /// Creates the standard configuration of a cluster.
     public init(cluster: String, ring: RingConfiguration) {

@@ -78,6 +78,7 @@ public final class ControlPlane: StateMachine {
         reapingWatch = ReapingWatch(period: configuration.reaping.period)
         reapResponder = ReapResponder(cluster, seed: seed &+ 1)
         background = BackgroundWork(cluster, machines: machines, reapResponder: reapResponder, rollback: rollback)
+        if configuration.whenFull == .expireEarly { background.earlyExpiry = HostedExpiry(seed: seed &+ 2) }
         responder = PeerResponder(
             cluster: cluster, background: background, reapResponder: reapResponder, listing: listing)
         publication = Publication(
@@ -185,6 +186,15 @@ public final class ControlPlane: StateMachine {
         settle(at: now, into: &effects)
     }
 
+    /// What makes room in the store; `nil` unless the node expires values early.
+    package var earlyExpiry: HostedExpiry? { background.earlyExpiry }
+
+    /// Handles the result of a task of ``earlyExpiry``.
+    package func receive(expiry event: EarlyExpiry.Event, at now: Instant, into effects: inout Effects<ControlEffect>) {
+        earlyExpiry?.receive(event, at: now, into: &effects)
+        settle(at: now, into: &effects)
+    }
+
     /// Handles the deadlines of all state machines here.
     public func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
         sync.expire(at: now, into: &effects)
@@ -216,6 +226,7 @@ public final class ControlPlane: StateMachine {
         advanceDeparture(into: &effects)
         nextDeadline = cluster.nextDeadline.orEarlier(background.machines.nextDeadline).orEarlier(rollback.nextDeadline)
             .orEarlier(eviction.watch.nextDeadline).orEarlier(pauseEnd).orEarlier(listing.nextDeadline)
+            .orEarlier(earlyExpiry?.machine.nextDeadline)
     }
 
     /// Changes this node's state from `joining` to `up` if it holds all partitions that it owns.

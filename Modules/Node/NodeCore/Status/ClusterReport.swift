@@ -68,7 +68,7 @@ struct ClusterReport {
             cluster: cluster.configuration.cluster, epoch: view.ring.epoch.measure,
             partitions: view.ring.configuration.partitions,
             replicas: view.ring.configuration.replicas, self: view.own.description, members: members,
-            transfers: transfers, notes: notes)
+            transfers: transfers, notes: notes + earlyExpiry(in: statistics))
         status.problems = ClusterHealth.problems(in: status, expectsAnswers: expectsAnswers)
         return status
     }
@@ -78,6 +78,13 @@ struct ClusterReport {
             cluster.isInRing ? nil : "the node that answers is not a member any more: it has left, or was removed"
         return [absence, redundancy].compactMap(\.self) + membership.conflicts.map(membership.explain)
             + [evictionObstacle?.description, lateHandover].compactMap(\.self)
+    }
+
+    private func earlyExpiry(in statistics: [NodeID: NodeStatistics]) -> [String] {
+        membership.records.compactMap { record in
+            guard let count = statistics[record.id]?.expiredEarly, count > 0 else { return nil }
+            return "\(record.name) has expired \(Wording.count(count, "key")) early since its start, to make room"
+        }
     }
 
     private var lateHandover: String? {

@@ -163,6 +163,7 @@ struct NodeCondition {
             hintsPending: UInt64(reader.hintCount + strays), transfers: Array(transfers))
         statistics.damagedRecords = UInt64(reader.damagedRecords)
         statistics.tombstones = UInt64(usage.deleted)
+        statistics.expiredEarly = background.earlyExpiry?.machine.count ?? 0
         statistics.quarantinedKeys = UInt64(reader.quarantinedCount)
         statistics.partitionsCopied = UInt64(progress.partitionsCopied)
         // A rate of zero has not been measured yet.

@@ -15,6 +15,9 @@ package struct MemoryLimit: Equatable, Sendable {
     /// The most bytes that wait at the gate, and the most that wait for the store.
     package var queueBytes: Int { reserve / 8 }
 
+    /// Returns the room for keys if this many bytes are in use.
+    package func room(atUse used: Int) -> MemoryRoom { MemoryRoom(allowed: byteCount - reserve, used: used) }
+
     /// Returns the pressure if this many bytes are in use. An earlier one ends a little below the use at which it has
     /// begun, so that it does not come and go with each request.
     package func pressure(atUse used: Int, after earlier: MemoryPressure) -> MemoryPressure {

@@ -15,6 +15,8 @@ import StateMachines
 final class BackgroundWork {
     let machines: TransferMachines
     let pacing: BackgroundPacing
+    /// It gets the events of ``TransferKind/reaper``; `nil` unless the node expires values early.
+    var earlyExpiry: HostedExpiry?
     private let cluster: ClusterState
     private let reapResponder: ReapResponder
     private let rollback: RollbackRecovery
@@ -69,6 +71,7 @@ final class BackgroundWork {
         _ event: TransferEvent, _ kind: TransferKind, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         translate(machines.receive(event, by: kind, at: now), of: kind, at: now, into: &effects)
+        if kind == .reaper { earlyExpiry?.notify(event, at: now, into: &effects) }
         forgetLossIfRestored(into: &effects)
     }
 
@@ -115,6 +118,7 @@ final class BackgroundWork {
     }
 
     func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        earlyExpiry?.expire(at: now, into: &effects)
         for kind in TransferKind.allCases {
             translate(machines.expire(kind, at: now), of: kind, at: now, into: &effects)
             forgetLossIfRestored(into: &effects)

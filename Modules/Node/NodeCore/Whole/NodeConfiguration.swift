@@ -26,6 +26,8 @@ public struct NodeConfiguration: Sendable {
     public var hasSeeds = false
     /// Whether the start gives up records that may be lost, as with `--accept-loss`.
     package var acceptsLoss = false
+    /// The memory for the index of a node that expires values early, in bytes; `nil` for no limit.
+    package var indexByteLimit: Int?
     /// Whether answers have extension fields. Releases before 0.2 neither write nor read them.
     public var writesExtensions = true
     /// Whether tasks take time, as in a server. If so, the driver decides when each ``NodeTask`` is performed, and

@@ -86,6 +86,7 @@ extension SingleThreadedNode {
 
     func executeControlEffects(at now: Instant, into effects: inout Effects<NodeEffect>) {
         controlEffects.drain { execute($0, at: now, into: &effects) }
+        if let task = control.earlyExpiry?.takeTask() { perform(task) }
     }
 
     private func execute(

@@ -12,6 +12,8 @@ final class StoreMailbox: @unchecked Sendable {
     var events: [SingleThreadedNode.InternalEvent] = []
     /// The writes of the current event that got their dots.
     var coordinated: [(object: Object, dot: Dot)] = []
+    /// The last deletion of early expiry, which is reported after its commit.
+    var deletion: ExpiryDeletion.Outcome = ExpiryDeletion.Outcome()
 
     /// Receives the reports about one shard's operations.
     final class Port: StoreClient, RegisterClient {

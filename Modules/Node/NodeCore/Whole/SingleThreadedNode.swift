@@ -85,6 +85,7 @@ public final class SingleThreadedNode: StateMachine {
         case control(ControlEvent)
         indirect case query(QueryEvent)
         indirect case group(GroupEvent)
+        indirect case expiry(EarlyExpiry.Event)
         case storeHasForgotten(UInt64)
 
         static func atomic(_ shard: Int, _ event: AtomicEvent) -> InternalEvent { .shard(shard, .atomic(event)) }
@@ -429,6 +430,9 @@ public final class SingleThreadedNode: StateMachine {
             executeQueryEffects(into: &effects)
         case .group(let event):
             groups?.handle(event, at: now, into: &effects)
+        case .expiry(let event):
+            control.receive(expiry: event, at: now, into: &controlEffects)
+            executeControlEffects(at: now, into: &effects)
         case .storeHasForgotten(let count):
             control.storeHasForgotten(count, at: now, into: &controlEffects)
             executeControlEffects(at: now, into: &effects)

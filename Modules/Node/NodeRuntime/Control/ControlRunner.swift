@@ -25,6 +25,8 @@ final class ControlRunner: @unchecked Sendable {
     let releases: ReleaseGuard
     /// The latest view, for any thread. It changes before any shard gets the new one.
     let publishedView: Mutex<ClusterView>
+    /// The number of keys that the node has expired early, for any thread.
+    let expiredEarly: Atomic<UInt64> = Atomic(0)
 
     let machine: ControlPlane
     var effects = Effects<ControlEffect>(capacity: 64)
@@ -37,6 +39,7 @@ final class ControlRunner: @unchecked Sendable {
     var calls = ControlCalls()
     private(set) lazy var queries: QueryRunner = QueryRunner(of: self, seed: .random(in: 0 ... .max))
     var channels: ChannelRelay = ChannelRelay()
+    private var expiryRunner: ExpiryRunner = ExpiryRunner()
     /// The callers that wait for the statistics of another node, by the number of their request.
     var statisticsRequests: [UInt64: @Sendable (NodeStatistics?) -> Void] = [:]
     /// The same for reports about copies.
@@ -219,6 +222,7 @@ final class ControlRunner: @unchecked Sendable {
         isTimeDisputed = clockProblem != nil
         peers?.flush()
         guard !isStopped else { return }
+        if let expiry = machine.earlyExpiry { expiryRunner.run(expiry, in: self) }
         let deadline = machine.nextDeadline.orEarlier(calls.nextDeadline).orEarlier(queries.nextDeadline).orEarlier(
             channels.nextDeadline)
         timer.arm(at: deadline, now: Clock.now(), on: eventLoop) { self.expire() }

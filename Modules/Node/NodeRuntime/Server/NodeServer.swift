@@ -148,6 +148,9 @@ public final class NodeServer: Sendable {
         storage.time.milliseconds()
     }
 
+    /// The number of keys that the node has deleted before their expiry, to make room.
+    package var expiredEarly: UInt64 { control.expiredEarly.load(ordering: .relaxed) }
+
     /// Returns the number of members in the ring.
     public func memberCount() async -> Int {
         await withCheckedContinuation { (done: CheckedContinuation<Int, Never>) in

@@ -49,8 +49,15 @@ struct ProcessMemory: Sendable {
 
     /// Measures the use, and returns the highest pressure of all limits.
     func pressure(after earlier: MemoryPressure) -> MemoryPressure {
+        uses().map { $0.limit.pressure(atUse: $0.used, after: earlier) }.max() ?? (limits.isEmpty ? .none : earlier)
+    }
+
+    /// Measures the use, and returns the least room that a limit leaves.
+    func room() -> MemoryRoom? { uses().map { $0.limit.room(atUse: $0.used) }.min { $0.free < $1.free } }
+
+    private func uses() -> [(limit: MemoryLimit, used: Int)] {
         let pages: [Int] = files.read("/proc/self/statm")?.split(separator: " ").compactMap { Int($0) } ?? []
-        guard pages.count >= 6 else { return earlier }
+        guard pages.count >= 6 else { return [] }
         return limits.map { measure, limit in
             let used: Int =
                 switch measure {
@@ -58,8 +65,8 @@ struct ProcessMemory: Sendable {
                 case .data: pages[5]
                 case .mappings: pages[0]
                 }
-            return limit.pressure(atUse: used * sysconf(Int32(_SC_PAGESIZE)), after: earlier)
-        }.max() ?? .none
+            return (limit, used * sysconf(Int32(_SC_PAGESIZE)))
+        }
     }
 
     /// Returns the first word after a label, unless it is a word for no limit.

@@ -78,6 +78,8 @@ public struct ServerConfiguration: Sendable {
     /// The memory that the process may use, in bytes. Near it, the node refuses new keys. The lower limits of the
     /// system count too. If it is `nil`, `toystore-node` has only these, and a node in another program has none.
     public var memoryLimit: Int?
+    /// What the node does when its disk or its memory fills up.
+    package var whenFull: WhenFull = .refuse
     /// Whether the node is all that its process does, so that the limits of the process are its own.
     package var ownsProcess: Bool = false
     /// Whether to give up records that damaged files may have lost. Keys that are not found are then absent, and no
@@ -200,6 +202,7 @@ extension ServerConfiguration {
         var control = ControlConfiguration(cluster: cluster, ring: ring)
         control.evictAfter = evictAfter
         control.trustDiskAfter = trustDiskAfter
+        control.whenFull = whenFull
         control.listing.read = read
         control.listing.timeout = timeout
         control.repair.period = max(compareEvery, .seconds(1))

@@ -130,6 +130,23 @@ final class StorageRunner: Sendable {
         }
     }
 
+    /// Performs a task of early expiry. If the store is closed, `completion` may not be called.
+    func perform(_ task: EarlyExpiry.StoreTask, completion: @escaping @Sendable (EarlyExpiry.Event) -> Void) {
+        switch task {
+        case .search(let search):
+            runOnTaskThread { [self] isOpen in
+                guard isOpen else { return }
+                let (memory, wall): (MemoryRoom?, UInt64) = (writer.memoryRoom(), time.milliseconds())
+                completion(.searched(search.perform(on: reader, in: ring.tokenSpace, memory: memory, at: wall)))
+            }
+        case .delete(let deletion):
+            change { [self] store, _ in
+                let outcome: ExpiryDeletion.Outcome = deletion.perform(on: store, at: time.milliseconds())
+                submit(.commitOnly) { _ in completion(.deleted(outcome)) }
+            }
+        }
+    }
+
     /// Runs `body` on a thread for tasks after the next commit. Its argument is `nil` if the store is closed.
     func readAfterCommit(_ body: @escaping @Sendable (ObjectReader?) -> Void) {
         let isTaken = enqueue(.task(.commitOnly) { _ in self.runOnTaskThread { body($0 ? self.reader : nil) } })

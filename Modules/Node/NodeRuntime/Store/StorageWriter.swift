@@ -18,7 +18,7 @@ final class StorageWriter: @unchecked Sendable {
     /// The bytes that were stored since memory was last measured, and the ticks so far.
     private var unmeasuredBytes: Int = 0
     private var tickCount: Int = 0
-    private let lastMemoryLimit: Mutex<Int?> = Mutex(nil)
+    private let lastMemory: Mutex<ProcessMemory?> = Mutex(nil)
     private let lastFailure = Mutex<StorageFailure?>(nil)
     /// Damage that was found before ``whenDamaged(_:)`` was called.
     private var damage: [SegmentDamage] = []
@@ -44,7 +44,10 @@ final class StorageWriter: @unchecked Sendable {
     var writeFailure: StorageFailure? { lastFailure.withLock { $0 } }
 
     /// The lowest limit on the node's memory in bytes. Can be read on any thread.
-    var memoryLimit: Int? { lastMemoryLimit.withLock { $0 } }
+    var memoryLimit: Int? { lastMemory.withLock { $0?.limit?.byteCount } }
+
+    /// Measures the memory that is left for keys. Can be called on any thread.
+    func memoryRoom() -> MemoryRoom? { lastMemory.withLock { $0 }?.room() }
 
     /// Commits the prepared operations. Returns the failure if some of them may not have been stored.
     func commitAndMeasure() -> StorageFailure? {
@@ -103,7 +106,7 @@ final class StorageWriter: @unchecked Sendable {
     private func measureMemory() {
         unmeasuredBytes = 0
         guard let pressure = memory?.pressure(after: store.memoryPressure) else { return }
-        lastMemoryLimit.withLock { $0 = memory?.limit?.byteCount }
+        lastMemory.withLock { $0 = memory }
         maintenance.note(pressure, into: &observations)
     }
 

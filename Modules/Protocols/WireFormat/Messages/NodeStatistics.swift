@@ -26,6 +26,7 @@ public import StateMachines
 /// | extension | the ``LoadSummary`` |
 /// | extension | partitions that bulk copies have brought, a varint |
 /// | extension | the node's problems: their number, then a kind and a message for each |
+/// | extension | keys that were expired early, a varint |
 public struct NodeStatistics: Hashable, Sendable {
     /// The number of keys with a value on the node's disk, including expired ones.
     public var keys: UInt64
@@ -63,6 +64,8 @@ public struct NodeStatistics: Hashable, Sendable {
     public var load: LoadSummary?
     /// The problems that the node has found at itself; `nil` from a release that does not report them.
     package var problems: [HealthProblem]?
+    /// The number of keys that the node has deleted before their expiry to make room, since it started.
+    package var expiredEarly: UInt64 = 0
 
     /// The maximum number of transfers in a message.
     public static let transferLimit = 64
@@ -126,6 +129,9 @@ public struct NodeStatistics: Hashable, Sendable {
         if isExtended, let problems {
             buffer.writeExtension(.problems) { problems.encode(into: &$0) }
         }
+        if isExtended, expiredEarly > 0 {
+            buffer.writeExtension(.expiredEarly) { $0.writeVarint(expiredEarly) }
+        }
     }
 
     /// Decodes statistics that fill the buffer.
@@ -155,6 +161,7 @@ public struct NodeStatistics: Hashable, Sendable {
             case .load: load = try LoadSummary(decoding: &field)
             case .partitionsCopied: partitionsCopied = try field.decodeVarint("copied partitions")
             case .problems: problems = try [HealthProblem](decoding: &field)
+            case .expiredEarly: expiredEarly = try field.decodeVarint("keys that were expired early")
             default: break
             }
         }

@@ -52,6 +52,8 @@ public struct IndexEntry: Hashable, Sendable {
     public let mayHaveEnded: Bool
     /// Whether the record is the head or a page of a group.
     package var isClosed: Bool = false
+    /// Whether the record is ``ValueState/ending(_:)``.
+    package var ends: Bool = false
 
     /// Creates an entry from its parts.
     public init(

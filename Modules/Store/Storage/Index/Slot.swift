@@ -106,6 +106,7 @@ struct Slot: Equatable, Sendable {
             token: token, hash: hash, sequence: sequence, byteCount: byteCount, isDeleted: isDeleted,
             mayHaveEnded: mayHaveEnded)
         entry.isClosed = isClosed
+        entry.ends = ends
         return entry
     }
 }

@@ -12,7 +12,8 @@ extension LogEngine {
             try rewriteUnsyncedTails(&writer)
             try sealDamagedSegment(&writer)
             var progress = try compactStep(budget: min(max(budget, 4 << 10), 64 << 20), &writer)
-            progress.isUrgent = progress.hasMore && (writer.isShort || catalog.withLock { $0.awaitsRescue })
+            let isShort: Bool = writer.isShort || isHastened.load(ordering: .relaxed)
+            progress.isUrgent = progress.hasMore && (isShort || catalog.withLock { $0.awaitsRescue })
             if writer.isIdle, !progress.hasMore { try shrinkCheckpoint(&writer) }
             return progress
         }
@@ -66,7 +67,12 @@ extension LogEngine {
             isIdle: writer.isIdle)
         return catalog.withLock { catalog in
             catalog.choices += 1
-            return choice.segment(in: catalog)
+            let chosen: UInt32? = choice.segment(in: catalog)
+            guard chosen == nil, isHastened.load(ordering: .relaxed) else { return chosen }
+            return catalog.segments.first { [choices = catalog.choices] segment in
+                writer.waiting[segment.number] != nil && segment.number != choice.active && segment.liveBytes < free
+                    && !segment.condition.keepsDamage && !segment.condition.awaitsStart && segment.nextTry <= choices
+            }?.number
         }
     }
 

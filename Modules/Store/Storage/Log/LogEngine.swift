@@ -67,6 +67,8 @@ public final class LogEngine: StorageEngine {
     let tables: Mutex<SegmentTables> = Mutex(SegmentTables())
     /// The value of ``lossSequence``, for readers.
     let loss: Atomic<UInt64>
+    /// See ``ObjectReader/hastenCompaction(_:)``.
+    let isHastened: Atomic<Bool> = Atomic(false)
 
     /// What was found when the store was opened.
     public let recovery: RecoveryReport

@@ -15,7 +15,7 @@ extension Invariant {
             .tokensAreKept, .revocationsHold, .plaintextStaysOff, .nobodyIsLockedOut, .ledgersComeToRest,
             .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds, .stopsFailNoWrite,
             .feedsAreComplete, .feedsResume,
-        ] + ofGroups + ofTables
+        ] + ofGroups + ofTables + ofCaches
 
     static let ofGroups: [Invariant] = [
         .groupsAreLinearizable, .programsRunOnce, .headsHaveTheirPages, .groupsLeaveNothing, .waitersAreServed,
@@ -23,6 +23,7 @@ extension Invariant {
     static let ofTables: [Invariant] = [
         .tablesAreSerializable, .repetitionsCountOnce, .indexesEqualTables, .tablesLeaveNothing,
     ]
+    static let ofCaches: [Invariant] = [.onlyCachedValuesGo, .cachesMakeRoom, .cachesKeepWhatFits]
 
     /// All rules that the simulator checks.
     package static let all = ofHistories + ofClusters
@@ -173,5 +174,11 @@ extension Invariant {
         "indexesEqualTables", "in the end each index has exactly the entries of its table")
     package static let tablesLeaveNothing: Invariant = Invariant(
         "tablesLeaveNothing", "in the end there is no intent, record, receipt, expired item or row of a dropped table")
+    package static let onlyCachedValuesGo: Invariant = Invariant(
+        "onlyCachedValuesGo", "early expiry neither deletes nor hides a lasting value or a key with a register")
+    package static let cachesMakeRoom: Invariant = Invariant(
+        "cachesMakeRoom", "without faults a cache refuses no write, and a value goes at all of its replicas")
+    package static let cachesKeepWhatFits: Invariant = Invariant(
+        "cachesKeepWhatFits", "a cache keeps most of its room filled, with the values that expire last")
     package static let starts = Invariant("starts", "a node starts on a disk that works")
 }

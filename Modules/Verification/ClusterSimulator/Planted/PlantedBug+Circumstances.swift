@@ -149,6 +149,10 @@ extension PlantedBug {
             .newerWriterLeavesFence, .backfillSkipsIntents, .commitIgnoresReceipt, .rejectionLeavesNoReceipt,
             .editIgnoresReceipt:
             .tables
+        case .lastingSiblingExpiresEarly, .registerExpiresEarly, .earlyExpiryAsksNobody, .earlyExpiryTakesLaterWrite,
+            .earlyExpiryIsStampedAnew, .earlyExpiryStaysLocal:
+            .earlyExpiry
+        case .latestExpiresFirst, .earlyExpiryOutrunsReaping: .cache
         default: nil
         }
     }

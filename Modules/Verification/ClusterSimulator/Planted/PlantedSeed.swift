@@ -103,6 +103,9 @@ extension RunOptions {
             case "--tables":
                 guard let hasTables = Bool(value) else { return nil }
                 self.hasTables = hasTables
+            case "--cache":
+                guard let hasCache = Bool(value) else { return nil }
+                self.hasCache = hasCache
             case "--partition-days":
                 guard let days = Int(value) else { return nil }
                 partitionDays = days

@@ -82,6 +82,10 @@ package enum Script: String, CaseIterable, Sendable {
     case groups
     /// Tables on ideal groups, with stalls and dead coordinators (``TableDrill``).
     case tables
+    /// A node expires values early while it misses writes of their keys (``CacheScript``).
+    case earlyExpiry
+    /// A cache overflows small disks or indexes, under faults (``CacheDrill``).
+    case cache
 
     /// Returns the first rule that is broken, if any.
     package func run(seed: UInt64) -> Violation? {
@@ -90,6 +94,8 @@ package enum Script: String, CaseIterable, Sendable {
         guard self != .load else { return LoadDrill(seed: seed).run() }
         guard self != .groups else { return GroupDrill(seed: seed).run() }
         guard self != .tables else { return TableDrill(seed: seed).run() }
+        guard self != .earlyExpiry else { return CacheScript(seed: seed).run() }
+        guard self != .cache else { return CacheDrill(seed: seed).run() }
         let cluster = ScriptedCluster(options: options, seed: seed)
         do throws(Violation) {
             try cluster.start(nodes: nodeCount)
@@ -155,7 +161,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .restoredFeed: try FeedScript(key: key).restoreAll()
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
-        case .backup, .security, .load, .groups, .tables: break
+        case .backup, .security, .load, .groups, .tables, .earlyExpiry, .cache: break
         }
     }
 

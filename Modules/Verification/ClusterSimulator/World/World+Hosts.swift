@@ -121,6 +121,7 @@ extension World {
         configuration.control.reaping = options.reaping
         if let time = host.generationTime { configuration.control.reaping.generationTime = time }
         configuration.control.feeds = options.feeds
+        (configuration.control.whenFull, configuration.indexByteLimit) = (options.whenFull, options.indexByteLimit)
         if !options.trustsDisks { configuration.control.trustDiskAfter = nil }
         if host.isEarlierRelease { configuration.control.repair.period = nil }
         configuration.control.inbound.batchBytes = options.transfer.batchBytes

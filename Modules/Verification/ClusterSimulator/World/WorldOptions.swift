@@ -56,6 +56,9 @@ public struct WorldOptions: Sendable {
     var feeds: FeedConfiguration = FeedConfiguration()
     /// Whether a replica that starts ever votes without having heard from all other holders.
     var trustsDisks = true
+    /// What a node does when it is full, and the memory for its index if it expires values early.
+    var whenFull: WhenFull = .refuse
+    var indexByteLimit: Int?
 
     /// The maximum bytes in a batch and keys in a listing, for data that moves between nodes. With small values, a
     /// transfer needs several of each.
