@@ -3,8 +3,8 @@ import Histories
 import Testing
 
 @Suite struct ScriptTests {
-    /// A flood takes minutes without optimization, so only the runs of `toystore-sim` have it.
-    @Test(arguments: Script.allCases.filter { $0 != .load }, [1, 2] as [UInt64])
+    /// A flood or a cache takes too long without optimization, so only the runs of `toystore-sim` have these.
+    @Test(arguments: Script.allCases.filter { $0 != .load && $0 != .cache }, [1, 2] as [UInt64])
     func `a script breaks no rule`(script: Script, seed: UInt64) {
         let violation = script.run(seed: seed)
         #expect(violation == nil, "\(violation?.what ?? "") after \(violation?.story ?? [])")
