@@ -445,9 +445,12 @@ let package = Package(
             "toystore-node", in: "Executables/toystore-node",
             ["PlantedBugs", "StateMachines", "ProcessOutput", "NodeSettings", "NodeDaemon", argumentParser]),
         tests("toystore-node", ["NodeSettings", argumentParser]),
+        // Forks, which Swift cannot do.
+        .target(name: "CCommandKeeper", path: "Modules/Foundation/CCommandKeeper"),
         executable(
             "toystore", in: "Executables/toystore",
             [
+                "CCommandKeeper",
                 "StateMachines", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC", "ClusterClient",
                 "ProcessOutput",
                 "Backup", "Ring", "ReplicaHandoff", "Storage", "PosixDisk", "AccessControl", "ClusterSecrets",

@@ -16,6 +16,12 @@ enum ExitStatus: Int32 {
     case unknown = 5
     /// The cluster has denied the login or the request.
     case denied = 6
+    /// `lock` has lost its lock, and has ended the command. This is EX_TEMPFAIL.
+    case lockLost = 75
+    /// `lock` cannot run its command.
+    case cannotRun = 126
+    /// `lock` does not find its command.
+    case noSuchProgram = 127
     /// The reader of the output has ended; nothing is reported.
     case readerEnded = 141
 }
@@ -121,6 +127,7 @@ enum Program {
 
     /// Returns advice if a key or a value was taken for an option; otherwise an empty text.
     private static func dashAdvice(_ arguments: [String]) -> String {
+        guard arguments.first != "lock" else { return "" }
         let options = arguments.prefix { $0 != "--" }
         let taken = options.indices.first { index in
             let word = options[index]

@@ -52,7 +52,7 @@ struct Toystore: ParsableCommand {
                 name: "Data",
                 subcommands: [
                     Get.self, Put.self, Delete.self, Increment.self, Keys.self, Watch.self, Tables.self, Export.self,
-                    Import.self,
+                    Import.self, Lock.self,
                 ]),
             CommandGroup(
                 name: "Inspection", subcommands: [Status.self, Top.self, Ring.self, Locate.self, Explain.self]),

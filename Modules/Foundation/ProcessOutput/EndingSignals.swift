@@ -13,6 +13,7 @@ package enum EndingSignals {
     package static func handle(_ action: @escaping @Sendable (Int32) -> Void) {
         var ends: [Int32] = [-1, -1]
         guard pipe(&ends) == 0 else { return }
+        for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         _ = fcntl(ends[1], F_SETFL, O_NONBLOCK)
         pipeEnd.store(ends[1], ordering: .sequentiallyConsistent)
         DispatchQueue(label: "toystore.signals").async { [readingEnd = ends[0]] in

@@ -3,7 +3,7 @@ enum SettingVariable {
     /// The prefix of all variables.
     static let prefix = "TOYSTORE_"
     /// The variables with this prefix that are not settings, but only for the command line `toystore`.
-    private static let commandLine = ["TOYSTORE_NODE", "TOYSTORE_TOKEN"]
+    private static let commandLine = ["TOYSTORE_NODE", "TOYSTORE_TOKEN", "TOYSTORE_FENCE"]
 
     /// Returns whether a variable is meant to be a setting.
     static func isSetting(_ variable: String) -> Bool {

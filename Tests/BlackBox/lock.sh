@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# runs: beside
+# `toystore lock` runs one command at a time, as if a shell had started it, and no process of it outlives the lock.
+# shellcheck source=Tests/BlackBox/lib/nodes.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
+require_packages curl python3 || exit 1
+start_cluster 3 0
+PATH=$(cd "$(dirname "$toystore")" && pwd):$PATH
+cd "$folder" || exit 1
+# The checks kill nodes, which the shell would report.
+disown -a
+# A script in the background ignores SIGINT, and so would the commands.
+env --default-signal /usr/bin/python3 "$root/Tests/BlackBox/lock/check.py" "127.0.0.1:${ports[2]}" "${pids[@]}" ||
+    fail "toystore lock is wrong"
+echo "toystore lock excludes others, passes everything on, and ends its command in time"

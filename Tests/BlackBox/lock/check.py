@@ -1,0 +1,154 @@
+"""The checks of lock.sh: check.py ADDRESS PID PID PID, with the address of the second node, and all their processes."""
+
+import json
+import os
+import select
+import signal
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+PATIENCE = 60
+# A shell that survives SIGTERM, with an orphan in another session that ignores it. Both end with their input.
+STUBBORN = """
+exec 3<&0; orphan=$(trap '' TERM; setsid cat <&3 >/dev/null 2>&1 & echo $!)
+trap 'echo term' TERM; echo $$ $orphan $PPID; read line; read line
+"""
+
+
+def toystore(*arguments, **options):
+    done = subprocess.run(
+        ["toystore", *arguments], capture_output=True, text=True, timeout=PATIENCE, check=False, **options
+    )
+    return done.returncode, done.stdout, done.stderr
+
+
+def until(condition):
+    deadline = time.monotonic() + PATIENCE
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.05)
+
+
+class Holder(subprocess.Popen):
+    """A script that holds a lock. Its first line has the IDs of processes."""
+
+    def __init__(self, *options, script=STUBBORN):
+        pipes = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.PIPE)
+        super().__init__(["toystore", "lock", *options, "--", "sh", "-c", script], text=True, process_group=0, **pipes)
+        self.processes = self.stdout.readline().split()
+        assert self.processes, self.stderr.read()
+
+    def is_working(self):
+        return any(Path(f"/proc/{process}/cwd").exists() for process in self.processes)
+
+    def result(self):
+        status = self.wait(PATIENCE)
+        assert not self.is_working()
+        return status, self.stdout.read(), self.stderr.read()
+
+
+def the_command_gets_its_arguments_and_descriptors_and_gives_its_status():
+    words = ["a b", "", "$(echo x);*", "--", "--help", "-h", "--json", "--version", "-n", "é"]
+    assert toystore("lock", "a", "--", "printf", "%s|", *words) == (0, "|".join(words) + "|", "")
+    script = "cat; echo $TOYSTORE_FENCE >&2; toystore-node --print-config >/dev/null && exit 42"
+    assert toystore("lock", "-n", "a", "--", "sh", "-c", script, input="in") == (42, "in", "2\n")
+    extra = os.pipe()
+    for command in ["ls", "/proc/self/fd"], ["grep", "^Sig[BI]", "/proc/self/status"]:
+        expected = subprocess.check_output(command, pass_fds=extra, text=True)
+        assert toystore("lock", "-n", "a", "--", *command, pass_fds=extra) == (0, expected, "")
+    for command, status in (["no such"], 127), (["/"], 126), (["sh", "-c", "kill -9 $$"], 137):
+        assert toystore("lock", "-n", "a", "--", *command)[0] == status
+
+
+def holders_take_turns_in_the_order_of_their_fences():
+    script = "echo $TOYSTORE_FENCE >>turns; sleep 0.1; echo $TOYSTORE_FENCE >>turns"
+    with ThreadPoolExecutor(4) as pool:
+        assert set(pool.map(lambda _: toystore("lock", "b", "--", "sh", "-c", script), range(8))) == {(0, "", "")}
+    turns = [int(line) for line in Path("turns").read_text().split()]
+    assert turns == sorted(turns) and len(set(turns)) == 8, turns
+
+
+def signals_reach_the_command_and_the_lock_is_released():
+    for number in signal.SIGHUP, signal.SIGINT, signal.SIGUSR1:
+        holder = Holder("-n", "c", script=f"trap 'exit 9' {number:d}; echo $$; while [ -e n1 ]; do sleep 0.1; done")
+        holder.send_signal(number)
+        assert holder.result() == (9, "", "")
+    holder = Holder("-n", "c", script="sleep 100 & echo $!; read line")
+    holder.terminate()
+    assert holder.result() == (-signal.SIGTERM, "", "")
+
+
+def the_command_has_the_terminal():
+    terminal, device = os.openpty()
+    pipes = dict.fromkeys(["stdin", "stdout", "stderr"], device)
+    subprocess.Popen(["setsid", "--ctty", "env", "HISTFILE=", "bash", "--norc"], **pipes)
+    for keys, answer in [
+        (b"toystore lock d -- sh -c 'echo re\"\"ady; exec sed s/^/got-/ /dev/tty'\n", b"ready"),
+        (b"one\n", b"got-one"),
+        (b"\x1a", b"Stopped"),
+        (b"fg\n", b"/dev/tty'\r\n"),
+        (b"two\n", b"got-two"),
+        (b"\x03", b"bash-"),
+        (b"toystore lock -n d -- echo status-$?; exit\n", b"status-130"),
+    ]:
+        os.write(terminal, keys)
+        shown = b""
+        while answer not in shown or select.select([terminal], [], [], 0.2)[0]:
+            assert select.select([terminal], [], [], PATIENCE)[0], (keys, shown)
+            shown += os.read(terminal, 4096)
+
+
+def nothing_outlives_a_killed_toystore_or_job_or_keeper():
+    holders = [Holder(name, "--ttl", "1h") for name in "efg"]
+    holders[0].kill()
+    os.killpg(holders[1].pid, signal.SIGKILL)
+    os.kill(int(holders[2].processes[2]), signal.SIGKILL)
+    until(lambda: not any(holder.is_working() for holder in holders))
+
+
+def the_command_of_a_stopped_toystore_ends_before_the_next_begins():
+    holder = Holder("h", "--ttl", "8s")
+    holder.send_signal(signal.SIGSTOP)
+    assert toystore("lock", "h", "--", "ls", *(f"/proc/{each}" for each in holder.processes[:2]))[:2] == (2, "")
+    holder.send_signal(signal.SIGCONT)
+    assert holder.result()[:2] == (75, "term\n")
+
+
+def a_lock_that_is_taken_away_ends_the_command_and_stays_with_the_other():
+    holder = Holder("i", "--ttl", "12s", "--json")
+    toystore("put", "lock/i", "another", "--atomic")
+    status, output, complaint = holder.result()
+    assert (status, output) == (75, "term\n") and "overwritten" in json.loads(complaint)["failure"]
+    assert toystore("lock", "i", "-n", "--", "echo")[:2] == (1, "")
+    assert toystore("lock", "i", "-w", "1", "-E", "7", "--", "echo") == (7, "", "")
+
+
+def the_lock_is_renewed_without_its_node_but_not_without_a_majority():
+    holder = Holder("j", "--ttl", "10s")
+    assert toystore("lock", "j", "--wait", "1s", "--", "echo")[:2] == (1, "")
+    os.kill(int(sys.argv[2]), signal.SIGKILL)
+    assert toystore("lock", "j", "--wait", "11s", "--node", sys.argv[1], "--", "echo")[:2] == (1, "")
+    assert holder.is_working()
+    os.kill(int(sys.argv[3]), signal.SIGKILL)
+    assert holder.result()[:2] == (75, "term\n")
+
+
+with ThreadPoolExecutor(3) as checks:
+    results = [
+        checks.submit(check)
+        for check in [
+            the_command_of_a_stopped_toystore_ends_before_the_next_begins,
+            the_command_gets_its_arguments_and_descriptors_and_gives_its_status,
+            holders_take_turns_in_the_order_of_their_fences,
+            a_lock_that_is_taken_away_ends_the_command_and_stays_with_the_other,
+            signals_reach_the_command_and_the_lock_is_released,
+            the_command_has_the_terminal,
+            nothing_outlives_a_killed_toystore_or_job_or_keeper,
+        ]
+    ]
+if failures := [result.exception() for result in results if result.exception()]:
+    raise ExceptionGroup("checks have failed", failures)
+the_lock_is_renewed_without_its_node_but_not_without_a_majority()

@@ -1,0 +1,30 @@
+import Testing
+
+@testable import toystore
+
+/// What `lock` does before it has a command running. `lock.sh` has the rest.
+@Suite(.timeLimit(.minutes(1))) struct LockVerbTests {
+    @Test(arguments: [
+        ["a"], ["a", "--"], ["a", "true"], ["--", "true"], ["--", "echo", "true"], ["", "--", "true"],
+        ["a", "b", "--", "true"], [String(repeating: "a", count: 4091), "--", "true"],
+        ["a", "--ttl", "4s", "--", "true"], ["a", "--ttl", "2h", "--", "true"], ["a", "-n", "-w", "1", "--", "true"],
+        ["a", "-E", "256", "--", "true"], ["a", "-w", "18446744073709551615", "--", "true"],
+    ])
+    func `a wrong call ends with 2`(_ call: [String]) async {
+        #expect(await toystoreProgram(["lock", "--node", "127.0.0.1:1"] + call).status == .usage)
+    }
+
+    @Test func `it does not wait for a cluster that it has never reached`() async {
+        #expect(await toystoreProgram(["lock", "a", "--node", "127.0.0.1:1", "--", "false"]).status == .cannotServe)
+    }
+
+    @Test(arguments: [5, 30, 3600])
+    func `a renewal can fail, and the command is still killed before the lock expires`(seconds: Int) {
+        let schedule = LeaseSchedule(timeToLive: .seconds(seconds))
+        let deadlines = schedule.deadlines(renewedAt: .zero)
+        #expect(schedule.interval * 2 < deadlines.terminate && deadlines.terminate < deadlines.kill)
+        #expect(deadlines.kill < .seconds(seconds - 1))
+        #expect(schedule.deadlines(lostAt: .zero, renewedAt: .zero) == .init(terminate: .zero, kill: .seconds(1)))
+        #expect(schedule.deadlines(lostAt: deadlines.kill, renewedAt: .zero).kill == deadlines.kill)
+    }
+}
