@@ -4,8 +4,10 @@ import json
 import os
 import select
 import signal
+import socket
 import subprocess
 import sys
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -69,6 +71,23 @@ def holders_take_turns_in_the_order_of_their_fences():
         assert set(pool.map(lambda _: toystore("lock", "b", "--", "sh", "-c", script), range(8))) == {(0, "", "")}
     turns = [int(line) for line in Path("turns").read_text().split()]
     assert turns == sorted(turns) and len(set(turns)) == 8, turns
+
+
+def a_lock_that_was_taken_without_an_answer_is_taken_again():
+    listener = socket.create_server(("127.0.0.1", 0))
+
+    def lose_answer():
+        with listener, listener.accept()[0] as client, socket.create_connection(tuple(sys.argv[1].split(":"))) as node:
+            passed = b""
+            while b"lock/k" not in passed:
+                source = select.select([client, node], [], [])[0][0]
+                passed = source.recv(65536)
+                (node if source is client else client).sendall(passed)
+            until(lambda: toystore("get", "lock/k", "--strict")[0] == 0)
+
+    threading.Thread(target=lose_answer, daemon=True).start()
+    nodes = f"127.0.0.1:{listener.getsockname()[1]},{sys.argv[1]}"
+    assert toystore("lock", "k", "-n", "--node", nodes, "--", "echo") == (0, "\n", "")
 
 
 def signals_reach_the_command_and_the_lock_is_released():
@@ -145,6 +164,7 @@ with ThreadPoolExecutor(3) as checks:
             holders_take_turns_in_the_order_of_their_fences,
             a_lock_that_is_taken_away_ends_the_command_and_stays_with_the_other,
             signals_reach_the_command_and_the_lock_is_released,
+            a_lock_that_was_taken_without_an_answer_is_taken_again,
             the_command_has_the_terminal,
             nothing_outlives_a_killed_toystore_or_job_or_keeper,
         ]
