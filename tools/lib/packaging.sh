@@ -23,6 +23,7 @@ add_manuals() {
     done
     verbs=$("$bin/toystore" --help | awk '/^[A-Z]/ { listed = /SUBCOMMANDS:$/ } listed && /^  [a-z]/ { print $1 }')
     add_manual "toystore-node $(printf 'toystore-%s ' $verbs)" toystore && add_manual toystore toystore-node || return
+    [[ ! -x $bin/toystore-bench ]] || add_manual toystore toystore-bench || return
     for verb in $verbs; do
         add_manual toystore toystore "$verb" || return
     done

@@ -1,0 +1,55 @@
+# Builds the Debian package and the tarball of each tag, and attaches them to a draft of its release.
+name: Release
+
+on:
+  push:
+    tags: ["**"]
+
+permissions:
+  contents: read
+
+jobs:
+  build:
+    runs-on: ubuntu-24.04
+    # The programs run on this release of Debian, and on later ones.
+    container: swift:6.3-bookworm
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Build
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          tools/release dist
+      - name: Check the package
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends lintian ./dist/*.deb
+          lintian --fail-on error dist/*.deb
+          toystore-node --version
+      - uses: actions/upload-artifact@v6
+        with:
+          name: release
+          path: dist
+          compression-level: 0
+          if-no-files-found: error
+
+  publish:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v7
+        with:
+          name: release
+      - name: Attach the files
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          sha256sum toystore* >SHA256SUMS
+          gh release view "$GITHUB_REF_NAME" || gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes ''
+          gh release upload "$GITHUB_REF_NAME" --clobber toystore* SHA256SUMS
