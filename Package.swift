@@ -293,6 +293,7 @@ let package = Package(
                 "format.js", "cluster.js", "summary.js", "ring.js", "charts.js", "members.js", "maintenance.js",
                 "keys.js", "bytes.js", "editor.js", "listing.js", "live.js", "explanation.js", "changes.js",
                 "tables.js", "items.js", "attributes.js",
+                "databases.js", "collections.js", "elements.js", "entries.js", "atomic.js",
             ].map { "Page/\($0)" }),
         module("HTTPServing", in: "Interfaces", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1]),
         tests("HTTPServing", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1, nioEmbedded, nioPosix]),
@@ -303,7 +304,7 @@ let package = Package(
                 "ConnectionAdmission", "HTTPServing", "JSONText",
                 nioHTTP1, nioCore, "NodeGate", serviceLifecycle, "WireFormat", "RequestTracing", tracing,
                 "Ring", "Gossip", "ReplicaHandoff", "NodeDashboard", "NodeMetrics",
-                "AccessControl", "DynamoProtocol", "CSystemZlib",
+                "AccessControl", "DynamoProtocol", "CSystemZlib", "RedisCommands", "RowGroups",
             ], embedding: ["openapi.json"]),
         tests(
             "NodeHTTPAPI",

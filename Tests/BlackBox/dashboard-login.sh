@@ -25,6 +25,7 @@ database=$folder/home/.pki/nssdb
 new_port
 foreign_port=$port
 new_port
+with_atomic_port=1
 start n1 --port "$port" --data-dir "$folder/n1" --partitions 64 --allow-origin "http://localhost:$foreign_port"
 says n1 '^ready ' 60
 

@@ -3,11 +3,13 @@
 # Uses the dashboard in headless Chromium as an operator would: with a real cluster, and with 100 made-up members.
 #
 #   dashboard.sh                 runs the checks
-#   dashboard.sh --screenshots   takes the pictures of the documentation again; PROGRAMS should be optimized
+#   dashboard.sh --screenshots   takes the pictures of the overview again; PROGRAMS should be optimized
+#   dashboard.sh --pictures      takes those of keys and tables
 #   dashboard.sh --measure       prints the time to the first paint, and the CPU time that five open pages cost a node
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 
 venv=$root/.build/venv-dashboard
+with_atomic_port=1
 
 # drive SCRIPT ARGUMENT…: runs a script that uses the browser.
 drive() {
@@ -58,12 +60,17 @@ case ${1-} in
     disown "${pids[4]}"
     drive screenshots.py "$(page_url)" "${pids[4]}" "$root/Modules/Guides/Pictures"
     ;;
+--pictures)
+    require_packages fonts-inter && require_python_package "$venv" PIL pillow || exit 1
+    start_cluster 3 0
+    drive pictures.py "$(page_url)" "$root/Modules/Guides/Pictures"
+    ;;
 --measure)
     for index in 1 2 3; do add_member "$index"; done
     drive measure.py "$(page_url)" "${pids[1]}"
     ;;
 *)
-    echo "usage: dashboard.sh [--screenshots | --measure]" >&2
+    echo "usage: dashboard.sh [--screenshots | --pictures | --measure]" >&2
     exit 2
     ;;
 esac

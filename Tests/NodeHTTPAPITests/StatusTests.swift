@@ -86,7 +86,7 @@ struct StatusTests {
             try await server.ask("GET", "/openapi.json").json(Document.self)
         }
         #expect(document.openapi == "3.1.0")
-        #expect(document.paths.count == 20)
+        #expect(document.paths.count == 23)
         for (path, item) in document.paths {
             let route = try Route(path: path.replacing("{key}", with: "k")[...])
             var methods: [HTTPMethod] = []

@@ -43,6 +43,11 @@ public struct DashboardFile: Hashable, Sendable {
         script("tables", PackageResources.tables_js),
         script("items", PackageResources.items_js),
         script("attributes", PackageResources.attributes_js),
+        script("databases", PackageResources.databases_js),
+        script("collections", PackageResources.collections_js),
+        script("elements", PackageResources.elements_js),
+        script("entries", PackageResources.entries_js),
+        script("atomic", PackageResources.atomic_js),
     ]
 
     /// Returns the file at a path, or `nil` if there is none.

@@ -75,7 +75,7 @@ extension HTTPAPI {
             reply.body = Self.openAPIDocument
             return reply
         case .keyValue, .batch, .keys, .changes, .plan, .commit, .cancel, .repair, .quarantine, .events, .dashboard,
-            .health, .readiness, .metrics:
+            .health, .readiness, .metrics, .databases:
             return Reply(.noSuchRoute)
         }
     }

@@ -40,7 +40,7 @@ def numbered(prefix, numbers):
 
 def keys_are_listed_in_order_and_in_pages(page):
     urls = []
-    page.on("request", lambda request: "v1/keys" in request.url and urls.append(request.url))
+    page.on("request", lambda request: "v1/databases/keys" in request.url and urls.append(request.url))
     operate(page, "put", b"page.", b"page0", *map(str.encode, numbered("page/", range(200))))
     browse(page, "page/")
     expect_keys(page, numbered("page/", range(100)))
@@ -60,7 +60,7 @@ def keys_are_listed_in_order_and_in_pages(page):
     expect_keys(page, numbered("page/", range(199, 99, -1)))
     browse(page, "<b>none")
     expect(page.locator("#listing-outcome")).to_have_text("No key begins with “<b>none”.")
-    assert all("changes=false" in url for url in urls), urls
+    assert urls and not any("changes=" in url for url in urls), urls
 
 
 def links_name_any_bytes(page):
@@ -225,7 +225,7 @@ def polls_end_when_they_are_out_of_sight(page):
 
 
 def a_cluster_that_cannot_sort_is_listed_without_order(page):
-    page.route(re.compile("order=key"), lambda route: refuse(route, 400))
+    page.route(re.compile("v1/databases/keys"), lambda route: refuse(route, 400))
     operate(page, "put", *map(str.encode, numbered("mixed/", range(120))))
     browse(page, "mixed/")
     expect(page.locator("#listed a")).to_have_count(100)

@@ -10,6 +10,7 @@ import sys
 from urllib.request import Request, urlopen
 
 import browsing
+import databases
 import made_up
 import tables
 from browser import chromium, expect, open_page
@@ -238,7 +239,7 @@ with chromium() as browser:
         a_risk_has_to_be_accepted,
         a_plan_shows_its_moves_and_is_committed,
         a_problem_of_health_is_shown_with_its_way_out)
-    for check in browsing.CHECKS:
+    for check in browsing.CHECKS + databases.CHECKS:
         other, complaints = open_page(browser, URL)
         visit(other, "Keys")
         check(other)

@@ -1,6 +1,7 @@
 """login.py TOYSTORE HTTP_PORT FOREIGN_PORT FOLDER [NAME…]: the checks of dashboard-login.sh."""
 
 import json
+import ssl
 import subprocess
 import sys
 import threading
@@ -8,6 +9,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from browser import TIMEOUT_MILLISECONDS, chromium, expect
+from databases import redis
 from playwright.sync_api import Error
 from tables import definition
 
@@ -151,6 +153,37 @@ def a_token_sees_only_its_tables(page):
     expect(page.locator("#table-list")).to_contain_text("Not allowed: the token reader may not read the table salaries")
 
 
+def a_token_sees_only_its_databases_and_folders(page):
+    tls = ssl.create_default_context(cafile=FOLDER / "ca.pem")
+    login = ("AUTH", toystore("token", "create", "filler", "--admin"))
+    for db in ("0", "2", "atomic-3", "atomic-4"):
+        redis(URL, db, *[("HSET", key, "in", db) for key in ("app:a:1", "app:b:1", "wages")], login=login, tls=tls)
+    for name, grants, db, top, inside in (
+        ("part", ("--read", "app:a:", "--read", "app:a:1"), "0", ["app:"], ["app:a:"]),
+        ("zero", ("--redis-db", "0", "--read", ""), "0", ["app:", "cart/", "wages"], ["app:a:", "app:b:"]),
+        ("two", ("--redis-db", "2", "--read", "app:a"), "2", ["app:"], ["app:a:"]),
+        ("queue", ("--atomic-db", "3", "--read", ""), "atomic-3", ["app:", "wages"], ["app:a:", "app:b:"]),
+    ):
+        refused = []
+        tab = page.context.new_page()
+        tab.on("response", lambda answer, urls=refused: answer.status == 403 and urls.append(answer.url))
+        log_in(tab, name, *grants, view="#keys")
+        for names in (top, inside, ["app:a:1"]):
+            expect(tab.locator("#listed a")).to_have_text(names)
+            tab.locator("#listed a").first.click()
+        expect(tab.locator(".elements td")).to_have_text(db)
+        expect(tab.locator("[name=db] option")).to_have_attribute("value", db)
+        assert all("v1/events" in url for url in refused), refused
+        tab.goto(f"{URL}#keys/wages?db=atomic-4&prefix=w")
+        for outcome in ("#atomic-outcome", "#listing-outcome"):
+            expect(tab.locator(outcome)).to_contain_text(f"Not allowed: the token {name} may not read database 4")
+        tab.goto(f"{URL}#keys?db=1&prefix=app:")
+        expect(tab.locator("#listing-outcome")).to_contain_text("may not read all keys with this prefix")
+        tab.close()
+    log_in(page, "monitor", view="#keys")
+    expect(page.locator("#listing-outcome")).to_have_text("Your token may not read any keys.")
+
+
 def a_revocation_returns_to_the_form(page):
     # One follows the stream of events, and the other asks for the status.
     for name, *grants in (("streaming", "--admin"), ("asking", "--read", "cart/")):
@@ -225,6 +258,7 @@ with chromium(home=FOLDER / "home") as browser:
         an_administrator_works_and_logs_out,
         a_limited_token_works_as_far_as_its_grants_go,
         a_token_sees_only_its_tables,
+        a_token_sees_only_its_databases_and_folders,
         a_revocation_returns_to_the_form,
         the_form_does_not_repeat_its_requests,
         a_page_of_another_origin_cannot_use_the_login,

@@ -97,6 +97,10 @@ class Handler(SimpleHTTPRequestHandler):
             self.begin("application/json")
             ring = dict(partitions=PARTITIONS, replicas=3, owners=self.server.cluster.owners)
             self.wfile.write(json.dumps(ring).encode())
+        elif self.path.startswith("/v1/databases"):
+            self.begin("application/json")
+            page = dict(keys=[], missing=[]) if "/keys" in self.path else dict(databases=[dict(name="0")])
+            self.wfile.write(json.dumps(page).encode())
         elif self.path.startswith("/v1/events"):
             self.stream(self.server.cluster, time.time() - self.server.history_seconds)
         else:

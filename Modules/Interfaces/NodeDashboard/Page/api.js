@@ -1,6 +1,6 @@
 // The node's HTTP API. Paths are relative, so that a proxy may serve the page below a prefix.
 
-import { compare, fromBase64, percentEncoded, toBase64, toBytes } from "./bytes.js";
+import { fromBase64, percentEncoded, toBase64, toBytes } from "./bytes.js";
 
 /** A request has failed. `problem` is the node's document (RFC 9457), if it has sent one. */
 export class RequestError extends Error {
@@ -99,22 +99,36 @@ export const readTables = (operation, parameters, signal) =>
 export const locate = (key) => request("GET", `v1/locate/${percentEncoded(key)}`);
 export const explain = (key) => request("GET", `v1/explain/${percentEncoded(key)}`);
 
-const keyState = ({ key, keyBase64, values }) => ({ key: keyBase64 ? fromBase64(keyBase64) : toBytes(key), values });
+const keyState = (state) => ({ ...state, key: state.keyBase64 ? fromBase64(state.keyBase64) : toBytes(state.key) });
+
+/** Sends a GET with those of the parameters that are set. */
+function query(path, parameters, signal) {
+  const pairs = Object.entries(parameters).filter(([, value]) => value).map(([name, value]) =>
+    `${name}=${percentEncoded(value instanceof Uint8Array ? value : toBytes(value))}`);
+  return request("GET", `${path}?${pairs.join("&")}`, undefined, signal);
+}
+
+export const databases = (sizes) => query("v1/databases", { sizes });
 
 /**
- * Returns a page of `keys`, and the cursor `next` unless it is the last. In order, the keys are those beyond `after`.
- * Only a live listing has the cursor `changes`, which delays reaping, and the `values`, which say when they expire.
+ * Returns a page of the `keys` and folders that the token may read, and the cursor `next` unless it is the last. Only a
+ * live listing should ask for the cursor `changes`, which delays reaping.
  */
-export async function keys({ prefix, reverse, after, isOrdered, isLive, next, limit }, signal) {
-  const query = [`prefix=${percentEncoded(prefix)}`, `limit=${limit}`, next && `after=${next}`];
-  if (isOrdered) {
-    query.push("order=key", reverse && "reverse=true", isLive ? "values=true" : "changes=false");
-    if (after) query.push(`${reverse ? "end" : "start"}=${percentEncoded(after)}`);
-  }
-  const page = await request("GET", `v1/keys?${query.filter(Boolean).join("&")}`, undefined, signal);
-  // A range includes its start.
-  const isBeyond = ({ key }) => !isOrdered || !after || compare(key, after) !== 0;
-  return { ...page, keys: page.keys.map(keyState).filter(isBeyond) };
+export async function keys(parameters, signal) {
+  const page = await query("v1/databases/keys", { ...parameters, granted: true }, signal);
+  return { ...page, keys: page.keys.map(keyState) };
+}
+
+/** Returns such a page with only the stored keys, which a cluster can list even if it cannot sort them. */
+export async function unsortedKeys({ prefix, cursor, limit }, signal) {
+  const page = await query("v1/keys", { prefix, after: cursor, limit }, signal);
+  return { ...page, keys: page.keys.map(keyState), missing: page.missing.map(({ name }) => name) };
+}
+
+/** Returns a page of the `rows` of a key of the atomic port. */
+export async function atomicValue({ db, key, at, member, backwards }, limit, signal) {
+  const page = await query("v1/databases/value", { db, key, member, cursor: at, reverse: backwards, limit }, signal);
+  return { ...page, rows: page.rows.map((row) => row.map(fromBase64)) };
 }
 
 /** Waits for `changes` of the keys with a prefix, and returns them with the next `cursor`. */

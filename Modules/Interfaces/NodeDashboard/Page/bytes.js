@@ -46,20 +46,45 @@ export function compare(a, b) {
   return index < 0 || index >= b.length ? a.length - b.length : a[index] - b[index];
 }
 
-/** Returns the fragment of the page's URL that shows a key, a page of the keys with a prefix, or both. */
-export function linkTo({ key = null, prefix = null, reverse = false, after = null }) {
-  const part = (lead, bytes) => (bytes ? lead + percentEncoded(bytes).replaceAll("%2f", "/") : "");
-  const listing = prefix ? `${part("?prefix=", prefix)}${reverse ? "&reverse" : ""}${part("&after=", after)}` : "";
-  return `#keys${part("/", key)}${listing}`;
+export const isAtomic = (db) => db.startsWith("atomic-");
+
+/** The parts of a link that name a page of a collection, as they are for the first one. */
+export const firstPage = { at: null, member: null, backwards: false };
+
+/**
+ * Returns the fragment of the page's URL that shows a key, a page of the keys with a prefix, or both. A page of keys
+ * begins `after` a name, or at a `cursor` of the node. A page of a collection begins `at` a cursor, or at a `member`.
+ */
+export function linkTo(parts) {
+  const { db = "0", key, prefix, folders, reverse, after, cursor, at, member, backwards } = parts;
+  const encoded = (bytes) => percentEncoded(bytes).replaceAll("%2f", "/").replaceAll("%3a", ":");
+  const parameter = ([name, value]) =>
+    value === true ? name : `${name}=${encoded(typeof value === "string" ? toBytes(value) : value)}`;
+  const query = Object.entries({
+    db: db !== "0" && db,
+    ...(prefix && { prefix, folders, reverse, after, cursor }),
+    ...(key && { at, member, backwards }),
+  }).filter(([, value]) => value).map(parameter).join("&");
+  return `#keys${key ? `/${encoded(key)}` : ""}${query && `?${query}`}`;
 }
 
 /** Returns what `linkTo` was given for the page's URL, or null if that names another view. */
 export function place() {
-  const match = location.hash.match(/^#keys(?:\/(.*?))??(?:\?prefix=(.*?)(&reverse)?(?:&after=(.+))?)?$/);
-  if (!match) return null;
-  const [key, prefix, after] = [match[1] || undefined, match[2], match[4]].map((text) =>
-    text === undefined ? null : percentDecoded(text));
-  return { key, prefix, reverse: Boolean(match[3]), after };
+  const [isShown, name, query = ""] =
+    location.hash.match(/^#keys(?:\/(.*?))??(?:\?((?:(?:db|prefix|at|member)=|backwards).*))?$/) ?? [];
+  if (!isShown) return null;
+  const pairs = query.split(/&(?=(?:db|prefix|after|cursor|at|member)=|(?:folders|reverse|backwards)(?:&|$))/);
+  const given = Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/)));
+  const bytes = (text) => (text === undefined ? null : percentDecoded(text));
+  const text = (part) => (part ? toText(percentDecoded(part)) : null);
+  const db = text(given.db) ?? "0";
+  return {
+    // Only the atomic port has a key with an empty name.
+    db, key: name || isAtomic(db) ? bytes(name) : null,
+    prefix: bytes(given.prefix), folders: "folders" in given, reverse: "reverse" in given,
+    after: bytes(given.after || undefined), cursor: text(given.cursor),
+    at: text(given.at), member: bytes(given.member), backwards: "backwards" in given,
+  };
 }
 
 /** Changes some parts of the `place`. The views hear of it at once, and also if the URL stays the same. */

@@ -2,21 +2,24 @@
 // condition that the key is still as the operator has seen it: for a put, that is when the edits began.
 
 import * as api from "./api.js";
-import { compare, go, hexadecimal, linkTo, place, spelling, toText, typed } from "./bytes.js";
+import { compare, firstPage, go, linkTo, place, spelling, toText, typed } from "./bytes.js";
+import { collectionIn, headline, pageOf } from "./collections.js";
+import { homeOf, storedKey } from "./databases.js";
 import { attempt, byId, empty, html, onSubmit, render, report } from "./dom.js";
 import * as editor from "./editor.js";
+import { ElementTable, enlarge, preview } from "./elements.js";
 import { describeReplicas } from "./explanation.js";
 import * as format from "./format.js";
 import { Follower } from "./live.js";
 
 const previewLength = 10_000;
-const hexPreviewBytes = 256;
 const conflict = "Nothing was written: the key has changed since it was read. " +
   "What it has now is shown above, and your edits are kept.";
 const notAtomic = "This was not atomic, so a write of another client at the same time may appear as a sibling.";
 const lookup = byId("lookup").elements;
 const fields = byId("editor").elements;
 const follower = new Follower(byId("key-live"));
+const elements = new ElementTable(byId("elements"));
 
 /** The key that was last looked up. Answers for an earlier lookup are dropped. */
 let wanted = null;
@@ -24,6 +27,8 @@ let wanted = null;
 let shown = null;
 /** The read with which the editor was filled. It is older than `shown` if the key has changed during the edits. */
 let base = null;
+/** The link of the key whose name was last put into the form. */
+let named = null;
 
 /** A browser resolves these keys in a path, even if they are percent-encoded. */
 const fitsInPath = (key) => ![".", ".."].includes(toText(key));
@@ -31,7 +36,7 @@ const fitsInPath = (key) => ![".", ".."].includes(toText(key));
 export function setUpKeys() {
   onSubmit(byId("lookup"), () => {
     wanted = null;
-    go({ key: typed(lookup.key.value, lookup.encoding.value) });
+    go({ ...firstPage, key: typed(lookup.key.value, lookup.encoding.value) });
   });
   addEventListener("hashchange", followLink);
   followLink();
@@ -49,13 +54,16 @@ export function setUpKeys() {
   byId("keep-edits").addEventListener("click", edit(editor.offerKeepingEdits));
   byId("discard-edits").addEventListener("click", edit(editor.offer));
   byId("values").addEventListener("click", ({ target }) => {
+    if (target.dataset.enlarge) enlarge(shown.values[target.dataset.enlarge].value);
     const sibling = shown.values[target.dataset.keep];
     if (!sibling) return;
     fields.value.focus();
     write("The sibling has replaced the others.", shown, (key, condition) =>
       api.put(key, condition, editor.unchanged(sibling)));
   });
-  byId("copy-key").addEventListener("click", () => copy({ key: shown.key }, byId("key-copied")));
+  for (const kind of ["key", "atomic"]) {
+    byId(`copy-${kind}`).addEventListener("click", () => copy({ ...place(), prefix: null }, byId(`${kind}-copied`)));
+  }
   byId("copy-listing").addEventListener("click", () => copy({ ...place(), key: null }, byId("listing-copied")));
 }
 
@@ -76,9 +84,12 @@ function followLink() {
   const here = place();
   if (!here) return;
   byId("keys-link").hash = linkTo(here);
-  for (const id of ["key-copied", "listing-copied"]) report(byId(id));
-  const { key } = here;
-  if (key && wanted && compare(key, wanted) === 0) return;
+  for (const id of ["key-copied", "atomic-copied", "listing-copied"]) report(byId(id));
+  showName(here);
+  const stored = here.key && storedKey(here.db, here.key);
+  // Neither an atomic database nor one that does not exist has stored keys.
+  const key = stored && (here.db === "0" || homeOf(stored).db === here.db) ? stored : null;
+  if (key && wanted && compare(key, wanted) === 0) return showElements();
   // The edits are still there for an operator who has only gone back, and then forward again.
   const isReturn = key && byId("found").hidden && shown && compare(key, shown.key) === 0;
   wanted = key;
@@ -88,11 +99,20 @@ function followLink() {
     byId("found").hidden = true;
     return;
   }
-  if (compare(typed(lookup.key.value, lookup.encoding.value), key) !== 0) {
-    ({ name: lookup.key.value, encoding: lookup.encoding.value } = spelling(key));
-  }
   byId("lookup").scrollIntoView({ block: "nearest" });
   lookUp(key, isReturn ? null : editor.offer);
+}
+
+function showName({ db, key }) {
+  const isNew = named !== linkTo({ db, key });
+  named = linkTo({ db, key });
+  if (!key || !isNew || compare(typed(lookup.key.value, lookup.encoding.value), key) === 0) return;
+  ({ name: lookup.key.value, encoding: lookup.encoding.value } = spelling(key));
+}
+
+function showElements() {
+  const here = place();
+  if (here) elements.show(shown?.collection && pageOf(shown.collection, here), here);
 }
 
 /** Shows a key, and follows it from there. */
@@ -119,7 +139,7 @@ function follow() {
     signal.throwIfAborted();
     if (found.error) throw new api.RequestError({ ...found.error.problem, outcome: null });
     // The siblings must not change under a button that is about to drop all but one of them.
-    if (!byId("values").querySelector("button:hover, button:focus")) show(found);
+    if (!byId("values").querySelector("[data-keep]:is(:hover, :focus)")) show(found);
   });
 }
 
@@ -142,17 +162,20 @@ function write(success, seen, operation) {
 }
 
 async function read(key) {
+  const { name } = spelling(place()?.db === "0" ? key : homeOf(key).name);
   // The replicas come first, because the read repairs them. They are most useful if the read fails.
   const replicas = await describe(key);
   const result = await api.get(key).catch((error) => ({ values: [], error }));
-  return { name: spelling(key).name, key, replicas, ...result };
+  const collection = result.values.length > 0 ? collectionIn(result.values[0]) : null;
+  return { name, key, replicas, collection, ...result };
 }
 
 /** Shows a read. Without `offer`, the editor only takes its values if it has no edits. */
 function show(found, offer) {
   shown = found;
-  const { name, key, values, error, replicas } = found;
-  const summary = error ? "cannot be read" : ["has no value", "has one value"][values.length];
+  const { name, key, values, error, replicas, collection } = found;
+  const single = collection ? headline(collection) : "has one value";
+  const summary = error ? "cannot be read" : ["has no value", single][values.length];
   byId("found").hidden = false;
   byId("editor").hidden = Boolean(error);
   byId("delete").hidden = values.length === 0;
@@ -161,6 +184,9 @@ function show(found, offer) {
   render(byId("values-title"), `“${format.shortened(name, 200)}” ${summary ?? `has ${values.length} siblings`}`);
   render(byId("values"), values.length > 0 ? values.map(valueCard) : empty(error?.message ?? "Put one below."));
   render(byId("replicas"), replicas);
+  if (error) byId("internals").open = true;
+  byId("of-latest").hidden = !collection || values.length < 2;
+  showElements();
   if (offer || !editor.hasEdits()) return fillEditor(offer ?? editor.offer);
   byId("overtaken").hidden = JSON.stringify(api.unchangedSince(base)) === JSON.stringify(api.unchangedSince(shown));
 }
@@ -177,20 +203,17 @@ async function describe(key) {
 }
 
 function valueCard({ value, contentType, written, expires }, index, siblings) {
-  const text = toText(value);
-  const facts = [
-    format.date(written), format.bytes(value.length), contentType,
-    expires && `expires ${format.date(expires)}`, text === null && "shown in hexadecimal",
-  ];
+  const { text, isBinary, isCut } = preview(value, previewLength);
   const hasSiblings = siblings.length > 1;
+  const isRaw = hasSiblings || !shown.collection;
+  const facts = [
+    format.date(written), format.bytes(value.length), isRaw && contentType,
+    expires && `expires ${format.date(expires)}`, isBinary && "shown in hexadecimal",
+  ];
   return html("article", {},
     hasSiblings && html("h3", {}, `Sibling ${index + 1}`, index === 0 && html("small", {}, " latest")),
-    html("pre", { tabindex: 0 }, text === null ? hexadecimalPreview(value) : format.shortened(text, previewLength)),
+    isRaw && html("pre", { tabindex: 0 }, text),
     html("small", {}, facts.filter(Boolean).join(" · ")),
+    isRaw && isCut && html("button", { "data-enlarge": index }, "Show more"),
     hasSiblings && html("button", { "data-keep": index }, `Keep only sibling ${index + 1}`));
-}
-
-function hexadecimalPreview(bytes) {
-  const digits = Array.from(bytes.subarray(0, hexPreviewBytes), hexadecimal);
-  return digits.join(" ") + (bytes.length > hexPreviewBytes ? " …" : "");
 }

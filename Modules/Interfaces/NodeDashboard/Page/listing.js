@@ -3,28 +3,30 @@
 // the feed of changes to that page.
 
 import * as api from "./api.js";
-import { compare, go, linkTo, percentEncoded, place, spelling, typed } from "./bytes.js";
-import { byId, fieldsOf, html, onSubmit, render, report } from "./dom.js";
+import { compare, go, isAtomic, linkTo, percentEncoded, place, spelling, typed } from "./bytes.js";
+import { homeOf, readableDatabases, storedKey } from "./databases.js";
+import { byId, fieldsOf, onSubmit, render, report } from "./dom.js";
+import { Entry, factsOfChange, pathTo } from "./entries.js";
 import * as format from "./format.js";
 import { Follower } from "./live.js";
 
 const pageLength = 100;
 /** A page of the node may be empty. One click reads at most this many. */
 const requestLimit = 20;
-/** The milliseconds for which a deleted key stays in the list, struck through. */
-const farewell = 2_000;
+/** The same for an atomic database, once something has been found in it. */
+const scanLimit = 4;
 const unordered = "The keys are in no useful order, and not live, until all members run a release that can sort them.";
 
 const fields = fieldsOf("listing");
 const [list, outcome] = [byId("listed"), byId("listing-outcome")];
 const follower = new Follower(byId("listing-live"));
 
-/** The `prefix`, `reverse` and `after` of the page that was last asked for, and the controller of its requests. */
+/** The parts of the link to the page that was last asked for, and the controller of its requests. */
 let wanted = null;
 let loading = null;
 /**
- * The page on the screen. Each of its `entries` has a `key`, an `item` of the list, and the time at which it `ends`. If
- * it `hasMore`, it reaches as far as the key `last`. `next` and `changes` are the node's cursors.
+ * The page on the screen, with its `entries`. If it `hasMore` and `isOrdered`, it reaches as far as the key `last`.
+ * `next` and `changes` are the node's cursors.
  */
 let page = null;
 let expiry;
@@ -32,11 +34,12 @@ let expiry;
 export function setUpListing() {
   const asTyped = () => ({ prefix: typed(fields.prefix.value, fields.encoding.value), after: null });
   const open = (range) => {
+    const prefix = wanted?.prefix;
     wanted = null;
-    go({ ...range, reverse: fields.reverse.checked });
+    go({ prefix, cursor: null, ...range, reverse: fields.reverse.checked, folders: fields.folders.checked });
   };
   onSubmit(byId("listing"), () => open(asTyped()));
-  fields.reverse.addEventListener("change", () => open(asTyped()));
+  for (const box of [fields.reverse, fields.folders]) box.addEventListener("change", () => open(asTyped()));
   fields.live.addEventListener("change", () => {
     if (!fields.live.checked) return follower.stop();
     const range = asTyped();
@@ -50,7 +53,11 @@ export function setUpListing() {
   byId("more").addEventListener("click", () => {
     outcome.focus();
     if (page.isOrdered && page.last) open({ after: page.last });
-    else load(page);
+    else if (page.isUnsortable) load(page);
+    else open({ cursor: page.next });
+  });
+  byId("listing").addEventListener("click", ({ target }) => {
+    if (target instanceof Element && target.closest(".folder, #path a")) outcome.focus();
   });
   addEventListener("hashchange", followLink);
   followLink();
@@ -59,13 +66,14 @@ export function setUpListing() {
 function followLink() {
   const here = place();
   if (!here) return;
-  const range = { prefix: here.prefix, reverse: here.reverse, after: here.after };
+  const { db, prefix, folders, reverse, after, cursor } = here;
+  const range = { db, prefix: prefix ?? new Uint8Array(), folders: folders || !prefix, reverse, after, cursor };
   if (wanted && linkTo(wanted) === linkTo(range)) return markOpenKey();
-  wanted = range.prefix ? range : null;
-  if (wanted) {
-    const { name, encoding } = spelling(range.prefix);
-    [fields.prefix.value, fields.encoding.value, fields.reverse.checked] = [name, encoding, range.reverse];
-  }
+  wanted = range;
+  ({ name: fields.prefix.value, encoding: fields.encoding.value } = spelling(range.prefix));
+  [fields.reverse.checked, fields.folders.checked] = [reverse, range.folders];
+  for (const box of [fields.reverse, fields.live]) box.parentElement.hidden = isAtomic(db);
+  render(byId("path"), pathTo(range));
   load();
 }
 
@@ -76,12 +84,17 @@ async function load(earlier) {
   const { signal } = (loading = new AbortController());
   page = null;
   draw();
-  report(outcome, wanted ? "Listing…" : "Leave the prefix empty to list all keys.", "neutral");
-  if (!wanted) return;
+  report(outcome, "Listing…", "neutral");
+  const readable = await readableDatabases();
+  if (signal.aborted) return;
+  // The node logs each refusal, so the page does not provoke one by itself.
+  if (api.token() && readable?.includes(wanted.db) === false && wanted.prefix.length === 0) {
+    return report(outcome, `Your token may not read ${readable.length > 0 ? "this database" : "any keys"}.`, "neutral");
+  }
   try {
-    const found = await read(earlier ?? { isOrdered: true }, signal).catch((error) => {
-      if (earlier || error.problem?.status !== 400) throw error;
-      return read({ isOrdered: false }, signal);
+    const found = await read(earlier ?? {}, signal).catch((error) => {
+      if (earlier || isAtomic(wanted.db) || error.problem?.status !== 400 || error.problem.parameter) throw error;
+      return read({ isUnsortable: true }, signal);
     });
     if (signal.aborted) return;
     page = found;
@@ -93,51 +106,54 @@ async function load(earlier) {
   }
 }
 
-async function read({ isOrdered, next = undefined }, signal) {
+async function read({ isUnsortable = false, next = wanted.cursor }, signal) {
   const range = wanted;
-  const isLive = fields.live.checked;
-  const found = { isOrdered, isFirst: !next && !range.after, entries: [], missing: new Set(), changes: null };
-  // One more key shows whether another page follows. The node may also count the key `after`.
+  const isOrdered = !isUnsortable && !isAtomic(range.db);
+  const isLive = isOrdered && fields.live.checked;
+  const found = { isOrdered, isUnsortable, isFirst: !next && !range.after, missing: new Set(), changes: null };
+  // An atomic database repeats its folders.
+  const byName = new Map();
+  // One more key shows whether another page follows.
   const length = isOrdered ? pageLength + 1 : pageLength;
-  for (let count = 0; count < requestLimit && found.entries.length < length; count += 1) {
-    const limit = length - found.entries.length + (isOrdered && range.after ? 1 : 0);
-    const answer = await api.keys({ ...range, isOrdered, isLive, next, limit }, signal);
-    found.entries.push(...answer.keys.map((state) => entry(state, false)));
-    for (const { name } of answer.missing) found.missing.add(name);
+  const mostRequests = () => (isAtomic(range.db) && byName.size > 0 ? scanLimit : requestLimit);
+  for (let count = 0; count < mostRequests() && byName.size < length; count += 1) {
+    const parameters = { ...range, cursor: next, limit: length - byName.size, changes: isLive && count === 0 };
+    const answer = await (isUnsortable ? readUnsorted : api.keys)(parameters, signal);
+    for (const facts of answer.keys) byName.set(percentEncoded(facts.key), new Entry(facts, range));
+    for (const name of answer.missing) found.missing.add(name);
     found.changes ??= answer.changes;
+    Object.assign(found, { isPartial: answer.partial, searched: answer.searched });
     next = answer.next;
     if (!next) break;
   }
-  const hasMore = Boolean(next) || found.entries.length > pageLength;
-  const entries = found.entries.slice(0, pageLength);
-  return { ...found, entries, next, hasMore, last: entries.at(-1)?.key };
+  const entries = [...byName.values()].slice(0, isOrdered ? pageLength : Infinity);
+  if (isAtomic(range.db)) entries.sort((a, b) => compare(a.key, b.key));
+  return { ...found, entries, next, hasMore: Boolean(next) || byName.size > entries.length, last: entries.at(-1)?.key };
 }
 
-function entry({ key, values }, isNew) {
-  const { name, encoding } = spelling(key);
-  const item = html("li", { class: isNew && "new" },
-    html("a", { href: linkTo({ ...wanted, key }) }, format.shortened(name, 200)),
-    encoding === "percent" && html("small", {}, " percent-encoded"));
-  return { key, item, ends: end(values) };
+async function readUnsorted(range, signal) {
+  const answer = await api.unsortedKeys({ ...range, prefix: storedKey(range.db, range.prefix) }, signal);
+  return { ...answer, keys: within(range, answer.keys) };
 }
 
-/** Returns the time at which a key leaves the list. The feed does not report that a value expires. */
-function end(values) {
-  if (!values) return Infinity;
-  const left = values.map(({ secondsLeft = Infinity }) => secondsLeft * 1000);
-  return performance.now() + (left.length > 0 ? Math.max(...left) : farewell);
+/** Gives stored keys their names in the database of a listing, and drops those of other databases. */
+function within({ db, prefix }, states) {
+  const stored = storedKey(db, prefix);
+  return states.filter(({ key }) => homeOf(key).db === homeOf(stored).db)
+    .map((state) => ({ ...state, key: state.key.subarray(stored.length - prefix.length) }));
 }
 
 async function applyChanges(seconds, signal) {
-  const answer = await api.changes(wanted.prefix, page.changes, seconds, signal).catch((error) => {
+  const prefix = storedKey(wanted.db, wanted.prefix);
+  const answer = await api.changes(prefix, page.changes, seconds, signal).catch((error) => {
     if (error.problem?.status !== 410) throw error;
   });
   signal.throwIfAborted();
   if (answer) {
-    answer.changes.forEach(apply);
+    within(wanted, answer.changes).forEach(apply);
     page.changes = answer.cursor;
   } else {
-    const found = await read({ isOrdered: true }, signal);
+    const found = await read({}, signal);
     signal.throwIfAborted();
     page = found;
   }
@@ -145,16 +161,17 @@ async function applyChanges(seconds, signal) {
   return answer?.more;
 }
 
-function apply({ key, values }) {
+function apply({ key: name, values }) {
+  const facts = factsOfChange(name, values, wanted);
+  const { key } = facts;
   const order = (other) => compare(key, other) * (wanted.reverse ? -1 : 1);
   if ((wanted.after && order(wanted.after) <= 0) || (page.hasMore && (!page.last || order(page.last) > 0))) return;
   const { entries } = page;
   const index = entries.findLastIndex((other) => order(other.key) > 0) + 1;
   if (entries[index] && order(entries[index].key) === 0) {
-    entries[index].ends = end(values);
-    entries[index].item.classList.toggle("gone", values.length === 0);
+    entries[index].update(facts);
   } else if (values.length > 0) {
-    entries.splice(index, 0, entry({ key, values }, true));
+    entries.splice(index, 0, new Entry(facts, wanted, true));
     if (entries.length <= pageLength) return;
     entries.pop();
     Object.assign(page, { hasMore: true, last: entries.at(-1).key });
@@ -171,17 +188,22 @@ function draw() {
     return render(byId("listing-notes"));
   }
   const now = performance.now();
-  page.entries = page.entries.filter(({ ends }) => ends > now);
+  if (page.changes) page.entries = page.entries.filter(({ ends }) => ends > now);
   // The keys of later pages move up once this one has lost all of its own.
   if (page.entries.length === 0 && page.hasMore && page.last && page.changes && fields.live.checked) return load();
+  for (const entry of page.entries) entry.draw(now);
   showItems(page.entries.map(({ item }) => item));
   markOpenKey();
   const text = summary();
   if (outcome.textContent !== text) report(outcome, text, "neutral");
   const absent = page.missing.size > 0 && format.subject([...page.missing], "has", "have");
-  const notes = [!page.isOrdered && unordered, absent && `${absent} not answered, and may have other keys.`];
+  const notes = [
+    page.isUnsortable && unordered,
+    absent && `${absent} not answered, and may have other keys.`,
+    page.isPartial && fields.live.checked && "The list is live only for a prefix that your token may read in full.",
+  ];
   render(byId("listing-notes"), notes.filter(Boolean).join(" "));
-  const soonest = Math.min(now + 60_000, ...page.entries.map(({ ends }) => ends));
+  const soonest = Math.min(now + 1_000, ...page.entries.map(({ ends }) => ends));
   if (page.changes) expiry = setTimeout(draw, soonest - now);
 }
 
@@ -199,17 +221,25 @@ function showItems(items) {
 }
 
 function markOpenKey() {
-  const open = percentEncoded(place()?.key ?? []);
-  for (const { key, item } of page?.entries ?? []) {
-    item.firstChild.ariaCurrent = percentEncoded(key) === open ? "true" : null;
+  const open = place()?.key;
+  for (const { key, item, isFolder } of page?.entries ?? []) {
+    item.firstChild.ariaCurrent = open && !isFolder && compare(key, open) === 0 ? "true" : null;
   }
 }
 
 function summary() {
-  const count = page.entries.filter(({ item }) => !item.classList.contains("gone")).length;
-  if (count > 0) return `${format.count(count, "key")}, ${page.hasMore ? "and more may follow" : "and no more"}.`;
+  const present = page.entries.filter(({ isGone }) => !isGone);
+  const folders = present.filter(({ isFolder }) => isFolder).length;
+  const counts = Object.entries({ folder: folders, key: present.length - folders })
+    .flatMap(([noun, count]) => (count > 0 ? [format.count(count, noun)] : [])).join(" and ");
+  if (page.searched) {
+    const share = page.searched < 0.01 ? "less than 1" : Math.floor(page.searched * 100);
+    return `${counts || "No keys"} on this page. The search has covered ${share} % of the database.`;
+  }
+  const granted = page.isPartial ? " that your token may read" : "";
+  if (counts) return `${counts}, ${page.hasMore ? "and more may follow" : `and no more${granted}`}.`;
   if (page.hasMore) return "No keys so far, but more may follow.";
   if (!page.isFirst) return "There are no further keys.";
-  if (wanted.prefix.length === 0) return "The cluster has no keys.";
-  return `No key begins with “${format.shortened(spelling(wanted.prefix).name, 200)}”.`;
+  if (wanted.prefix.length === 0) return `This database has no keys${granted}.`;
+  return `No key${granted} begins with “${format.shortened(spelling(wanted.prefix).name, 200)}”.`;
 }

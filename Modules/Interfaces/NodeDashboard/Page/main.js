@@ -1,9 +1,11 @@
 // Connects the views to the node's stream of events, and switches between them and the login.
 
 import * as api from "./api.js";
+import { setUpAtomicKeys } from "./atomic.js";
 import { ChangesView } from "./changes.js";
 import { renderCharts } from "./charts.js";
 import { Cluster } from "./cluster.js";
+import { setUpDatabases } from "./databases.js";
 import { attempt, byId, dot, html, onSubmit, render, report } from "./dom.js";
 import * as format from "./format.js";
 import { setUpKeys } from "./keys.js";
@@ -141,7 +143,9 @@ byId("members").addEventListener("pointerover", ({ target }) =>
   ring.highlight(target.closest("[data-member]")?.dataset.member ?? null));
 byId("members").addEventListener("pointerleave", () => ring.highlight(null));
 
+setUpDatabases();
 setUpKeys();
+setUpAtomicKeys();
 setUpListing();
 setUpMaintenance();
 setUpTables();

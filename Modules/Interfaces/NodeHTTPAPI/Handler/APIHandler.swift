@@ -207,6 +207,10 @@ final class APIHandler: HTTPHandler {
             respondFromTask { try await $0.listAll(request, note: note, in: client, send: responder.send) }
         case .rangeAll(let request, let style):
             respondFromTask { try await $0.listAll(request, as: style, in: client, send: responder.send) }
+        case .databases(let request):
+            respondFromTask {
+                try await DatabaseBrowser(api: $0, client: client, eventLoop: eventLoop).reply(to: request)
+            }
         case .table:
             tableCall?.serve(body, in: line, with: responder)
         case .batch:

@@ -32,6 +32,8 @@ enum ParsedRequest {
     indirect case changes(ChangesRequest, PageStyle)
     /// Streams that page and all that follow it.
     indirect case changeStream(ChangesRequest, PageStyle)
+    /// Reads the databases of the Redis ports.
+    indirect case databases(DatabaseRequest)
     /// Plans the changes to the membership that are in the body.
     case plan
     /// Applies the plan that is in the body.
@@ -65,7 +67,7 @@ enum ParsedRequest {
     /// Whether the response may contain values, or many keys.
     var mayAnswerMuch: Bool {
         switch self {
-        case .get, .batch, .table, .list, .listAll, .wait, .range, .rangeAll, .changes, .changeStream: true
+        case .get, .batch, .table, .list, .listAll, .wait, .range, .rangeAll, .changes, .changeStream, .databases: true
         case .put(let write, _): write.put.returnsObject
         case .plan, .commit, .cancel, .repair, .quarantine, .events, .metrics, .readiness, .status: false
         }
@@ -78,7 +80,7 @@ enum ParsedRequest {
         case .repair(let request): request.action != nil
         case .quarantine(let request): request.action != nil
         case .get, .list, .listAll, .events, .metrics, .readiness, .status: false
-        case .wait, .range, .rangeAll, .changes, .changeStream: false
+        case .wait, .range, .rangeAll, .changes, .changeStream, .databases: false
         }
     }
 
@@ -88,7 +90,7 @@ enum ParsedRequest {
         case .put(let write, _): write.put.content != .tombstone
         case .batch, .table, .plan, .commit, .cancel: true
         case .get, .list, .listAll, .repair, .quarantine, .events, .metrics, .readiness, .status: false
-        case .wait, .range, .rangeAll, .changes, .changeStream: false
+        case .wait, .range, .rangeAll, .changes, .changeStream, .databases: false
         }
     }
 
@@ -116,6 +118,8 @@ enum ParsedRequest {
                 self = try Self.listing(head, limits)
             case (.changes, _):
                 self = try Self.feed(head, limits)
+            case (.databases(let resource), _):
+                self = .databases(try DatabaseRequest(resource, query: target.query))
             case (.repair, _):
                 let parameters = try Self.parameters(ofAction: head, target, known: [.local], limits)
                 let action = head.method == .POST ? try parameters.action(or: RepairRequest.Action.compare) : nil

@@ -9,6 +9,7 @@ enum Route: Equatable {
     case batch
     case keys
     case changes
+    case databases(DatabaseRequest.Resource)
     case cluster
     case plan
     case commit
@@ -29,7 +30,7 @@ enum Route: Equatable {
     var methods: [HTTPMethod] {
         switch self {
         case .keyValue: [.GET, .HEAD, .PUT, .DELETE, .POST]
-        case .keys, .changes: [.GET, .HEAD]
+        case .keys, .changes, .databases: [.GET, .HEAD]
         case .batch, .plan, .commit, .cancel: [.POST]
         case .repair, .quarantine: [.GET, .HEAD, .POST]
         case .metrics: [.GET, .HEAD]
@@ -47,6 +48,9 @@ enum Route: Equatable {
         case "/v1/kv:batch": self = .batch
         case "/v1/keys": self = .keys
         case "/v1/changes": self = .changes
+        case "/v1/databases": self = .databases(.databases)
+        case "/v1/databases/keys": self = .databases(.keys)
+        case "/v1/databases/value": self = .databases(.value)
         case "/v1/cluster": self = .cluster
         case "/v1/cluster/plan": self = .plan
         case "/v1/cluster/commit": self = .commit
