@@ -10,6 +10,8 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 
 venv=$root/.build/venv-dashboard
 with_atomic_port=1
+# The checks write their data in bursts, which take long on a loaded machine.
+cluster_options+=(--timeout 30s)
 
 # drive SCRIPT ARGUMENT…: runs a script that uses the browser.
 drive() {

@@ -14,7 +14,8 @@ def operate(page, op, *keys, value=b"", **fields):
     batch = [{"op": op, "keyBase64": b64encode(key).decode(), **fields} for key in keys]
     request = Request(f"{page.url.partition('#')[0]}v1/kv:batch", json.dumps(batch).encode())
     request.add_header("Content-Type", "application/json")
-    assert all(result["status"] < 300 for result in json.load(urlopen(request)))
+    failures = [result for result in json.load(urlopen(request)) if result["status"] >= 300]
+    assert not failures, failures[0]
 
 
 def press(page, name):

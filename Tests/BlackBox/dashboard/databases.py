@@ -197,6 +197,10 @@ def markup_and_any_bytes_stay_text_and_fit_a_phone(page):
         assert download.value.path().read_bytes() == long
         page.keyboard.press("Escape")
         expect(page.get_by_role("button", name="Show 146 KiB")).to_be_focused()
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("dialog")).to_be_visible()
+    page.go_back()
+    expect(page.get_by_role("dialog")).to_be_hidden()
     redis(page.url, "atomic-5", ("SET", "", "nameless"))
     page.get_by_role("link", name="Top").click()
     page.get_by_role("link", name="the empty name").click()

@@ -7,7 +7,6 @@ from pathlib import Path
 from browser import chromium, expect, open_page
 from browsing import go_to, operate
 from databases import redis
-from made_up import PAGE
 from PIL import Image
 from tables import call, definition
 
@@ -42,12 +41,12 @@ def fill(page):
 
 if __name__ == "__main__":
     with chromium() as browser:
-        page, _ = open_page(browser, sys.argv[1], files=PAGE)
+        page, _ = open_page(browser, sys.argv[1])
         fill(page)
         for view, link, rows, count, height in (
             ("keys", "#keys/cart/7?prefix=cart/&folders", "#values pre, #listed a", 9, 920),
-            ("stream", "#keys/shop:orders?db=atomic-0&prefix=shop:&folders", "#atomic tbody tr, #listed a", 13, 780),
-            ("tables", "#tables/orders", "#items tbody tr", 6, 770),
+            ("stream", "#keys/shop:orders?db=atomic-0&prefix=shop:&folders", "#atomic tbody tr, #listed a", 13, 800),
+            ("tables", "#tables/orders", "#items tbody tr", 6, 800),
         ):
             go_to(page, link)
             expect(page.locator(rows)).to_have_count(count)

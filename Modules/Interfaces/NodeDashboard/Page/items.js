@@ -35,7 +35,7 @@ export function setUpItems() {
   byId("items").addEventListener("click", ({ target }) => {
     if (!(target instanceof HTMLButtonElement)) return;
     render(byId("item-text"), attributeValue({ M: page.answer.Items[target.value] }, ""));
-    document.querySelector("dialog").showModal();
+    byId("tables-view").querySelector("dialog").showModal();
   });
 }
 
@@ -46,7 +46,7 @@ export function showItemsOf(description) {
   byId("query").hidden = !open;
   if (!open) {
     loading?.abort();
-    return document.querySelector("dialog").close();
+    return byId("tables-view").querySelector("dialog").close();
   }
   const option = ({ IndexName: value, Backfilling: disabled }) => html("option", { value, disabled }, `Index ${value}`);
   render(fields.source, html("option", { value: "" }, "Table"), indexesOf(open).map(option));

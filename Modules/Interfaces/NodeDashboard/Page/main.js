@@ -57,6 +57,8 @@ function showConnection(color, text) {
 }
 
 function showView() {
+  // A dialog that is hidden with its view would still block the page.
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
   const links = [...document.querySelectorAll("nav a")];
   const view = ({ hash }) => hash.slice(1).split(/[/?]/)[0];
   const current = links.find((link) => view(link) === view(location)) ?? links[0];
