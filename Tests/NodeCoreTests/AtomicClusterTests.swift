@@ -61,6 +61,16 @@ import WireFormat
         #expect(try read().values == ["holder"])
     }
 
+    @Test func `the timestamp of a busy key lags by at most a second more than that of its first write`() throws {
+        var stamps: [UInt64] = []
+        for number in 0...10 {
+            #expect(try set("\(number)").dot != nil)
+            if case .found(let object) = try read() { stamps += object.siblings.map(\.timestamp.milliseconds) }
+            cluster.run(.milliseconds(300))
+        }
+        #expect(stamps.count == 11 && stamps[1] == stamps[0] && stamps[10] >= stamps[0] + 2000)
+    }
+
     /// Shows a node a later version of its own record.
     private func revealRollback(at owner: Int) throws {
         let host = cluster.hosts[owners[owner]]

@@ -85,6 +85,16 @@ import Testing
         #expect(pauses == [50, 100, 200, 400, 800, 1600, 2000, 2000, 50])
     }
 
+    @Test func `a value is not chosen in its first 100 ms`() {
+        var (object, entry) = (Object(), Self.page.entry)
+        entry.ends = true
+        object.write(
+            .value(Self.key, contentType: ""), expiry: 9000, timestamp: HybridTimestamp(milliseconds: 1000),
+            seeing: .everythingHere, as: ActorID(node: Self.nodes[0], epoch: 1))
+        #expect(
+            [1099, 1100].map { ExpiryCandidate(entry, key: Self.key, object: object, at: $0)?.expiry } == [nil, 9000])
+    }
+
     @Test func `tombstones count as free, until they pile up`() {
         func shortage(live: Int, tombstones: Int) -> Shortage {
             let store = StoreFootprint(liveBytes: live, diskCapacity: 1200, records: 1, hasValuesInMemory: false)

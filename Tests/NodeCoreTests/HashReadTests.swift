@@ -28,6 +28,7 @@ import WireFormat
         var shard: RequestShard
         var load = CallID.ignored
         var sent: [(call: CallID, hash: UInt64?)] = []
+        var known: [KnownCopy?] = []
         var replies: [KeyResponse] = []
 
         init(_ size: QuorumSize = .quorum, release: String = Member.ownSoftwareVersion) throws {
@@ -54,7 +55,7 @@ import WireFormat
                 shard.handleAlarms(at: shard.nextDeadline ?? .zero, into: &effects)
             }
             for effect in effects.takeAll() {
-                if case .load(let call, _, _, _) = effect { load = call }
+                if case .load(let call, _, _, let copy) = effect { (load, known) = (call, known + [copy]) }
                 if case .send(.read(_, _, _, let hash), _, let call) = effect { sent.append((call, hash)) }
                 if case .reply(let response, _) = effect { replies.append(response) }
             }
@@ -101,6 +102,29 @@ import WireFormat
         #expect(Array(answer.readableBytesView) == [12])
         #expect(try PeerRequest(decoding: &question) == request)
         #expect(try PeerResponse(decoding: &answer, to: .read) == .same)
+    }
+
+    @Test func `a read can have a generation, a trace and a hash`() throws {
+        let request = PeerRequest.read(
+            key: Self.key, view: PlacementView(epoch: .zero, fingerprint: 1), generation: ReapGeneration(9),
+            knownHash: 7)
+        var (bytes, trace) = (ByteBuffer(), TraceCarrier?.none)
+        var carrier = TraceCarrier()
+        carrier["a"] = "b"
+        request.encode(into: &bytes, trace: carrier)
+        #expect(try PeerRequest(decoding: &bytes, trace: &trace) == request && trace != nil)
+    }
+
+    @Test(arguments: [true, false]) func `a replica compares hashes only under the membership of the reader`(
+        isSame: Bool
+    ) throws {
+        let replica = try Read()
+        let ring = replica.shard.view.ring
+        let fingerprint = ring.replicas(of: ring.partition(of: ring.tokenSpace.token(of: Self.key))).fingerprint
+        let view = PlacementView(epoch: isSame ? ring.epoch : .zero, fingerprint: fingerprint)
+        replica.handle(
+            .replicaRequest(.read(key: Self.key, view: view, knownHash: 7), from: .connection(1, requestID: 1)))
+        #expect(replica.known == [nil, isSame ? KnownCopy(hash: 7, forgettings: 0) : nil])
     }
 
     @Test(arguments: ["damage", "loss", "suspension", "forgetting"])

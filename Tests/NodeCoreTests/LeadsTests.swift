@@ -10,9 +10,8 @@ import Testing
         Leads.Lead(position: Vote.Position(.zero), end: Leads.end(for: key, preparedAt: .zero))
     }
 
-    @Test(arguments: [(false, 9, true), (false, 10, false), (true, 86_400, true)])
-    func `a lead is taken once: within ten seconds, or for a head at any time`(isHead: Bool, seconds: Int, holds: Bool)
-    {
+    @Test(arguments: [(false, 0, true), (false, 1, false), (true, 86_400, true)])
+    func `a lead is taken once: within a second, or for a head at any time`(isHead: Bool, seconds: Int, holds: Bool) {
         var leads = Leads()
         let (name, now) = (ByteBuffer(string: "key"), Instant.zero.advanced(by: .seconds(seconds)))
         leads.add(lead(for: isHead ? GroupKeys.standard.head(of: name) : name), for: 1)

@@ -12,7 +12,7 @@ struct Leads {
 
     /// How long after a first round further ones are skipped. Only that round raises timestamps, so this limits for
     /// how long an old plain write can still win.
-    private static let duration: Duration = .seconds(10)
+    private static let duration: Duration = .seconds(1)
     private static let halfCount: Int = 3072
 
     /// Leads are added to the young half. If that is full, it replaces the old one. Neither is iterated.

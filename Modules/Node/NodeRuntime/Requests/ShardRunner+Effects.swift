@@ -57,8 +57,7 @@ extension ShardRunner {
     private func send(_ request: PeerRequest, to node: NodeID, call: CallID) {
         func transmit(as call: CallID, trace: TraceCarrier?) -> Bool {
             peers?.send(to: node, kind: .replica, requestID: call.rawValue) { buffer in
-                request.encode(into: &buffer)
-                trace?.encodeField(into: &buffer)
+                request.encode(into: &buffer, trace: trace)
             } == .queued
         }
         let isSent =

@@ -62,5 +62,5 @@ extension ExtensionTag {
     /// In a read of a replica: the hash of the reader's own copy, 8 bytes.
     static let knownHash: ExtensionTag = ExtensionTag(rawValue: 30)
     /// In ``NodeStatistics``: the number of keys that the node has expired early, a varint.
-    static let expiredEarly: ExtensionTag = ExtensionTag(rawValue: 35)
+    static let expiredEarly: ExtensionTag = ExtensionTag(rawValue: 31)
 }

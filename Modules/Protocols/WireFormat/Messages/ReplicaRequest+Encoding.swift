@@ -25,9 +25,18 @@ extension PeerRequest {
     }
 
     /// Writes the request, without allocations other than the buffer's.
-    package func encode(into buffer: inout ByteBuffer) {
+    package func encode(into buffer: inout ByteBuffer) { encode(into: &buffer, trace: nil) }
+
+    /// Writes the request with a trace context. The fields have to be in the order of their tags.
+    package func encode(into buffer: inout ByteBuffer, trace: TraceCarrier?) {
+        encodeUpToTrace(into: &buffer)
+        trace?.encodeField(into: &buffer)
+        if case .read(_, _, _, let hash?) = self { buffer.writeExtension(.knownHash) { $0.writeInteger(hash) } }
+    }
+
+    private func encodeUpToTrace(into buffer: inout ByteBuffer) {
         switch self {
-        case .read(let key, let view, let generation, let knownHash):
+        case .read(let key, let view, let generation, _):
             let limit = 1 + PlacementView.byteCount + ByteBuffer.prefixedByteLimit(key.readableBytes)
             buffer.writeFields(byteLimit: limit + ReapGeneration.fieldByteLimit + 11) { writer in
                 writer.writeInteger(Tag.read.rawValue)
@@ -35,7 +44,6 @@ extension PeerRequest {
                 writer.writePrefixed(key)
             }
             generation.encodeField(into: &buffer)
-            if let knownHash { buffer.writeExtension(.knownHash) { $0.writeInteger(knownHash) } }
         case .store(let key, let object, let purpose, let generation):
             let limit =
                 1 + PlacementView.byteCount + ByteBuffer.prefixedByteLimit(key.readableBytes) + object.encodedByteLimit

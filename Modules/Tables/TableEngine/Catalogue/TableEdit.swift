@@ -55,8 +55,15 @@ struct TableEdit {
 
     private func end(with result: ActionResult?) {
         if let error = result?.error { return completion(.failure(.failed(.refused(error)))) }
-        let table: Table? = result?.report.flatMap { try? Table(packed: $0) }
-        completion(table.map { .success(.table($0, sizes: nil)) } ?? .failure(.malformed))
+        guard let report = result?.report, let table = try? Table(packed: report) else {
+            return completion(.failure(.malformed))
+        }
+        // The first try may not have told the shards.
+        catalogue.lookUp(LookUp(names: [name])) { result in
+            let reply: () -> Void = { completion(.success(.table(table, sizes: nil))) }
+            guard case .success(let excerpt) = result, let current = excerpt.tables.first else { return reply() }
+            catalogue.complete(current, at: excerpt.version, then: reply)
+        }
     }
 
     private func withIDs(_ draft: Table) -> Table {

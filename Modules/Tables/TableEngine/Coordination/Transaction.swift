@@ -120,6 +120,10 @@ final class Transaction {
     private func abort(_ reason: Result<Outcome, Setback>) {
         discardIntents()
         calls.send(abortion(rejection: try? reason.get().results), to: .shard(plan.home)) { [self] result in
+            // A full disk may have refused only the receipt.
+            if case .failure = result, plan.name?.retry != nil {
+                calls.send(abortion(), to: .shard(plan.home)) { _ in }
+            }
             // A condition may have failed only because a repetition of this request was faster.
             if let receipt = try? result.get().receipt { return end(with: receipt) }
             switch (reason, result) {
