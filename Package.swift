@@ -128,6 +128,8 @@ let package = Package(
         tests("Gossip", ["StateMachines", "VirtualTime"]),
         module("Reconciliation", in: "Protocols", ["Hashing"]),
         tests("Reconciliation", ["StateMachines"]),
+        module("RDBFormat", in: "Interfaces", ["StateMachines"]),
+        tests("RDBFormat", ["StateMachines"]),
         // Layer 2
         module("Coordinator", in: "Protocols", ["PlantedBugs", "StateMachines", "Ring", "Causality"]),
         tests("Coordinator", ["StateMachines", "Ring", "Causality"]),
@@ -315,8 +317,13 @@ let package = Package(
             ]),
         module(
             "RedisCommands", in: "Interfaces",
-            ["StateMachines", "Causality", "Coordinator", "Consensus", "JSONText", "Hashing", "RowGroups", deque]),
-        tests("RedisCommands", ["StateMachines", "Causality", "Coordinator", "RowGroups"], excluding: ["Cases"]),
+            [
+                "StateMachines", "Causality", "Coordinator", "Consensus", "JSONText", "Hashing", "RowGroups",
+                "RDBFormat", deque,
+            ]),
+        tests(
+            "RedisCommands", ["StateMachines", "Causality", "Coordinator", "RowGroups", "RDBFormat"],
+            excluding: ["Cases"]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Foundation/CLua"),
         module(
@@ -456,7 +463,7 @@ let package = Package(
                 "ProcessOutput",
                 "Backup", "Ring", "ReplicaHandoff", "Storage", "PosixDisk", "AccessControl", "ClusterSecrets",
                 "NodeSecurity", "Hashing", "KeyQueries", "RedisCommands", heap, nioLocks, argumentParser, "JSONText",
-                "CSystemZlib",
+                "CSystemZlib", "RDBFormat", nioCore, nioPosix, nioSSL,
             ]),
         // Not toystoreTests, which is ToystoreTests where case does not count in a file's name.
         .testTarget(

@@ -12,6 +12,7 @@ final class Interruption: Sendable {
         var message = ""
         var cancel: (@Sendable () -> Void)?
         var signal: Int32?
+        var patience: UInt32 = Interruption.patience
     }
 
     private let state = Mutex(State())
@@ -25,7 +26,7 @@ final class Interruption: Sendable {
             }
             if let cancel {
                 cancel()
-                sleep(Self.patience)
+                sleep(state.withLock { $0.patience })
             }
             endIfInterrupted()
         }
@@ -43,6 +44,11 @@ final class Interruption: Sendable {
         state.withLock { $0.cancel = nil }
         endIfInterrupted()
         return try result.get()
+    }
+
+    /// Makes a signal the regular end of the command: it calls `stop`, and ends the process only if that takes too long.
+    func askToStop(within seconds: UInt32, _ stop: @escaping @Sendable () -> Void) {
+        state.withLock { ($0.cancel, $0.patience) = (stop, seconds) }
     }
 
     fileprivate func setMessage(_ message: String) {

@@ -39,7 +39,7 @@ extension FuzzTarget {
 }
 
 /// A database with a pin and an empty draft.
-private struct SampleDatabase {
+struct SampleDatabase {
     static let writes = calls(
         "SET s 1 EX 9,RPUSH l a b,HSET h a 1,SADD m a,ZADD z 1 a,XADD x * a 1,XGROUP CREATE x g 0,"
             + "XREADGROUP GROUP g c STREAMS x >")
@@ -69,7 +69,7 @@ private struct SampleDatabase {
         let copy = [.pin, .draft].contains(action) ? 3 : [.readRows, .readKeys].contains(action) ? pin : draft
         var request = CopyRequest(action, in: 0, copy: copy)
         request.number = 1
-        if action == .writeRows || action == .writeKeys {
+        if action == .writeRows || action == .writeKeys || action == .mergeKeys {
             let source = CopyRequest(action == .writeRows ? .readRows : .readKeys, in: 0, copy: pin)
             request.bytes = try CopyAnswer(decoding: output(of: source.encoded) ?? ByteBuffer()).bytes
         }

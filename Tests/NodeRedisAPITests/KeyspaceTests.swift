@@ -2,6 +2,7 @@ import Causality
 import Coordinator
 import NIOCore
 import NodeCore
+import RedisCommands
 import Testing
 
 @testable import NodeRedisAPI

@@ -48,6 +48,12 @@ final class TestDatabase {
         return output(of: request)?.reply
     }
 
+    /// Returns `nil` if the request is refused.
+    func answer(_ request: CopyRequest) -> CopyAnswer? {
+        guard case .done(let bytes) = outcomes[send(request.encoded, patience: .zero)] else { return nil }
+        return try? CopyAnswer(decoding: bytes)
+    }
+
     /// All rows, as `key value` in hexadecimal digits.
     var rows: [String] {
         guard case .done(let text) = outcomes[send(ByteBuffer(), patience: .zero)] else { return ["failed"] }

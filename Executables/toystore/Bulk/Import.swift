@@ -7,7 +7,7 @@ import StateMachines
 /// Writes the keys of an export.
 struct Import: Verb {
     static let configuration = CommandConfiguration(
-        abstract: "Write the keys of an export into the cluster.",
+        abstract: "Write the keys of an export, or of Redis, into the cluster.",
         usage: "toystore import [--prefix <prefix>] [--replace] [--skip <lines>] [<options>] <file>",
         discussion: """
             The file is UTF-8, and has one JSON object on each line, with the values in Base64:
@@ -24,9 +24,17 @@ struct Import: Verb {
 
             --table takes one {"Item":…} on each line, as in DynamoDB's exports to S3, also with gzip. The table must \
             exist. Each item replaces the one with its key, and the other items stay.
+
+            From Redis or Valkey, give an RDB file, or redis://[USER[:PASSWORD]@]HOST[:PORT][/DATABASE], or rediss://… \
+            for TLS. The keys keep their types, expiry and database numbers. What the port cannot store is named, and \
+            the exit status is then 1. With --atomic-port, each database must be empty, unless you give --replace, \
+            which then discards ALL of its keys. With --follow, stop the application once the lag is small, and then \
+            press Ctrl-C: the exit status 0 says that every change has arrived.
             """)
 
-    @Argument(help: "A file of toystore export, or - for the standard input.", completion: .file())
+    @Argument(
+        help: "A file of toystore export, an RDB file, the URL of a Redis, or - for the standard input.",
+        completion: .file())
     var file: String
     @Option(help: "Only keys that begin with this.") var prefix = ""
     @Option(help: "How the prefix is written.") var keyEncoding = KeyEncoding.text
@@ -46,9 +54,16 @@ struct Import: Verb {
         transform: TableName.parse)
     var table: String?
 
+    @OptionGroup(title: "From Redis") var redis: RedisOptions
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
     func validate() throws {
+        guard RedisServer.isURL(file) || !redis.needsServer else {
+            throw ValidationError("--follow and the options --redis-… need the URL of a server, such as redis://HOST.")
+        }
+        guard !redis.atomicPort || write == nil && table == nil else {
+            throw ValidationError("--atomic-port takes no --w or --table.")
+        }
         guard table == nil || atomicDb == nil && prefix.isEmpty && !replace && write == nil else {
             throw ValidationError(
                 "--table takes no --atomic-db, --prefix, --replace or --w. Each item replaces the one with its key.")
@@ -59,12 +74,20 @@ struct Import: Verb {
     }
 
     func run(on console: Console) async throws(CommandFailure) {
+        if RedisServer.isURL(file) {
+            return try await RedisImport(self, on: console).run(
+                server: RedisServer(url: file, options: redis, on: console))
+        }
         try ExpectedPath.export.check(file)
         if let table { return try await importTable(table, on: console) }
-        if let atomicDb { return try await importDatabase(atomicDb, on: console) }
+        let lines: LineFile = try LineFile(file, flags: O_RDONLY)
+        console.ifInterrupted(say: "You can repeat the import.")
+        if try Snapshot.begins(lines) || redis.atomicPort || file.hasSuffix(".rdb") {
+            return try await RedisImport(self, on: console).run(file: lines)
+        }
+        if let atomicDb { return try await importDatabase(atomicDb, from: lines, on: console) }
         var reader = ExportReader(
-            file: try LineFile(file, flags: O_RDONLY),
-            prefix: try keyEncoding.decode(prefix: prefix, on: console).bytes, skippedLines: skip)
+            file: lines, prefix: try keyEncoding.decode(prefix: prefix, on: console).bytes, skippedLines: skip)
         var report = ImportReport()
         defer { warn(of: reader.unknownFields, on: console) }
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
@@ -84,8 +107,7 @@ struct Import: Verb {
         }
     }
 
-    private func importDatabase(_ number: Int, on console: Console) async throws(CommandFailure) {
-        let lines: LineFile = try LineFile(file, flags: O_RDONLY)
+    private func importDatabase(_ number: Int, from lines: LineFile, on console: Console) async throws(CommandFailure) {
         console.ifInterrupted(say: "The database has either all of its old keys, or all of the new ones.")
         let count: Int = try await cluster.withDatabase(number, on: console) {
             try await DatabaseImport(of: lines, into: $0, on: console).run(replacing: replace)

@@ -59,6 +59,21 @@ final class LineFile {
         return line
     }
 
+    /// Returns some of the next bytes, which stay unread; none at the end.
+    func peek() throws(CommandFailure) -> ArraySlice<UInt8> { try fill() ? chunk[unread] : [] }
+
+    /// Reads the same bytes.
+    func nextBytes() throws(CommandFailure) -> ArraySlice<UInt8> {
+        defer { unread = 0..<0 }
+        return try peek()
+    }
+
+    /// Lets ``nextBytes()`` begin again, in a file that has a ``size``.
+    func rewind() {
+        lseek(descriptor, -readByteCount, SEEK_CUR)
+        (readByteCount, unread) = (0, 0..<0)
+    }
+
     /// Locks the file until it is closed, so that a second export cannot write to it.
     func lock() throws(CommandFailure) {
         // Other failures mean that the file system has no locks.

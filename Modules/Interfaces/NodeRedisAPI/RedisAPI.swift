@@ -4,6 +4,7 @@ import KeyQueries
 public import NIOCore
 public import NodeCore
 import NodeGate
+import RedisCommands
 public import RequestTracing
 import StateMachines
 import Synchronization

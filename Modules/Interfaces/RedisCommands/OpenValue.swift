@@ -1,4 +1,5 @@
 import Coordinator
+import RDBFormat
 import StateMachines
 
 /// The value of a key while commands run on it.
@@ -52,6 +53,12 @@ package final class OpenValue: KeyValue {
         isWritten = true
     }
 
+    func restore(_ kind: ValueKind, expiry: UInt64, from next: () throws -> RDBItem?) throws {
+        let bytes: ByteBuffer? = try kind.sharedValue(limit: byteLimit, of: next)
+        replace(by: bytes.map { ProgramState.Value($0, contentType: kind.contentType) })
+        expire(at: expiry)
+    }
+
     private func replace(by new: ProgramState.Value?) {
         (value, collection, isStale, isWritten) = (new, nil, false, true)
     }
@@ -92,6 +99,8 @@ package final class OpenValue: KeyValue {
     func list() throws -> any ListView { try decoded(.list) as Elements }
 
     func members(of kind: ValueKind) throws -> any MemberView { try decoded(kind) as Members }
+
+    func stream() throws -> RowStream { throw CommandError.wrongType }
 
     /// Returns a reader for a command that needs few elements, which is faster than decoding all of them. It does so
     /// only once, and not if the collection has been decoded.

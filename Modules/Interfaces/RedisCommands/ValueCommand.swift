@@ -36,7 +36,7 @@ package final class ValueCommand: Sendable {
 
     /// All commands, group by group.
     package static let all: [ValueCommand] = [
-        (Group.generic, KeyCommands.all), (.string, StringCommands.all), (.bitmap, BitCommands.all),
+        (Group.generic, KeyCommands.all + DumpCommands.all), (.string, StringCommands.all), (.bitmap, BitCommands.all),
         (.hash, HashCommands.all), (.list, ListCommands.all), (.set, SetCommands.all),
         (.sortedSet, SortedSetCommands.all),
     ].flatMap { group, commands in commands.map { $0.placed(in: group) } }

@@ -14,7 +14,7 @@ enum CommandsOutsideScripts {
         """.split(separator: " ")
     /// Those that Redis would run. The script does not expect to stop there, so it must have no effect.
     private static let missing: [Substring] = """
-        cluster command dump flushall info lastsave lolwut migrate move pubsub restore slowlog spublish swapdb
+        cluster command flushall info lastsave lolwut migrate move pubsub slowlog spublish swapdb
         """.split(separator: " ")
 
     static func reply(to name: String) throws(ScriptFailure) -> Reply {

@@ -98,6 +98,8 @@ DIFFERENCES = {
 }
 #: What a single Redis 7.0 does not have, or what would end the connection. redis.sh checks these.
 NOT_COMPARED = {"DELIFEQ", "TOY.SIBLINGS", "CLUSTER", "READONLY", "READWRITE", "QUIT"}
+#: A value has many valid payloads. redis-import.sh checks these.
+NOT_COMPARED |= {"DUMP", "RESTORE", "RESTORE-ASKING"}
 CONTEXT = {"HELLO", "RESET", "SELECT", "FLUSHDB", "FLUSHALL", "MULTI", "EXEC", "DISCARD"}
 
 

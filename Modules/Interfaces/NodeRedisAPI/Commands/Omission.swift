@@ -28,7 +28,7 @@ enum Omission: CaseIterable {
             "Toystore does not track which keys a client has read. Turn off the client's cache "
                 + "(in rueidis: DisableCache, and ForceSingleClient for commands with several keys)"
         case .insides:
-            "Toystore does not store values in the formats of Redis. Copy them with the commands of their type"
+            "Toystore does not store values in the formats of Redis. Copy them with DUMP and RESTORE"
         case .administration:
             "Toystore is configured and operated through toystore-node and toystore. See their --help"
         }
@@ -56,7 +56,7 @@ enum Omission: CaseIterable {
         case .functions: "function fcall fcall_ro script|debug"
         case .shardChannels: "spublish ssubscribe sunsubscribe pubsub|shardchannels pubsub|shardnumsub"
         case .tracking: "client|tracking"
-        case .insides: "dump restore migrate object memory|stats memory|doctor"
+        case .insides: "migrate object memory|stats memory|doctor"
         case .administration:
             """
             save bgsave bgrewriteaof lastsave shutdown replicaof slaveof sync psync role failover wait monitor debug \

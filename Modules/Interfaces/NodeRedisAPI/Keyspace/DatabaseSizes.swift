@@ -1,5 +1,6 @@
 import Coordinator
 import NIOCore
+import RedisCommands
 import Synchronization
 
 /// The number of keys in each database, for `INFO`. Thread-safe.

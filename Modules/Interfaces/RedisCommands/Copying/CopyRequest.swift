@@ -32,12 +32,24 @@ package struct CopyRequest: Equatable, Sendable {
         case checkRows
         /// Returns the ID of the runner, or zeros, and those of the replicas. The client's node answers it.
         case locate
+        /// Works like `writeKeys`, but a first part replaces its key, or removes it if it has no items. Returns
+        /// `--max-value-size`, in 8 bytes.
+        case mergeKeys
+        /// Prepares a draft for `replay`. Once it is installed, its keys do not expire by themselves.
+        case follow
+        /// Runs commands, of which the first has this number, except for those that have run. If one fails, none has an
+        /// effect. The answer names the draft unless the database has stopped following, as it does after five minutes
+        /// without this request.
+        case replay
+        case unfollow
     }
 
     /// The size from which no more is added to a request or an answer, because clients wait while it runs.
     package static let byteTarget: Int = 256 << 10
     /// The same for the number of keys and items.
     package static let itemTarget: Int = 512
+    /// The size of the largest item or command that fits into a request after those.
+    package static let itemByteLimit: Int = 15 << 20
 
     package let action: Action
     package let database: Int

@@ -57,6 +57,17 @@ struct CopyRun {
             if request.action == .readKeys { try rows.select(request.copy) }
             return try KeyExport(of: database, for: request).answer()
         case .writeKeys: try writeKeys()
+        case .mergeKeys:
+            try writeKeys()
+            var answer: CopyAnswer = CopyAnswer()
+            answer.bytes.writeInteger(database.access.limits.valueBytes)
+            return answer
+        case .follow:
+            try rows.select(request.copy)
+            try Following(importer: request.copy).save(in: database)
+        case .replay, .unfollow:
+            database.isReplaying = true
+            return try Following.answer(request, in: database)
         case .install, .replace:
             // A replacement reads none of the old rows, so that it works in a damaged database.
             if try request.action == .replace || survey().keyCount == 0 { try install() }
@@ -107,7 +118,10 @@ struct CopyRun {
         guard try setting(Self.progressKey) < request.number else { return }
         try settings.set(Self.progressKey, to: ByteBuffer(integer: request.number))
         var rest: ByteBuffer = request.bytes
-        while rest.readableBytes > 0 { try KeyImport(part: KeyPart(decoding: &rest), database: database).write() }
+        while rest.readableBytes > 0 {
+            let key: KeyImport = KeyImport(part: try KeyPart(decoding: &rest), database: database)
+            try request.action == .mergeKeys ? key.merge() : key.write()
+        }
     }
 
     private func install() throws {

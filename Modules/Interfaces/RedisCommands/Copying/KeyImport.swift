@@ -7,10 +7,26 @@ struct KeyImport {
     let part: KeyPart
     let database: RowDatabase
 
-    func write() throws {
+    func write() throws { try namingKey(writeRecord) }
+
+    /// Does the same, but a first part replaces the key, and one without items removes it.
+    func merge() throws {
+        let key: ByteBuffer = part.name.hashed
+        if !part.continues, let old = try database.access[.records].value(for: key).map(KeyRecord.init) {
+            if old.number != 0 { try database.access[.contents][old.number].removeAll() }
+            try database.expiries.move(key, from: old.expiry, to: 0)
+            try database.access[.records].remove(key)
+        }
+        if !part.items.isEmpty { try write() }
+    }
+
+    /// Writes only the rows of a whole collection, and returns a record for them.
+    func writeContents() throws -> KeyRecord? { try namingKey { try writeCollection(after: nil) } }
+
+    private func namingKey<Value>(_ body: () throws -> Value) throws -> Value {
         let reason: String
         do {
-            return try writeRecord()
+            return try body()
         } catch let error as CommandError {
             reason = String(error.text.drop { $0 != " " }.dropFirst())
         } catch let error as GroupFailure where error.kind == .tooLarge {

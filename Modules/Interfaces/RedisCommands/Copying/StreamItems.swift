@@ -55,6 +55,19 @@ struct StreamItems {
             try group.assign(
                 ConsumerGroup.Pending(
                     id: StreamID(item[3]), consumer: item[2], delivered: item[4].count(), deliveries: item[5].count()))
+        // An RDB file has all pending entries of a group before it names their consumers.
+        case ("delivery", 5):
+            try ConsumerGroup(named: item[1], of: stream).assign(
+                ConsumerGroup.Pending(
+                    id: StreamID(item[2]), consumer: ByteBuffer(), delivered: item[3].count(),
+                    deliveries: item[4].count()))
+        case ("owner", 4):
+            let group: ConsumerGroup = ConsumerGroup(named: item[1], of: stream)
+            guard var entry = try group.pending(StreamID(item[3])), entry.consumer.readableBytes == 0 else {
+                throw CommandError("a consumer has an entry that is not pending, or that another one has")
+            }
+            entry.consumer = item[2]
+            try group.assign(entry)
         case ("state", 4):
             let (last, added): (StreamID, Int) = try (StreamID(item[1]), item[2].count())
             guard last >= stream.lastID, added >= stream.count else {

@@ -122,6 +122,7 @@ package struct DatabaseRun {
         try database.removeExpiredKeys()
         for key in try watches.timetable.keys(before: now, limit: 256) { try watches.end(of: key) }
         let next: UInt64? = try [database.expiries, watches.timetable].compactMap { try $0.firstTime() }.min()
+        if let next, next < now, try Following.current(in: database) != nil { return .integer(1000) }
         return next.map { .integer($0 < now ? 0 : Int(clamping: $0 - now + 1)) } ?? .null
     }
 }

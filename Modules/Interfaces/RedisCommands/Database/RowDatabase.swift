@@ -28,6 +28,8 @@ package final class RowDatabase {
     var clock: StepClock
     var output: StepOutput = StepOutput()
     var wait: Wait?
+    /// Whether the commands are those of a Redis that the database is ``Following``.
+    var isReplaying: Bool = false
     /// Why the step can have no effect.
     private(set) var failure: GroupFailure?
     /// Whether the current command is that of a script.
@@ -109,10 +111,15 @@ package final class RowDatabase {
 
     var expiries: Timetable { Timetable(section: access[.expiries]) }
 
+    /// Returns whether a key with this expiry has ended.
+    func hasExpired(_ expiry: UInt64) throws -> Bool {
+        try clock.hasPassed(expiry) && Following.current(in: self) == nil
+    }
+
     /// Removes some of the keys that have expired, and returns how many of them are left.
     @discardableResult
     func removeExpiredKeys() throws -> Int {
-        guard let first = try expiries.firstTime(), clock.hasPassed(first) else { return 0 }
+        guard let first = try expiries.firstTime(), try hasExpired(first) else { return 0 }
         for key in try expiries.keys(before: clock.estimate, limit: 256) {
             _ = try StoredValue(named: key.dropping(ByteBuffer.hashBytes), in: self)
         }

@@ -28,7 +28,7 @@ enum KeyspaceCommands {
         )
         try call.database.access.spend((pattern?.stepsPerByte ?? 0) * name.readableBytes / 256)
         guard pattern?.matches(name) != false, type ?? record.kind.rawValue == record.kind.rawValue else { return nil }
-        guard record.expiry == 0 || !call.database.clock.hasPassed(record.expiry) else { return nil }
+        guard try record.expiry == 0 || !call.database.hasExpired(record.expiry) else { return nil }
         try call.database.access.hold(name.readableBytes)
         return .bulk(name.detached)
     }

@@ -1,3 +1,4 @@
+import RDBFormat
 import StateMachines
 
 /// The value of a key in a ``RowDatabase``, while one command runs. Its record is written when a change is announced.
@@ -22,7 +23,7 @@ final class StoredValue: KeyValue {
         stored = try database.access[.records].value(for: key).map(KeyRecord.init)
         record = stored
         // This is written down, so that a runner with a slower clock cannot bring the value back.
-        guard expiry != 0, database.clock.hasPassed(expiry) else { return }
+        guard expiry != 0, try database.hasExpired(expiry) else { return }
         delete()
         try save()
         try database.notify(.expired, "expired", name)
@@ -45,9 +46,31 @@ final class StoredValue: KeyValue {
 
     func expire(at time: UInt64) {
         // As in Redis, a `SET` with a time that has passed is announced, and then expires.
-        guard time == 0 || time > wall || changedKind != nil else { return delete() }
+        guard isLive(until: time) || changedKind != nil else { return delete() }
         record?.expiry = time
         isExpiryChanged = true
+    }
+
+    private func isLive(until time: UInt64) -> Bool { time == 0 || database.isReplaying || time > wall }
+
+    func restore(_ kind: ValueKind, expiry: UInt64, from next: () throws -> RDBItem?) throws {
+        var part: KeyPart = KeyPart(name: name, kind: kind, expiry: expiry, continues: false)
+        while let item = try next()?.strings {
+            try database.access.spend()
+            for string in item { try database.access.hold(string.readableBytes) }
+            part.items.append(item)
+        }
+        guard isLive(until: expiry) else { return delete() }
+        try vacate()
+        if kind == .string, let string = part.items.first?.first {
+            try store(string)
+            changedKind = nil
+        } else {
+            record = try KeyImport(part: part, database: database).writeContents()
+        }
+        record?.expiry = expiry
+        try save()
+        try database.notify(.generic, "restore", name)
     }
 
     /// Gives the value to another key, in constant time.

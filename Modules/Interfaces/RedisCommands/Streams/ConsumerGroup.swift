@@ -15,7 +15,7 @@ struct ConsumerGroup {
         var deliveries: Int = 1
     }
 
-    private static let nameByteLimit: Int = 2 << 10
+    static let nameByteLimit: Int = 2 << 10
 
     let name: ByteBuffer
     /// The ID of the last entry that it has delivered.

@@ -1,3 +1,4 @@
+import RDBFormat
 import StateMachines
 
 /// The value of a key, as commands see it at either port. A key without a value is an empty collection, and the
@@ -19,6 +20,8 @@ protocol KeyValue: AnyObject {
     func expire(at time: UInt64)
     /// Names the changes so far in keyspace notifications. Otherwise they get the name of their command.
     func announce(_ event: String) throws
+    /// Replaces a value of any kind by the items that `next` returns. It changes nothing before it has them all.
+    func restore(_ kind: ValueKind, expiry: UInt64, from next: () throws -> RDBItem?) throws
 
     func string() throws -> ByteBuffer?
     /// Replaces a value of any kind by a string, which keeps its expiry.
@@ -29,6 +32,7 @@ protocol KeyValue: AnyObject {
 
     func list() throws -> any ListView
     func members(of kind: ValueKind) throws -> any MemberView
+    func stream() throws -> RowStream
     /// Returns a reader of the stored JSON, if there is one and it is the faster way to a few elements.
     func scan(_ kind: ValueKind) throws -> CollectionReader?
 }

@@ -19,7 +19,7 @@ extension RPCService {
             switch request.action {
             case .survey, .pin, .release, .listKeys, .readKeys, .checkRows, .locate:
                 ClientOperation(.get, of: .atomicDatabase(request.database))
-            case .draft, .writeKeys, .install, .replace:
+            case .draft, .writeKeys, .install, .replace, .mergeKeys, .follow, .replay, .unfollow:
                 ClientOperation(.put, of: .atomicDatabase(request.database), alsoReads: true)
             case .readRows: ClientOperation(.backup, of: .atomicDatabase(request.database))
             // Rows are not checked, so only an administrator may write them.

@@ -1,36 +1,39 @@
 import Coordinator
-import NIOCore
-import RedisCommands
+import StateMachines
 
-/// One of the numbered key spaces of Redis.
+/// One of the numbered key spaces of Redis, at the shared port.
 ///
 /// The keys of database N are stored with the prefix `0xFF` `db` N `/`, which no text in UTF-8 begins with. Database 0
 /// has all other keys of the cluster, under their own names.
-struct Database: Equatable, Sendable {
-    static let count = 16
-    static var zero: Database { Database(number: 0) }
+package struct Database: Equatable, Sendable {
+    package static let count = 16
+    package static var zero: Database { Database(number: 0) }
 
     private static let mark: UInt8 = 0xFF
     private static let prefixes = (0..<count).map { number in
         ByteBuffer(bytes: number == 0 ? [] : [mark] + Array("db\(number)/".utf8))
     }
 
-    let number: Int
+    package let number: Int
+
+    package init(number: Int) {
+        self.number = number
+    }
 
     /// The bytes before the name in each key.
-    var prefix: ByteBuffer { Self.prefixes[number] }
+    package var prefix: ByteBuffer { Self.prefixes[number] }
 
     /// Returns the database that has a key of the cluster.
-    static func of(_ key: ByteBuffer) -> Database {
+    package static func of(_ key: ByteBuffer) -> Database {
         guard key.getInteger(at: key.readerIndex) == mark else { return .zero }
         return Database(number: prefixes.lastIndex { key.readableBytesView.starts(with: $0.readableBytesView) } ?? 0)
     }
 
     /// Returns the key of the cluster that a client of this database means.
-    func key(named name: ByteBuffer) throws(CommandError) -> ByteBuffer {
+    package func key(named name: ByteBuffer) throws(CommandError) -> ByteBuffer {
         let limit = RequestLimits.keyBytes - (number == 0 ? 0 : prefix.readableBytes)
         guard (1...limit).contains(name.readableBytes) else {
-            throw CommandError(.refused, "a key must have 1 to \(limit) bytes")
+            throw CommandError.refused("a key must have 1 to \(limit) bytes")
         }
         guard number == 0 else {
             var key = prefix
@@ -39,14 +42,14 @@ struct Database: Equatable, Sendable {
         }
         let owner = Self.of(name).number
         guard owner == 0 else {
-            throw CommandError(
-                .refused, "keys that begin with \\xffdb\(owner)/ are those of database \(owner): select that")
+            throw CommandError.refused(
+                "keys that begin with \\xffdb\(owner)/ are those of database \(owner): select that")
         }
         return name
     }
 
     /// Returns the name by which clients know a key of this database.
-    func name(of key: ByteBuffer) -> ByteBuffer {
+    package func name(of key: ByteBuffer) -> ByteBuffer {
         var name = key
         name.moveReaderIndex(forwardBy: prefix.readableBytes)
         return name

@@ -1,0 +1,57 @@
+#!/usr/bin/env bash
+# Each key, value and expiry of Debian's Redis arrives at both ports, and goes back with DUMP. What cannot arrive is
+# named, and a damaged file changes nothing.
+# shellcheck source=Tests/BlackBox/lib/moving.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/moving.sh"
+
+start_redis back --sanitize-dump-payload yes --rename-command PSYNC ''
+back=$port
+start_redis source --databases 20 --repl-diskless-sync no
+source=$port
+start_target 1
+file_arrives "$source"
+prints '^imported 0 keys; 29 already there; 6 left out$' "$toystore" import dump.rdb
+refused 2 'database 0 has keys' "$toystore" import dump.rdb --atomic-port
+
+succeeds "${client[@]}" restore "$shared" "$back"
+equal "$source" "$back" stream
+succeeds "${client[@]}" restore "$atomic" "$back"
+equal "$source" "$back"
+for target in "$shared" "$atomic"; do prints OK resp "$target" FLUSHALL; done
+
+head -c 5000 dump.rdb >cut.rdb
+refused 1 'is cut: at offset 5000' "$toystore" import cut.rdb
+LC_ALL=C sed s/visitors/visitorz/ dump.rdb >damaged.rdb
+refused 1 'is damaged: at offset [0-9]+, the checksum' "$toystore" import damaged.rdb
+refused 1 'more data follows' "$toystore" import - < <(cat dump.rdb dump.rdb)
+prints '^:0$' resp "$shared" DBSIZE
+
+for target in "$shared" "$atomic"; do
+    move="MIGRATE 127.0.0.1 $target \"\" 0 60000 COPY KEYS list:short hash:small"
+    prints '^\+OK .*BUSYKEY' resp "$source" "$move" "$move"
+    prints '^1 -2 :5 :725811[0-9]{7}$' resp "$target" 'LRANGE list:short 0 -1' 'HLEN hash:small' 'PEXPIRETIME hash:small'
+done
+succeeds "${client[@]}" restore "$source" "$atomic"
+equal "$source" "$atomic"
+
+prints OK resp "$atomic" FLUSHALL
+refused 0 'reading key by key' "$toystore" import "redis://127.0.0.1:$back" --atomic-port
+equal "$source" "$atomic"
+refused 3 'refused a command.*PSYNC' "$toystore" import "redis://127.0.0.1:$back" --follow
+
+# The list fails after its first elements have been sent.
+succeeds resp "$source" 'COPY list:many large:list DB 1' FLUSHDB 'SELECT 1' 'SETRANGE large:string 1100000 x' 'SET k v' \
+    "EVAL \"redis.call('rpush', 'large:list', string.rep('x', 1100000))\" 0" 'SELECT 17' 'SET far 1' \
+    "FUNCTION LOAD \"#!lua name=tools\\nredis.register_function('f', function() end)\"" 'CONFIG SET requirepass se/cret'
+refused 6 'NOAUTH' "$toystore" import "redis://127.0.0.1:$source"
+refused 6 'WRONGPASS' "$toystore" import "redis://:hidden@127.0.0.1:$source"
+grep hidden out && fail "the password is printed"
+refused 2 'Percent-encode' "$toystore" import "redis://:se/cret@127.0.0.1:$source"
+grep cret out && fail "the password is printed"
+for target in "$shared" "$atomic"; do prints OK resp "$target" FLUSHALL; done
+url=redis://:se%2Fcret@127.0.0.1:$source
+refused 1 'imported 2 keys; 4 left out' "$toystore" import "$url" --atomic-port
+equal "$url" "$atomic" large
+REDISCLI_AUTH=se/cret refused 1 '"name" : "large:list"' "$toystore" import "redis://127.0.0.1:$source/1" --json
+equal "$url" "$shared" large last
+echo "the keys of Redis are imported, restored and dumped"
