@@ -15,7 +15,10 @@ source=$port
 started+=($!)
 says valkey 'Ready to accept' 60
 start_target 1
+# Redis 7 encodes a string of this size differently.
+prints 1-1 resp "$source" "XADD stream:odd 1-1 f $(printf '%016378d' 1)"
 file_arrives "$source"
+prints 'REFUSED.*16378 bytes' resp "$atomic" 'DUMP stream:odd' 'DEL stream:odd'
 rm dump.rdb
 succeeds "${client[@]}" restore "$atomic" "$source"
 prints '^:1 :1$' resp "$source" 'HEXPIRE hash:short 9000 FIELDS 1 1' 'HEXPIRE hash:many 9000 FIELDS 1 1'

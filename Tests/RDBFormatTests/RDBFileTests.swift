@@ -109,6 +109,15 @@ private func records(in all: ByteBuffer) throws -> [String] {
         #expect(throws: RDBFailure.self) { try RDBValue(payload: RDBInput(bytes: bytes(digits)), version: 12).skip() }
     }
 
+    @Test(arguments: [("0940", "4009", "00ffff"), ("0840", "4008", "7fff")])
+    func `an entry of 16,383 bytes has either spelling of its length`(inner: String, outer: String, back: String) throws
+    {
+        let digits =
+            "14 800000\(outer) \(inner)0000 0100 f0fa3f0000 \(String(repeating: "07", count: 16_378)) \(back) ff"
+        let value = try RDBValue(payload: RDBInput(bytes: bytes(digits)), version: 11)
+        #expect(try items(of: value) == [.element(ByteBuffer(repeating: 7, count: 16_378))])
+    }
+
     @Test func `a file gives its records, and an expiry belongs to one key`() throws {
         #expect(
             try records(in: Self.file) == [

@@ -82,7 +82,8 @@ struct Import: Verb {
         if let table { return try await importTable(table, on: console) }
         let lines: LineFile = try LineFile(file, flags: O_RDONLY)
         console.ifInterrupted(say: "You can repeat the import.")
-        if try Snapshot.begins(lines) || redis.atomicPort || file.hasSuffix(".rdb") {
+        let isNamedRDB: Bool = try lines.peek().first != UInt8(ascii: "{") && file.hasSuffix(".rdb")
+        if try Snapshot.begins(lines) || redis.atomicPort || isNamedRDB {
             return try await RedisImport(self, on: console).run(file: lines)
         }
         if let atomicDb { return try await importDatabase(atomicDb, from: lines, on: console) }

@@ -20,6 +20,16 @@ package enum DumpPayload {
         Int(footer.getInteger(at: footer.readerIndex, endianness: .little, as: UInt16.self) ?? 0)
     }
 
+    /// Returns the size of a string in a stream for which no payload suits all servers. Valkey 9 restores the form of
+    /// Redis 7, and aborts when it reads the entry.
+    package static func unportableSize(in items: [RDBItem]) -> Int? {
+        for case .entry(_, let fields) in items {
+            // A long string has a header of five bytes.
+            for field in fields where PackedNode.hasTwoSpellings(5 + field.readableBytes) { return field.readableBytes }
+        }
+        return nil
+    }
+
     /// Returns the payload for items in the order in which ``RDBValue`` returns them. Redis reads a stream from release
     /// 7.0 on, and the other kinds from 5.0 on.
     package static func of(_ kind: RDBKind, _ items: [RDBItem]) -> ByteBuffer {

@@ -61,7 +61,10 @@ struct PackedNode {
         case .listpack:
             let start: Int = rest.readerIndex
             let entry: ByteBuffer = try listpackEntry()
-            _ = try slice(Self.backLengthBytes(for: rest.readerIndex - start))
+            let length: Int = rest.readerIndex - start
+            let isUnpadded: Bool =
+                Self.hasTwoSpellings(length) && rest.getInteger(at: rest.readerIndex) != UInt8(0)
+            _ = try slice(Self.backLengthBytes(for: length) - (isUnpadded ? 1 : 0))
             return entry
         }
     }
@@ -71,7 +74,10 @@ struct PackedNode {
         return number
     }
 
-    /// Returns the size of the length that follows an entry of a listpack.
+    /// Returns whether Redis 7 pads this length of an entry with a zero, and Valkey 9 does not.
+    static func hasTwoSpellings(_ length: Int) -> Bool { length == 16_383 || length == 2_097_151 }
+
+    /// Returns the size of the length that follows an entry of a listpack in Redis 7.
     static func backLengthBytes(for length: Int) -> Int {
         length < 128 ? 1 : length < 16_383 ? 2 : length < 2_097_151 ? 3 : 4
     }

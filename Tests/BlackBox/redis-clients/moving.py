@@ -28,7 +28,7 @@ def fill(place):
     """Writes values for which a server chooses each of its encodings."""
     r, noise = connect(place), random.Random(1).randbytes
     sizes = {"numbers": NUMBERS, "short": [1, -2], "small": ["", "é", b"\xff\0", "007", "x" * 63]}
-    sizes |= {"long": [noise(n) for n in (64, 125, 126, 254, 4096, 16_378, 20_000)], "many": range(530)}
+    sizes |= {"long": [noise(n) for n in (64, 125, 126, 254, 4096, 16_377, 16_379)], "many": range(530)}
     for name, items in sizes.items():
         r("RPUSH", f"list:{name}", *items)
         r("SADD", f"set:{name}", *items)

@@ -14,7 +14,13 @@ enum DumpCommands {
     private static func payload(_ call: Invocation) throws -> Reply {
         guard let kind = call.value.kind else { return .null }
         guard let format = RDBKind(rawValue: kind.rawValue) else { throw CommandError.wrongType }
-        return .bulk(DumpPayload.of(format, try items(of: call.value, as: kind)))
+        let all: [RDBItem] = try items(of: call.value, as: kind)
+        if let size = DumpPayload.unportableSize(in: all) {
+            throw CommandError.refused(
+                "the stream has a string of exactly \(size) bytes, on whose format the releases of Redis and Valkey "
+                    + "disagree: copy it with XRANGE and XADD")
+        }
+        return .bulk(DumpPayload.of(format, all))
     }
 
     private static func items(of value: any KeyValue, as kind: ValueKind) throws -> [RDBItem] {
