@@ -46,7 +46,7 @@ final class Interruption: Sendable {
         return try result.get()
     }
 
-    /// Makes a signal the regular end of the command: it calls `stop`, and ends the process only if that takes too long.
+    /// Makes a signal the regular end of the command: it calls `stop`, and ends the process only after some time.
     func askToStop(within seconds: UInt32, _ stop: @escaping @Sendable () -> Void) {
         state.withLock { ($0.cancel, $0.patience) = (stop, seconds) }
     }
