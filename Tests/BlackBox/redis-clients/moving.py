@@ -21,7 +21,7 @@ def connect(place, database=0):
 
 
 def pairs(items):
-    return dict(zip(items[::2], items[1::2]))
+    return dict(zip(items[::2], items[1::2], strict=True))
 
 
 def fill(place):
