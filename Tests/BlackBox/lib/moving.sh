@@ -29,6 +29,7 @@ file_arrives() {
 
 # follow NAME ARGUMENT…: starts an import that follows, and waits until it does. Its pid is in `pid`.
 follow() {
+    : >"$1.log"
     "$toystore" import --follow "${@:2}" >"$1.log" 2>&1 &
     pid=$!
     started+=("$pid")
