@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: optimized
+# runs: release
 # With --when-full expire-early, a cache writes five times the size of its disks, or of its memory, and no write is
 # refused. A lock, a key of the atomic port and the values without an expiry stay.
 lib=$(dirname "${BASH_SOURCE[0]}")/lib
@@ -36,7 +36,7 @@ grep -q '^toystore_expired_early_total [1-9]' "$folder/metrics" || fail "no metr
 
 # Nothing is reaped while a member is down.
 kill_now "${pids[3]}"
-cache fill 80 1 2
+cache fill 64 1 2
 cache check 32 1 2
 
 # Values without an expiry displace the cache, and are then refused as usual.

@@ -1,10 +1,11 @@
 """The client of cache.sh: client.py STEP MEBIBYTES BASE_PORT…"""
 
 import sys
+import time
 
 import redis
 
-PAGE = bytes(range(250)) * 80
+PAGE = bytes(range(250)) * 400
 step, count = sys.argv[1], (int(sys.argv[2]) << 20) // len(PAGE)
 nodes = [redis.Redis("127.0.0.1", int(port) + 2) for port in sys.argv[3:]]
 atomic = redis.Redis("127.0.0.1", int(sys.argv[3]) + 3)
@@ -17,7 +18,7 @@ def prepare():
     assert atomic.set("job", PAGE, ex=3600)
     assert first.set("persisted", PAGE, ex=3600) and first.persist("persisted")
     assert first.hset("session", "user", "ada") and first.expire("session", 3600)
-    for number in range(100):
+    for number in range(20):
         first.set(f"lasting:{number}", PAGE)
     first.set("late", PAGE, ex=10 * 86400)
 
@@ -26,6 +27,8 @@ def fill():
     end = first.incrby("pages", count)
     for number in range(end - count, end):
         nodes[number % len(nodes)].set(f"page:{number}", PAGE, ex=86400)
+        # Disks this small have room for the writes of only a fraction of a second.
+        time.sleep(0.002)
 
 
 def overflow():
@@ -42,7 +45,7 @@ def overflow():
 def check():
     for node in nodes:
         assert node.get("lock") == b"mine" and node.hget("session", "user") == b"ada"
-        assert node.mget(["persisted"] + [f"lasting:{number}" for number in range(100)]) == [PAGE] * 101
+        assert node.mget(["persisted"] + [f"lasting:{number}" for number in range(20)]) == [PAGE] * 21
     assert atomic.get("job") == PAGE
     assert first.config_get("maxmemory-policy") == {"maxmemory-policy": "volatile-ttl"}
     assert atomic.info("memory")["maxmemory_policy"] == "noeviction"
