@@ -46,7 +46,7 @@ within() {
     fail "a $1 exceeds its budget, which is in parentheses above"
 }
 
-# start_counted COUNT
+# start_counted COUNT [HEDGING]
 start_counted() {
     local index forming=()
     ((${#started[@]})) && kill_now "${started[@]}"
@@ -59,7 +59,7 @@ start_counted() {
     (($1 > 1)) && forming+=(--expect "$1")
     for index in "${!ports[@]}"; do
         ALLOCATIONS=$folder/allocations LD_PRELOAD=$folder/count.so start "n$index" --port "${ports[index]}" \
-            --data-dir "$folder/$1-$index" --event-loops 1 --hedging off --compare-every 1d "${forming[@]}"
+            --data-dir "$folder/$port-$index" --event-loops 1 --hedging "${2:-off}" --compare-every 1d "${forming[@]}"
         pids[index]=$pid
     done
     for index in "${!ports[@]}"; do says "n$index" '^ready ' 60; done
@@ -67,8 +67,11 @@ start_counted() {
 }
 
 start_counted 1
-within put 31 8.5
+within put 30 8.5
 within get 14.2 3.5
 start_counted 3
-within put 77 29
-within get 32 14
+within put 72 27
+within get 31 13.5
+# A hedged read asks one other replica, by hash. Some ask the third too.
+start_counted 3 on
+within get 18.5 7.9

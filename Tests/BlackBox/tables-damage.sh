@@ -2,10 +2,8 @@
 # runs: release
 # An item whose page is damaged at all owners gives an error, and never counts as absent. Other shards go on, the status
 # says what to do, and the backup brings the item back.
-# shellcheck source=Tests/BlackBox/lib/nodes.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-toystore=$(dirname "$node_program")/toystore
-cd "$folder" || exit 1
+# shellcheck source=Tests/BlackBox/lib/secure.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/secure.sh"
 export TOYSTORE_TIMEOUT=30s
 
 # call OPERATION MEMBERS
