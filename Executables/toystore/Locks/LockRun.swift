@@ -23,7 +23,7 @@ struct LockRun: Sendable {
             await keep(grant, for: command) { reason in trouble.withLockedValue { $0 = reason } }
         }
         guard case .overdue = end else {
-            await release(grant.lease)
+            try await release(grant.lease)
             return end
         }
         _ = try? await grant.lease.release()
@@ -95,8 +95,8 @@ struct LockRun: Sendable {
         }
     }
 
-    /// The command has done its work, so a failure here does not change the exit status.
-    private func release(_ lease: Lease) async {
+    /// The command has done its work, so only a lock that was certainly lost changes the exit status.
+    private func release(_ lease: Lease) async throws(CommandFailure) {
         var attempts: Int = 0
         let wasHeld: Bool? = try? await bulk.attempt(to: "release \(title)") { (_) async throws(ClientFailure) in
             attempts += 1
@@ -105,7 +105,7 @@ struct LockRun: Sendable {
         if wasHeld == nil {
             console.remark("toystore: \(title) could not be released. It expires by itself.\n")
         } else if wasHeld == false, attempts == 1 {
-            console.remark("toystore: \(title) was gone when the command had ended.\n")
+            throw CommandFailure(.lockLost, "\(title) was lost before the command had ended.")
         }
     }
 }

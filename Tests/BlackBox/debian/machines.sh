@@ -118,6 +118,8 @@ eventually admin 2 status --check
 
 # The guide's other way replaces the settings, and has its data directory around that of the single node.
 must on 3 systemctl stop toystore-node
+apt_get 3 install /mnt/next.deb
+prints inactive on 3 systemctl show --value --property ActiveState toystore-node
 printf 'TOYSTORE_%s\n' SEED=10.0.0.1 NAME=n3 HOST=10.0.0.3 PORT=7500 JOIN=manual | on 3 tee /etc/toystore-node.env >/dev/null
 must on 3 timeout 60 systemctl enable --now toystore-node
 eventually admin 3:7500 get cart

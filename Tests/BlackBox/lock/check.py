@@ -57,6 +57,7 @@ def the_command_gets_its_arguments_and_descriptors_and_gives_its_status():
     assert toystore("lock", "a", "--", "printf", "%s|", *words) == (0, "|".join(words) + "|", "")
     script = "cat; echo $TOYSTORE_FENCE >&2; toystore-node --print-config >/dev/null && exit 42"
     assert toystore("lock", "-n", "a", "--", "sh", "-c", script, input="in") == (42, "in", "2\n")
+    assert toystore("lock", "lost", "--", "toystore", "delete", "--atomic", "lock/lost")[0] == 75
     extra = os.pipe()
     for command in ["ls", "/proc/self/fd"], ["grep", "^Sig[BI]", "/proc/self/status"]:
         expected = subprocess.check_output(command, pass_fds=extra, text=True)
