@@ -107,7 +107,7 @@ enum Program {
         } catch let failure as CommandFailure {
             throw failure
         } catch {
-            let message = Toystore.fullMessage(for: error)
+            let message = RedisServer.hidingLogins(of: arguments, in: Toystore.fullMessage(for: error))
             guard Toystore.exitCode(for: error) == .success else {
                 throw CommandFailure(.usage, message + dashAdvice(arguments), isWhole: true)
             }

@@ -39,9 +39,9 @@ prints OK resp "$atomic" 'SET brief 1 PX 1'
 prints '^:0$' resp "$atomic" 'EXISTS brief'
 
 follow refusals "$url" --atomic-port --replace
-succeeds resp "$source" FLUSHALL MULTI 'INCR n' 'SETRANGE large 1100000 x' 'INCR n' EXEC 'SWAPDB 7 8'
+succeeds resp "$source" FLUSHALL MULTI 'INCR n' 'SETRANGE large 1100000 x' 'INCR n' EXEC 'COPY n large DB 1'
 stops refusals "$pid" 1
-for text in 'command “SETRANGE large” of database 0' 'command “SWAPDB 7”' '2 left out'; do says refusals "$text" 0; done
+for text in 'command “SETRANGE large” of database 0' 'command “COPY n”' 'wrong values'; do says refusals "$text" 0; done
 equal "$source" "$atomic" large
 
 export PYTHONPATH=$queues PYTHONPYCACHEPREFIX=$root/.build/pycache-queues

@@ -1,8 +1,9 @@
 import Causality
-import RDBFormat
 import RedisCommands
 import StateMachines
 import Testing
+
+@testable import RDBFormat
 
 @Suite struct MovingTests {
     private let database = TestDatabase()
@@ -49,6 +50,42 @@ import Testing
         database.run(restore("0", "a b"))
         #expect(
             database.reply(to: waiting)?.text() == "*2|$1|k|$1|a" && database.messages == ["__keyevent@3__:restore k"])
+    }
+
+    @Test func `RESTORE rejects a repeated member, and an entry that is owned twice`() {
+        let (a, id) = (ByteBuffer(), RDBStreamID(1, 1))
+        let set = arguments("RESTORE k 0") + [DumpPayload.of(.sortedSet, [.scored(a, score: 1), .scored(a, score: 2)])]
+        let stream: [RDBItem] = [
+            .state(last: id, added: 0, lastDeleted: id), .group(a, last: id, read: 0),
+            .delivery(id, group: a, time: 1, count: 1), .delivery(.init(1, 2), group: a, time: 1, count: 1),
+            .consumer(a, group: a, seen: 1), .owner(id, group: a, consumer: a), .owner(id, group: a, consumer: a),
+        ]
+        var key = TestKey()
+        let replies = [
+            key.run(set), database.run(set), database.run(set.dropLast() + [DumpPayload.of(.stream, stream)]),
+        ]
+        #expect(replies == Array(repeating: .error("ERR Bad data format"), count: 3))
+    }
+
+    @Test func `deleted entries count towards the time limit of RESTORE`() {
+        let entries: [UInt8] =
+            [0, 1, 0, 1, 0, 1, 0, 1] + repeatElement([3, 1, 0, 1, 0, 1, 3, 1], count: 5000).joined()
+        var node = ByteBuffer(integer: UInt32(entries.count + 7), endianness: .little)
+        node.writeBytes([255, 255] + entries + [255])
+        var payload = ByteBuffer(bytes: [15, 1, 16] + repeatElement(0, count: 16))
+        payload.write(counted: node)
+        payload.writeBytes([0, 0, 0, 0, 9, 0])
+        payload.writeInteger(CRC64.of(payload), endianness: .little)
+        #expect(database.run(arguments("RESTORE k 0") + [payload]) == .ok)
+        database.limits = DatabaseLimits(valueBytes: 100, time: .zero)
+        #expect(database.run(arguments("RESTORE j 0") + [payload]) == .error("invalid"))
+    }
+
+    @Test func `a database that follows takes no write of a client, until that flushes it`() {
+        follow()
+        #expect(replay(from: 0, "RPUSH k a") == true)
+        #expect(database.run("LPOP k").hasPrefix("-READONLY") && database.run("LLEN k") == ":1")
+        #expect(database.run("FLUSHDB, SET k 1") == "+OK" && replay(from: 1) == false)
     }
 
     @Test func `a replayed command runs once, however the requests overlap`() {

@@ -22,7 +22,7 @@ final class LineFile {
     /// Opens a file with the flags of `open`, or the standard input for `-`. Only its owner can read a new file.
     init(_ path: String, flags: Int32, gunzip: Gunzip? = nil) throws(CommandFailure) {
         self.gunzip = gunzip
-        name = path == "-" ? "the standard input" : "“\(path)”"
+        name = path == "-" ? "the standard input" : RedisServer.hidingLogins(of: [path], in: "“\(path)”")
         descriptor = path == "-" ? dup(STDIN_FILENO) : open(path, flags | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
             let code = errno

@@ -26,6 +26,7 @@ final class AtomicTarget: RedisTarget {
         for number in replaces ? [] : databases where try await links.database(number).survey().keyCount > 0 {
             throw Self.hasKeys(number).adding("Nothing was imported.")
         }
+        if replaces || follows, keys.only == nil { await nameOthers(than: databases) }
         try keys.advance()
         while let number = keys.current?.database {
             guard replays[number] == nil else {
@@ -34,6 +35,7 @@ final class AtomicTarget: RedisTarget {
             }
             try await fill(number, from: keys)
         }
+        for number in databases where replays[number] == nil { try await fill(number, from: keys) }
     }
 
     func apply(_ commands: [[ByteBuffer]], in database: Int) async throws {
@@ -70,9 +72,17 @@ final class AtomicTarget: RedisTarget {
         CommandFailure(.usage, "atomic database \(number) has keys. --replace discards all of them.")
     }
 
+    /// They may be another application's, or be left from an earlier import. A token may not see them all.
+    private func nameOthers(than databases: [Int]) async {
+        for number in AtomicDatabase.numbers where !databases.contains(number) {
+            if (try? await links.database(number).survey().keyCount) ?? 0 > 0 { report.keep(database: number) }
+        }
+    }
+
+    /// Without keys, it is for a database that the snapshot has lacked, and discards nothing.
     private func fill(_ number: Int, from keys: SnapshotKeys?) async throws {
         let database: AtomicDatabase = try links.database(number)
-        let isInstalled: Bool = try await database.install(replacing: replaces) { draft in
+        let isInstalled: Bool = try await database.install(replacing: replaces && keys != nil) { draft in
             let writer: DraftWriter = try await DraftWriter(to: draft, of: database) { [self] in
                 keys?.showProgress()
                 try await keepAlive()
@@ -84,6 +94,12 @@ final class AtomicTarget: RedisTarget {
             try await writer.send()
             if follows { try await database.sendPatiently(CopyRequest(.follow, in: number, copy: draft)) }
             replays[number] = CopyRequest(.replay, in: number, copy: draft)
+        }
+        guard isInstalled || keys != nil else {
+            throw CommandFailure(
+                .usage,
+                "the server has begun to use database \(number), and \(database.name) has other keys. Flush it, or "
+                    + "name one database in the URL.")
         }
         guard isInstalled else { throw Self.hasKeys(number) }
     }

@@ -66,8 +66,11 @@ final class Follower {
             try await send()
             try await target.flushAll()
             report.summary.followed? += 1
+        case "swapdb":
+            guard only == nil || command.contains(where: { $0.decimal == only }) else { break }
+            throw CommandFailure(.no, "the server has run SWAPDB, which an import cannot follow.")
         case let name where only ?? database != database:
-            let numbers: ArraySlice<ByteBuffer> = command.dropFirst(["swapdb": 1, "move": 2, "copy": 3][name] ?? .max)
+            let numbers: ArraySlice<ByteBuffer> = command.dropFirst(["move": 2, "copy": 3][name] ?? .max)
             guard numbers.contains(where: { $0.decimal == only }) else { break }
             report.omit(command: command, in: database, because: "it takes keys from a database that is not imported")
         case _ where !AtomicDatabase.numbers.contains(database):

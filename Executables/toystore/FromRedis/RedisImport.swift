@@ -3,7 +3,8 @@ import RDBFormat
 
 /// Imports the keys of Redis or Valkey, from a file or from a server.
 struct RedisImport {
-    private static let advice: String = "Repeat the import with --replace."
+    private static let advice: String =
+        "Repeat the import with --replace. If the source has deleted keys meanwhile, first run FLUSHDB in the cluster."
 
     private let verb: Import
     private let console: Console
@@ -64,7 +65,9 @@ struct RedisImport {
         }
         try console.write(verb.cluster.json ? report.summary.json : report.text, effect: " The keys are imported.")
         guard report.summary.omitted == 0 else {
-            throw CommandFailure(.no, "the cluster lacks what was left out of \(source). The rest is imported.")
+            let rest: String =
+                report.lacksCommands ? "Without those commands, keys may have wrong values." : "The rest is imported."
+            throw CommandFailure(.no, "the cluster lacks what was left out of \(source). \(rest)")
         }
     }
 
@@ -122,7 +125,8 @@ struct RedisImport {
 
     private func load(_ snapshot: Snapshot, only database: Int?, into target: any RedisTarget) async throws {
         report.restartProgress()
-        let databases: [Int] = snapshot.databases.filter { database ?? $0 == $0 }.sorted()
+        let databases: [Int] = (database.map { [$0] } ?? snapshot.databases.sorted()).filter(
+            AtomicDatabase.numbers.contains)
         try await target.load(SnapshotKeys(of: snapshot, only: database, report: report), of: databases)
         report.restartProgress()
     }

@@ -23,6 +23,8 @@ final class RedisImportReport {
         var expired: Int = 0
         /// The commands that have followed the snapshot. Absent without `--follow`.
         var followed: Int?
+        /// The atomic databases that have keys, although the source has none there.
+        var keptDatabases: [Int] = []
         var omitted: Int = 0
         var omissions: [Omission] = []
     }
@@ -31,6 +33,7 @@ final class RedisImportReport {
     private static let omissionLimit: Int = 1000
 
     var summary: Summary = Summary()
+    private(set) var lacksCommands: Bool = false
     private let console: Console
     private var progress: BulkProgress
 
@@ -54,6 +57,13 @@ final class RedisImportReport {
         progress = BulkProgress(on: console)
     }
 
+    func keep(database: Int) {
+        summary.keptDatabases.append(database)
+        console.remark(
+            "toystore: atomic database \(database) keeps its keys, and the source has none there. If they are from an "
+                + "earlier import, run FLUSHDB.\n")
+    }
+
     func omit(key name: ByteBuffer, in database: Int, because reason: String) {
         omit(.key, name, in: database, because: reason)
     }
@@ -71,6 +81,7 @@ final class RedisImportReport {
     func omit(_ kind: Omission.Kind, _ name: ByteBuffer, in database: Int? = nil, because reason: String) {
         let key: Key = Key(bytes: ByteBuffer(bytes: name.readableBytesView.prefix(256)))
         summary.omitted += 1
+        if kind == .command { lacksCommands = true }
         if summary.omitted <= Self.omissionLimit {
             summary.omissions.append(Omission(kind: kind, database: database, name: key.percentEncoded, reason: reason))
         }

@@ -11,6 +11,9 @@ struct RedisServer: Sendable {
     /// Adds TLS to a connection.
     typealias Encryption = @Sendable (any Channel) throws -> Void
 
+    /// Whether each scheme has TLS.
+    private static let schemes: [String: Bool] = ["redis": false, "rediss": true, "valkey": false, "valkeys": true]
+
     let endpoint: Endpoint
     /// The only database to import, if the URL names one.
     let database: Int?
@@ -20,11 +23,20 @@ struct RedisServer: Sendable {
 
     var name: String { "the server at \(endpoint)" }
 
-    static func isURL(_ text: String) -> Bool { text.drop { $0 != ":" && $0 != "/" }.hasPrefix("://") }
+    static func isURL(_ text: String) -> Bool { schemes.keys.contains { text.lowercased().hasPrefix("\($0):/") } }
+
+    /// Returns a message without the logins of the URLs among some arguments, even of misspelled or misplaced ones.
+    static func hidingLogins(of arguments: [String], in message: String) -> String {
+        arguments.reduce(message) { text, word in
+            guard let start = word.firstRange(of: ":/")?.lowerBound, let end = word[start...].lastIndex(of: "@") else {
+                return text
+            }
+            return text.replacing(word[start...end], with: "://…@")
+        }
+    }
 
     init(url text: String, options: RedisOptions, on console: Console) throws(CommandFailure) {
-        let schemes: [String: Bool] = ["redis": false, "rediss": true, "valkey": false, "valkeys": true]
-        guard let url = URLComponents(string: text), let usesTLS = schemes[url.scheme?.lowercased() ?? ""],
+        guard let url = URLComponents(string: text), let usesTLS = Self.schemes[url.scheme?.lowercased() ?? ""],
             let host = url.host, let endpoint = Endpoint("\(host):\(url.port ?? 6379)"), url.query == nil,
             url.fragment == nil, url.path.count <= 1 || UInt16(url.path.dropFirst()) != nil
         else {

@@ -23,7 +23,8 @@ final class SnapshotKeys {
     private(set) var current: RDBKey?
     private let file: RDBFile
     private let size: Int
-    private let only: Int?
+    /// The only database to import, if one is named.
+    let only: Int?
     private let report: RedisImportReport
     private var count: Int = 0
 

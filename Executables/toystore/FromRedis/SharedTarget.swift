@@ -38,7 +38,7 @@ final class SharedTarget: RedisTarget {
     private let report: RedisImportReport
     private var portion: [ByteBuffer: Write] = [:]
     private var byteCount: Int = 0
-    /// Keys that were left out. They are not fetched again, because each `DUMP` of a large value stalls the source.
+    /// Keys that were left out. They are not fetched until they are replaced, as a large `DUMP` stalls the source.
     private var abandoned: Set<ByteBuffer> = []
     private var isLoaded: Bool = false
 
@@ -64,6 +64,9 @@ final class SharedTarget: RedisTarget {
                 report.omit(command: command, in: database, because: Self.wholeDatabases)
                 continue
             }
+            if ["del", "unlink", "set"].contains(command[0].keyword) {
+                abandoned.subtract(names.compactMap { try? Self.key($0, in: database) })
+            }
             changed[database, default: []].formUnion(names)
             if let other = Self.destination(of: command) { changed[other, default: []].formUnion(names.suffix(1)) }
         }
@@ -79,7 +82,7 @@ final class SharedTarget: RedisTarget {
                 }
             }
         }
-        try await send()
+        while !portion.isEmpty { try await send() }
     }
 
     func flushAll() { report.omit(.command, ByteBuffer(string: "FLUSHALL"), because: Self.wholeDatabases) }
@@ -140,7 +143,12 @@ final class SharedTarget: RedisTarget {
 
     private func abandon(_ name: ByteBuffer, in database: Int, because reason: String) {
         report.omit(key: name, in: database, because: reason)
-        if abandoned.count < Self.abandonedLimit, let key = try? Self.key(name, in: database) { abandoned.insert(key) }
+        guard let key = try? Self.key(name, in: database) else { return }
+        if abandoned.count < Self.abandonedLimit { abandoned.insert(key) }
+        // Its earlier value must not pass for the current one.
+        if isLoaded {
+            portion[key] = Write(database: database, name: name, key: ImportedKey(line: 0, key: key, values: []))
+        }
     }
 
     private func send() async throws {
@@ -182,6 +190,7 @@ final class SharedTarget: RedisTarget {
             return .done(outcome)
         } catch {
             switch error {
+            case _ where write.key.values.isEmpty: throw error
             case .tooLarge, .failed(.tooLarge): return .rejected(write, reason: "\(error) (--max-value-size)")
             case .failed(.tooManySiblings): return .rejected(write, reason: "\(error)")
             default: throw error

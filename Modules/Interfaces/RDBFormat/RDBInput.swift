@@ -8,6 +8,9 @@ package final class RDBInput {
     /// The size beyond which a string or a packed node is skipped.
     package static let stringByteLimit: Int = 32 << 20
 
+    /// Is told of work that may give no item, and can end it by throwing. It gets the number of bytes that are about to
+    /// be expanded, or 0 for a small step.
+    package var willWork: (Int) throws -> Void = { _ in }
     /// The number of strings and entries that were too large.
     var skippedCount: Int = 0
     private let source: Source
@@ -73,6 +76,7 @@ package final class RDBInput {
         case 0xC3:
             let (stored, length): (Int, Int) = try (count(), count())
             guard let packed = try bytes(stored, standingFor: length) else { return nil }
+            try willWork(length)
             guard let string = LZF.expand(packed, to: length) else { throw failure("a compressed string is malformed") }
             return string
         case let first:
@@ -86,6 +90,7 @@ package final class RDBInput {
         let letters: [Character] = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_")
         let id: UInt64 = try number()
         while true {
+            try willWork(0)
             switch try number() {
             case 0: return String(stride(from: 58, through: 10, by: -6).map { letters[Int(id >> $0 & 63)] })
             case 1, 2: _ = try number()

@@ -55,6 +55,7 @@ package final class RDBValue {
             }
             guard left > 0 else { return nil }
             left -= 1
+            try input.willWork(0)
             if let item = try advance() { return item }
         }
     }

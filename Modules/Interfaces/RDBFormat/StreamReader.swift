@@ -65,6 +65,7 @@ final class StreamReader {
 
     private func nextEntry() throws -> RDBItem? {
         while node != nil || nodes > 0 {
+            try input.willWork(0)
             guard var current = try node.take() ?? nextNode(), try !current.isAtEnd() else { continue }
             defer { node = current }
             let flags: Int = try current.integer()
@@ -73,7 +74,7 @@ final class StreamReader {
                 master.id.number &+ UInt64(truncatingIfNeeded: current.integer()))
             let fields: [ByteBuffer]? =
                 try flags & Self.sameFieldsFlag == 0
-                ? strings(in: &current, perField: 2) : master.names.flatMap { [$0, try current.string()] }
+                ? strings(in: &current, perField: 2) : master.names.flatMap { [$0, try string(in: &current)] }
             // The number of its strings, for reading backwards.
             _ = try current.integer()
             if let fields, flags & Self.deletedFlag == 0 { return .entry(id, fields: fields) }
@@ -99,10 +100,15 @@ final class StreamReader {
     private func strings(in node: inout PackedNode, perField: Int) throws -> [ByteBuffer]? {
         let count: Int = try node.integer()
         guard (0...RDBInput.stringByteLimit).contains(count) else { throw node.malformed }
-        guard count > Self.fieldLimit else { return try (0..<count * perField).map { _ in try node.string() } }
-        for _ in 0..<count * perField { _ = try node.string() }
+        guard count > Self.fieldLimit else { return try (0..<count * perField).map { _ in try string(in: &node) } }
+        for _ in 0..<count * perField { _ = try string(in: &node) }
         input.skippedCount += 1
         return nil
+    }
+
+    private func string(in node: inout PackedNode) throws -> ByteBuffer {
+        try input.willWork(0)
+        return try node.string()
     }
 
     private func id() throws -> RDBStreamID { try RDBStreamID(input.number(), input.number()) }

@@ -27,6 +27,20 @@ struct Following {
         try database.access[.settings].set(Self.key, to: row)
     }
 
+    /// Throws unless a client may make a write, and returns whether it may make any. `FLUSHDB` ends the following, so
+    /// that nobody has to wait for an import that was killed.
+    static func admit(_ write: DatabaseCommand, to database: RowDatabase) throws -> Bool {
+        guard try current(in: database) != nil else { return true }
+        switch write.name {
+        case "publish": return false
+        case "flushdb": return try database.access[.settings].remove(key)
+        default:
+            throw CommandError(
+                "the database follows a Redis until toystore import ends, or for five minutes after that was killed",
+                code: "READONLY")
+        }
+    }
+
     /// Answers `replay` or `unfollow`.
     static func answer(_ request: CopyRequest, in database: RowDatabase) throws -> CopyAnswer {
         var answer: CopyAnswer = CopyAnswer()

@@ -8,6 +8,8 @@ extension ValueKind {
 
     /// Returns the value that the shared port stores for some items, or `nil` if there are none.
     package func sharedValue(limit: Int, of next: () throws -> RDBItem?) throws -> ByteBuffer? {
+        let noStreams: CommandError = .refused("only the atomic port has streams")
+        guard self != .stream else { throw noStreams }
         var (writer, size): (CollectionWriter, Int) = (CollectionWriter(of: self, capacity: 64), 1)
         var string: ByteBuffer?
         while let item = try next() {
@@ -16,7 +18,7 @@ extension ValueKind {
                 case .element(let name): Member(name: name)
                 case .field(let name, let value): Member(name: name, value: value)
                 case .scored(let name, let score): Member(name: name, score: score)
-                default: throw CommandError.refused("only the atomic port has streams")
+                default: throw noStreams
                 }
             size = self == .string ? member.name.readableBytes : size + CollectionWriter.byteCount(of: member, in: self)
             guard size <= limit else { throw CommandError.tooLarge(self, limit: limit) }

@@ -38,6 +38,8 @@ package final class RowDatabase {
     private var values: [StoredValue] = []
     private var valuesByName: [ByteBuffer: StoredValue] = [:]
     private var isReading: Bool = false
+    /// Whether the database is known not to follow a Redis.
+    private var takesWrites: Bool = false
     private var knownEvents: KeyEvents?
     /// The last number that was handed out, and the last one that the rows know of.
     private var numbers: (last: UInt64, kept: UInt64)?
@@ -60,6 +62,7 @@ package final class RowDatabase {
         }
         (isInScript, isReading) = (isOfScript, !command.isWrite)
         return try attempt {
+            if command.isWrite, !isReplaying, !takesWrites { takesWrites = try Following.admit(command, to: self) }
             if isOfScript, step.options.contains(.monitored), tracedBytes < Self.traceByteLimit {
                 let shown: [ByteBuffer] = arguments.prefix(256).map { $0.first(4 << 10).detached }
                 tracedBytes += shown.reduce(0) { $0 + $1.readableBytes + 32 }

@@ -53,10 +53,12 @@ final class StoredValue: KeyValue {
 
     private func isLive(until time: UInt64) -> Bool { time == 0 || database.isReplaying || time > wall }
 
+    func spend() throws { try database.access.spend() }
+
     func restore(_ kind: ValueKind, expiry: UInt64, from next: () throws -> RDBItem?) throws {
         var part: KeyPart = KeyPart(name: name, kind: kind, expiry: expiry, continues: false)
         while let item = try next()?.strings {
-            try database.access.spend()
+            try spend()
             for string in item { try database.access.hold(string.readableBytes) }
             part.items.append(item)
         }

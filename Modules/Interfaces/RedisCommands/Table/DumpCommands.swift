@@ -9,6 +9,8 @@ enum DumpCommands {
         .read("dump", 2, payload), .write("restore", -4, restore), .write("restore-asking", -4, restore),
     ]
 
+    /// What the compressed strings of a payload may expand to together.
+    private static let expandedByteLimit: Int = 64 << 20
     private static let badData: CommandError = CommandError("Bad data format")
 
     private static func payload(_ call: Invocation) throws -> Reply {
@@ -47,12 +49,23 @@ enum DumpCommands {
         guard let (input, version) = DumpPayload.open(call[3]) else {
             throw CommandError("DUMP payload version or checksum are wrong")
         }
+        var expanded: Int = 0
+        input.willWork = { byteCount in
+            expanded += byteCount
+            guard expanded <= expandedByteLimit else {
+                throw CommandError.refused("the payload expands to more than \(expandedByteLimit) bytes")
+            }
+            try call.value.spend()
+        }
         do {
             let value: RDBValue = try RDBValue(payload: input, version: version)
-            var isEmpty: Bool = true
+            var (isEmpty, seen): (Bool, Set<[ByteBuffer]>) = (true, [])
             try call.value.restore(ValueKind(value.kind), expiry: expiry) {
                 defer { isEmpty = false }
-                if let item = try value.next() { return item }
+                if let item = try value.next() {
+                    if let name = identity(of: item, in: value.kind), !seen.insert(name).inserted { throw badData }
+                    return item
+                }
                 if let flaw = value.flaw ?? (value.hasFieldExpiry ? "its fields have expiries of their own" : nil) {
                     throw CommandError.refused("Toystore cannot store the value, because \(flaw)")
                 }
@@ -63,6 +76,17 @@ enum DumpCommands {
             throw failure.kind == .unknown ? .refused("the payload cannot be read: \(failure.reason)") : badData
         }
         return .ok
+    }
+
+    /// Returns what no other item of the value may have.
+    private static func identity(of item: RDBItem, in kind: RDBKind) -> [ByteBuffer]? {
+        switch item {
+        case .element(let name): kind == .set ? [name] : nil
+        case .field(let name, _), .scored(let name, _), .group(let name, _, _): [name]
+        case .consumer, .delivery: Array(item.strings.prefix(3))
+        case .owner(let id, let group, _): [group, ByteBuffer(string: id.description)]
+        case .entry, .state: nil
+        }
     }
 
     /// The idle time and the frequency are only checked, because nothing is evicted by them.

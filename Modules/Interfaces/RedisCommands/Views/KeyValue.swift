@@ -20,6 +20,8 @@ protocol KeyValue: AnyObject {
     func expire(at time: UInt64)
     /// Names the changes so far in keyspace notifications. Otherwise they get the name of their command.
     func announce(_ event: String) throws
+    /// Counts work of about one element. Throws if the command has a time limit, and has reached it.
+    func spend() throws
     /// Replaces a value of any kind by the items that `next` returns. It changes nothing before it has them all.
     func restore(_ kind: ValueKind, expiry: UInt64, from next: () throws -> RDBItem?) throws
 
@@ -38,6 +40,8 @@ protocol KeyValue: AnyObject {
 }
 
 extension KeyValue {
+    func spend() throws {}
+
     func announce(_ event: String) throws {}
 
     func scan(_ kind: ValueKind) throws -> CollectionReader? { nil }
