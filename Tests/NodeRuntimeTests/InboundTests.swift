@@ -59,7 +59,9 @@ struct InboundTests {
 
     @Test(
         "A malformed message, or one that clients may not send, gets a failure as its response, and the connection stays open",
-        arguments: [FrameKind.request, .replica, .handoff, .exchange, .pushPull, .query, FrameKind(rawValue: 200)])
+        arguments: [
+            FrameKind.request, .replica, .reads, .handoff, .exchange, .pushPull, .query, FrameKind(rawValue: 200),
+        ])
     func unreadable(_ kind: FrameKind) async throws {
         try await withClient { _, client in
             for _ in 0..<2 {

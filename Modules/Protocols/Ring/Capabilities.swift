@@ -52,6 +52,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let groups: Self = Self(rawValue: 1 << 17)
     /// Runs the programs of tables, and reads their grants and keys.
     package static let tables: Self = Self(rawValue: 1 << 18)
+    /// Takes several reads in one frame.
+    package static let readBundles: Self = Self(rawValue: 1 << 19)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -62,7 +64,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// What this build can do. A new capability is added here, and not to what a release implies.
     package static let own: Self = [
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
-        .databaseGrants, .groups, .tables,
+        .databaseGrants, .groups, .tables, .readBundles,
     ]
 }
 

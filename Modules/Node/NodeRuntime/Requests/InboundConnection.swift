@@ -89,7 +89,8 @@ final class InboundConnection: RPCConnectionDelegate {
             return fail(kind: kind, requestID: requestID, .busy(retryAfterMilliseconds: 50))
         }
         let flags: FrameFlags =
-            kind == .replica && readsCongestion && shard.isCongested ? [.reply, .congestion] : .reply
+            (kind == .replica || kind == .reads) && readsCongestion && shard.isCongested
+            ? [.reply, .congestion] : .reply
         let outcome = connection.send(kind: kind, flags: flags, requestID: requestID) { body(&$0, readsExtensions) }
         if case .tooLarge(let limit) = outcome {
             observers.observe(.message(.responseTooLarge(kind, limit: limit)))
@@ -208,6 +209,9 @@ final class InboundConnection: RPCConnectionDelegate {
         guard frame.kind != .security, frame.kind != .ledger else { return try handleSecurity(frame, for: caller) }
         switch frame.kind {
         case .keys: return try queries.begin(frame, for: caller, in: client) { fail(frame, $0) }
+        case .reads where isPeer:
+            defer { shard.handleBundle() }
+            return try ReadBundles.unpack(reads: payload, over: id, into: &shard.pendingEvents)
         case .member where isPeer:
             return control.receive(query: .asked(try MemberQuestion(decoding: &payload), by: caller))
         case .group where isPeer:

@@ -17,6 +17,7 @@ extension ShardRunner {
     func start(view: ClusterView, dialer: PeerDialer, randomSeed: UInt64, shards: [ShardRunner], control: ControlRunner)
     {
         eventLoop.execute {
+            self.bundles.adopt(view)
             self.atomics.connect(to: shards, control: control)
             self.peers = PeerConnections(with: dialer, on: self.eventLoop, delegate: self, seed: randomSeed)
             self.peerEndpoints.update(from: view, on: self.peers)
@@ -27,6 +28,7 @@ extension ShardRunner {
     func adopt(_ view: ClusterView, completion: @escaping @Sendable () -> Void) {
         eventLoop.execute {
             self.peerEndpoints.update(from: view, on: self.peers)
+            self.bundles.adopt(view)
             self.handle(.viewChanged(view))
             self.finishBatch()
             completion()

@@ -55,6 +55,10 @@ extension ShardRunner {
     }
 
     private func send(_ request: PeerRequest, to node: NodeID, call: CallID) {
+        if case .read(_, _, _, _?) = request, bundles.isUnderstood, activeTracing == nil {
+            if !bundles.hasRoom(forReadOf: node) { sendBundledReads() }
+            return bundles.add(request, to: node, call: call)
+        }
         func transmit(as call: CallID, trace: TraceCarrier?) -> Bool {
             peers?.send(to: node, kind: .replica, requestID: call.rawValue) { buffer in
                 request.encode(into: &buffer, trace: trace)
@@ -67,7 +71,24 @@ extension ShardRunner {
         }
     }
 
+    func sendBundledReads() {
+        bundles.sendReads(reportingTo: &pendingEvents) { node, bytes in
+            peers?.send(to: node, kind: .reads, requestID: 0) { $0.writeImmutableBuffer(bytes) } == .queued
+        }
+    }
+
+    func sendBundledAnswers() {
+        guard let (id, bytes) = bundles.takeAnswers(), let connection = inbound[id] else { return }
+        if connection.reply(kind: .reads, requestID: 0, { buffer, _ in buffer.writeImmutableBuffer(bytes) }) {
+            unflushed.append(connection)
+        }
+    }
+
     private func answerPeer(_ response: PeerResponse, to caller: Caller) {
+        if case .same = response, bundles.isUnderstood, case .connection(let id, let requestID) = caller {
+            if !bundles.hasRoom(forAnswerOver: id) { sendBundledAnswers() }
+            return bundles.add(answerTo: requestID, over: id)
+        }
         guard case .connection(let id, let requestID) = caller, let connection = inbound[id] else { return }
         if connection.reply(kind: .replica, requestID: requestID, { response.encode(into: &$0, isExtended: $1) }) {
             unflushed.append(connection)

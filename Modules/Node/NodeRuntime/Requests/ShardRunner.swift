@@ -41,6 +41,7 @@ final class ShardRunner: @unchecked Sendable {
     /// that would copy each event when it is handled.
     var pendingEvents = Effects<RequestEvent>()
     var reads: LocalReads = LocalReads()
+    var bundles: ReadBundles = ReadBundles()
     var operations: [StoreQueue.Operation] = []
     var atomics = AtomicDriver()
     /// Reports for the control plane, sent once the operations of the batch are in the store's queue. So any storage
@@ -139,6 +140,13 @@ final class ShardRunner: @unchecked Sendable {
         carryOutEffects()
     }
 
+    /// Handles the events of a frame of ``ReadBundles``, which are among the pending ones.
+    func handleBundle() {
+        now = Clock.now()
+        if batchBegan == nil { batchBegan = now }
+        carryOutEffects()
+    }
+
     /// Ends the batch after the other events of this turn of the event loop.
     func finishBatchSoon() {
         guard !isFinishScheduled else { return }
@@ -153,11 +161,16 @@ final class ShardRunner: @unchecked Sendable {
     func finishBatch() {
         // If the store rejects an operation, the state machine may emit others, such as hints. This loop ends, because
         // no request repeats an operation that was rejected for the same reason.
-        while !reads.isEmpty || !operations.isEmpty || !atomics.tasks.isEmpty {
+        while !reads.isEmpty || !operations.isEmpty || !atomics.tasks.isEmpty || bundles.hasReads {
             while !reads.isEmpty { performReads() }
+            if bundles.hasReads {
+                sendBundledReads()
+                carryOutEffects()
+            }
             if !operations.isEmpty { submitOperations() }
             if !atomics.tasks.isEmpty { submitRegisterTasks() }
         }
+        sendBundledAnswers()
         if atomics.hasMail { atomics.deliverMail() }
         if !transferCauses.isEmpty {
             for cause in transferCauses {
@@ -206,6 +219,19 @@ extension ShardRunner: StoreClient {}
 
 extension ShardRunner: PeerConnectionsDelegate {
     func peers(_ peers: PeerConnections, received frame: Frame, from peer: NodeID) {
+        if frame.kind == .reads, frame.flags.contains(.failure) {
+            // The peer has gone back to an earlier release. The reads of that frame hedge.
+            bundles.isUnderstood = false
+            return observers.observe(.unreadable("\(peer): it has refused several reads in one frame"))
+        }
+        if frame.kind == .reads, frame.flags.contains(.reply) {
+            var ids: ByteBuffer = frame.payload
+            while let id: UInt64 = ids.readInteger() {
+                answers.count(isCongested: frame.flags.contains(.congestion))
+                pendingEvents.emit(.replicaResponse(CallID(rawValue: id), .same))
+            }
+            return handleBundle()
+        }
         guard frame.flags.contains(.reply), frame.kind == .replica || frame.kind == .consensus else { return }
         if frame.kind == .replica, CallID(rawValue: frame.requestID).holdsUpClient {
             answers.count(isCongested: frame.flags.contains(.congestion))

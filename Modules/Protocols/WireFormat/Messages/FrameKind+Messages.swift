@@ -37,4 +37,6 @@ extension FrameKind {
     package static let redis: FrameKind = FrameKind(rawValue: 32)
     /// A `GroupQuestion` between nodes; answered by a `GroupAnswer`. The module `RowGroups` has both.
     package static let group: FrameKind = FrameKind(rawValue: 33)
+    /// Several reads by hash between nodes, or their answers (`ReadBundles` in the module `NodeRuntime`).
+    package static let reads: FrameKind = FrameKind(rawValue: 35)
 }
