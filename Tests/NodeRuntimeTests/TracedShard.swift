@@ -109,7 +109,7 @@ struct TracedShard {
                     sent.append((node == Self.id("b") ? "b" : "c", call, trace))
                     return true
                 }
-            case .store(let call, _), .load(let call, _, _): stored.append(call)
+            case .store(let call, _), .load(let call, _, _, _): stored.append(call)
             default: break
             }
         }
