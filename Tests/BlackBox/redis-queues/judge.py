@@ -30,6 +30,8 @@ HARMLESS = [
     # The first attempt of "retried": its traceback with the line that introduces it, and other lines that name it.
     r".*\nTraceback .*\n( .*\n)+\S*PlannedFailure.*",
     r".*PlannedFailure.*",
+    # The random IDs of Laravel's jobs, which may spell any word.
+    r"\[[-\d :]+\]\[\w{32}\]",
     # Celery, if it runs as root.
     r".*(SecurityWarning|_warn_or_raise_security_error).*",
     # What else Sidekiq and taskiq log about "retried".
