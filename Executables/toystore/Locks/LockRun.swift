@@ -52,6 +52,7 @@ struct LockRun: Sendable {
             }
             if !hasWaited, console.errorWidth() != nil { console.remark("toystore: waiting for \(title)\n") }
             hasWaited = true
+            // Nothing tells of a lock that expires, so waiters poll, each at its own times.
             guard (try? await Task.sleep(for: min(pause * Double.random(in: 0.5...1), timeLeft))) != nil else {
                 return nil
             }
@@ -79,6 +80,7 @@ struct LockRun: Sendable {
         // One node that hangs must not use up the lease.
         let timeout: Duration = min(bulk.client.configuration.timeout, schedule.interval)
         var renewed: Duration = grant.renewed
+        // The least pause spaces the retries of a renewal that has failed.
         var pause: Duration { max(renewed + schedule.interval - KeptCommand.now, .milliseconds(100)) }
         while (try? await Task.sleep(for: pause)) != nil {
             do throws(AtomicFailure) {
