@@ -28,6 +28,20 @@ import Testing
         #expect(try shop.rows(of: .catalogue).count == 2, "the state and the table")
     }
 
+    @Test func `a creation whose retry was beyond the limit of tables is not applied once there is room`() {
+        func create(_ name: String, as request: RequestName? = nil) -> TableError.Kind? {
+            let table = Table(TableSchema(name: name, key: Shop.key, indexes: []))
+            guard case .failure(.refused(let error)) = shop.tables.perform(.edit(name, request: request) { _ in table })
+            else { return nil }
+            return error.kind
+        }
+        #expect((1..<Table.countLimit).allSatisfy { create("t\($0)") == nil })
+        #expect(create("late", as: RequestName(digest: bytes("call"), .invocation(isRetry: true))) == .limitExceeded)
+        shop.edit { $0.isDeleting = true }
+        #expect(create("late", as: RequestName(digest: bytes("call"), .invocation(isRetry: false))) == .limitExceeded)
+        #expect(create("other") == nil && create("further") == .limitExceeded)
+    }
+
     @Test func `a node that has cached a table notices its deletion, and another key`() throws {
         shop.write([put("p=a c=red t=1900000000")], at: 1)
         shop.edit { $0.isDeleting = true }

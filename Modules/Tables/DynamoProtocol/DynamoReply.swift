@@ -52,8 +52,6 @@ package struct DynamoReply: Error, Sendable {
         switch failure {
         case .refused(let error): self.init(error)
         case .notFound(let table): self.init(.absence(of: table))
-        case .tooManyTables:
-            self.init(TableError(.limitExceeded, "The cluster has its limit of \(Table.countLimit) tables"))
         // Writes wait for each other, so this is a line that is too long, and SDKs have to try again.
         case .conflict: self.init(error: "ThrottlingException", "Too many writes wait for the item: try again later")
         case .transactionIsTooLarge: self.init(TransactionCalls.tooLarge)

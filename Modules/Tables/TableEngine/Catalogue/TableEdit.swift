@@ -37,7 +37,8 @@ struct TableEdit {
                 catalogue.remember(excerpt)
                 catalogue.complete(table, at: excerpt.version) { completion(.success(.table(table, sizes: nil))) }
             case .outdated: run()
-            case .tooManyTables: completion(.failure(.failed(.tooManyTables)))
+            case .tooManyTables:
+                reject(with: TableError(.limitExceeded, "The cluster has its limit of \(Table.countLimit) tables"))
             case .repeated(let receipt): end(with: receipt.results.first)
             case nil: break
             }

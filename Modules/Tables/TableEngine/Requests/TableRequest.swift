@@ -34,8 +34,6 @@ package enum TableFailure: Error, Equatable, Sendable {
     /// The error of a plan or an edit.
     case refused(TableError)
     case notFound(table: String)
-    /// The cluster has ``Table/countLimit`` tables.
-    case tooManyTables
     /// Other transactions have held the items at these places of the operation for all of its time.
     case conflict([Int])
     /// The items of a transaction have more than 4 MB, before or after it.
