@@ -54,4 +54,6 @@ refused 1 'imported 2 keys; 4 left out' "$toystore" import "$url" --atomic-port
 equal "$url" "$atomic" large
 REDISCLI_AUTH=se/cret refused 1 '"name" : "large:list"' "$toystore" import "redis://127.0.0.1:$source/1" --json
 equal "$url" "$shared" large last
+succeeds redis-cli -p "$back" SHUTDOWN NOSAVE
+refused 3 '[0-9]: Connection refused\. Check' "$toystore" import "redis://127.0.0.1:$back"
 echo "the keys of Redis are imported, restored and dumped"

@@ -1,3 +1,4 @@
+import Glibc
 import NIOCore
 import NIOPosix
 import RedisCommands
@@ -38,7 +39,7 @@ final class RedisLink {
                 }
             }.connect(host: server.endpoint.host, port: server.endpoint.port).wait()
         } catch {
-            throw Lost(reason: "\((error as? NIOConnectionError)?.connectionErrors.first?.error ?? error)")
+            throw Lost(by: error)
         }
         let isAnonymous: Bool = server.credentials.isEmpty
         send([[ByteBuffer(string: isAnonymous ? "PING" : "AUTH")] + server.credentials])
@@ -156,6 +157,17 @@ final class RedisLink {
     }
 }
 
+extension RedisLink.Lost {
+    fileprivate init(by error: any Error) {
+        switch (error as? NIOConnectionError)?.connectionErrors.first?.error ?? error {
+        case let cause as IOError: reason = String(cString: strerror(cause.errnoCode))
+        case is NIOConnectionError: reason = "its name cannot be resolved"
+        case ChannelError.connectTimeout: reason = "it does not respond"
+        case let cause: reason = "\(cause)"
+        }
+    }
+}
+
 /// Fills the spool of a connection, and ends it with an error.
 private final class Receiver: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
@@ -180,7 +192,7 @@ private final class Receiver: ChannelInboundHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        end(context, with: RedisLink.Lost(reason: "\(error)"))
+        end(context, with: RedisLink.Lost(by: error))
     }
 
     func channelInactive(context: ChannelHandlerContext) {
