@@ -72,6 +72,8 @@
     /// A write without a context replaces only what its coordinator has, so a delete at an owner that has just
     /// returned leaves the value.
     case staleCoordinatorIsTrusted
+    /// A replica reports a write to a coordinator, but not that node's later write which it has replaced.
+    case reportOmitsReplacedWrites
     /// A request that finds too few nodes gets no response (this project's predecessor in Go).
     case tooFewNodesAreWaitedFor
     /// A replica serves requests that were made under a different view of its partition (riak_kv#1754).

@@ -70,20 +70,26 @@ extension Object {
     package var replacingWrite: Sibling? { siblings.last }
 
     /// Returns this copy as far as the coordinator of a write without a context has to learn of it: its dots, without
-    /// values. Returns `nil` if the object of that write knows all of them. O(n + m).
+    /// values. Returns `nil` if the object of that write knows all of them, which takes O(n + m).
     ///
-    /// The result includes replaced dots, because a third copy may still have them as siblings. It leaves out the later
-    /// writes of the same coordinator, which have overtaken this one. It must never be merged into a copy.
+    /// The result includes replaced dots, because a third copy may still have them as siblings. Later writes of the
+    /// same coordinator, which have overtaken this one, are no reason for a report. Those that are siblings here are
+    /// left out if possible, so that they stay. The result may reach a copy only as the context of a new write.
     package func unseen(by write: Object) -> Object? {
         guard !write.context.descends(from: context), let dot = write.replacingWrite?.dot else { return nil }
         let earlier = context.ending(with: dot)
-        return write.context.descends(from: earlier) ? nil : Object(context: earlier, siblings: [])
+        guard !write.context.descends(from: earlier) else { return nil }
+        if PlantedBug.reportOmitsReplacedWrites.isPlanted { return Object(context: earlier, siblings: []) }
+        let later: [Dot] = siblings.map(\.dot).filter { $0.actor == dot.actor && $0 > dot }
+        // They overlap the write in time, so it may replace them if a context cannot leave them out.
+        return Object(
+            context: context.without(later, cloudLimit: CausalityLimits.client.cloud) ?? context, siblings: [])
     }
 
     /// Returns the visible copy without the siblings that another one knows, for a quarantine. O(siblings × actors).
     ///
-    /// The context loses their dots too, so that a merge does not take them for replaced. It cannot have a hole, so it
-    /// also loses the later replaced dots of their actors: a merge may then keep more, but never less.
+    /// The context loses their dots too, so that a merge does not take them for replaced. Its vector has no holes, so
+    /// it also loses the later replaced dots of their actors: a merge may then keep more, but never less.
     package func withoutSiblings(knownTo other: CausalContext) -> Object {
         let unknown: [Sibling] = siblings.filter { !other.contains($0.dot) }
         var remaining: CausalContext = context

@@ -22,7 +22,7 @@ struct UnseenReports {
 
     /// Returns the write that has to follow the first one, or `nil` if no replica has reported anything.
     ///
-    /// It replaces what the first object knew and what was reported, but no later write that the coordinator has
+    /// It replaces what the first object knew and what was reported, but no other write that the coordinator has
     /// received since.
     func second(after put: ReceivedPut, made object: Object) -> ReceivedPut? {
         guard !unseen.isEmpty, let first = object.replacingWrite, case .plain(var request) = put.request else {

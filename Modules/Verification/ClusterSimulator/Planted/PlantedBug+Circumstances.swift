@@ -118,6 +118,7 @@ extension PlantedBug {
         case .reapingConfirmsOnce: .lateVote
         case .hidingVoteIsReaped: .hiddenValue
         case .youngTombstoneIsReaped: .hastyRound
+        case .reportOmitsReplacedWrites: .overtakenWrite
         case .doubtedCopyMatches: .forgottenVote
         case .shrunkenCopyIsCompared: .shrunkenValue
         case .restartForgetsReaping, .feedIgnoresReaping: .longPause

@@ -20,6 +20,8 @@ package enum Script: String, CaseIterable, Sendable {
     case failedSync
     /// An owner is down during a write, and nobody reads the key.
     case missedWrite
+    /// A write without a context reaches the replicas after later ones (``OvertakingScript``).
+    case overtakenWrite
     /// A coordinator is stopped while the other nodes forward writes to it (``StopScript``).
     case orderlyStop
     /// The same, without the time to finish those that it has.
@@ -137,6 +139,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .failedCommit: try failCommit(of: writer)
         case .failedSync: try failSyncs(of: writer)
         case .missedWrite: try missWrite(of: writer)
+        case .overtakenWrite: try OvertakingScript(key: key).run()
         case .orderlyStop, .hurriedStop: try StopScript(in: cluster).play(isHurried: self == .hurriedStop)
         case .missedDelete: try reaping.missDelete()
         case .stray: try reaping.leaveStray()
