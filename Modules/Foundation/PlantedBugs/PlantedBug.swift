@@ -438,6 +438,18 @@
     case rejectionLeavesNoReceipt
     /// The repetition of a change of a table is applied again.
     case editIgnoresReceipt
+    /// A second first attempt with the same invocation ID is acknowledged, and not applied.
+    case firstAttemptsShareReceipt
+    /// The receipt of a retry absorbs more than one first attempt.
+    case retryAbsorbsAllFirstAttempts
+    /// A write leaves no receipt if the budget of receipts is used up.
+    case fullBudgetForgetsWrite
+    /// A restore refuses an item that does not fit an index which was added after it.
+    case draftRefusesUnindexedItem
+    /// A delayed load of a draft is applied after the draft has become a table.
+    case lateLoadEntersTable
+    /// The rows of a draft whose writer has died are never removed.
+    case abandonedDraftStays
     /// A key expires early although one of its values has no expiry.
     case lastingSiblingExpiresEarly
     /// A key with a register expires early.

@@ -54,6 +54,12 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let tables: Self = Self(rawValue: 1 << 18)
     /// Takes several reads in one frame.
     package static let readBundles: Self = Self(rawValue: 1 << 19)
+    /// Fills a table out of sight and installs it in one step, and removes dropped rows in several steps.
+    package static let tableDrafts: Self = Self(rawValue: 1 << 20)
+    /// Tells the first attempts of a write from its retries, and keeps receipts within a budget.
+    package static let countedAttempts: Self = Self(rawValue: 1 << 21)
+    /// Reads the grants that are limited to some channels.
+    package static let channelGrants: Self = Self(rawValue: 1 << 22)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -64,7 +70,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// What this build can do. A new capability is added here, and not to what a release implies.
     package static let own: Self = [
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
-        .databaseGrants, .groups, .tables, .readBundles,
+        .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants,
     ]
 }
 

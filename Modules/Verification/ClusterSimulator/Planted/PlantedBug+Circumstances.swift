@@ -148,7 +148,8 @@ extension PlantedBug {
             .readerIgnoresIntents, .absentRecordMeansOldRow, .itemsAreReadOnce, .absentItemIsUnchanged,
             .entriesFollowTheCommit, .entryRemovalWinsTie, .transactionLeavesEntries, .outdatedWriterPasses,
             .newerWriterLeavesFence, .backfillSkipsIntents, .commitIgnoresReceipt, .rejectionLeavesNoReceipt,
-            .editIgnoresReceipt:
+            .editIgnoresReceipt, .firstAttemptsShareReceipt, .retryAbsorbsAllFirstAttempts, .fullBudgetForgetsWrite,
+            .draftRefusesUnindexedItem, .lateLoadEntersTable, .abandonedDraftStays:
             .tables
         case .lastingSiblingExpiresEarly, .registerExpiresEarly, .earlyExpiryAsksNobody, .earlyExpiryTakesLaterWrite,
             .earlyExpiryIsStampedAnew, .earlyExpiryStaysLocal:
