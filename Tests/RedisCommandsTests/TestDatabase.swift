@@ -17,8 +17,9 @@ final class TestDatabase {
     private var outcomes: [GroupOutcome?] = []
     private var plane: GroupPlane
 
-    init(cacheBytes: Int = 8 << 20) {
+    init(cacheBytes: Int = 8 << 20, programBytes: Int = GroupLimits().programBytes) {
         var limits = GroupLimits()
+        limits.programBytes = programBytes
         (limits.headBytes, limits.pageBytes, limits.gapRows, limits.cacheBytes) = (256, 1024, 8, cacheBytes)
         plane = GroupPlane(own: .zero, limits: limits, seed: 1)
         tell(.placementChanged { _ in [.zero] })

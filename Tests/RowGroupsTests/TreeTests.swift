@@ -139,4 +139,17 @@ import Testing
         }
         #expect(names[1..<84].allSatisfy { cache.page($0) == nil })
     }
+
+    @Test(arguments: [1, 2, 20])
+    func `a program removes more than it may write`(rowsAtOnce: Int) throws {
+        let tree = try StoredTree()
+        try tree.run { for number in 0..<120 { try $0.set(key(number), to: ByteBuffer(repeating: 1, count: 20_000)) } }
+        tree.limits.programBytes = 100_000
+        try tree.run { rows in
+            for first in stride(from: 0, to: 120, by: 2 * rowsAtOnce) {
+                if rowsAtOnce == 1 { try rows.remove(key(first)) } else { try rows.remove(keys(first..<first + rowsAtOnce)) }
+            }
+            #expect(try rows.count(in: .all) == 60)
+        }
+    }
 }

@@ -146,4 +146,26 @@ import Testing
         #expect(try shop.get(["a"]) != [nil])
         #expect(shop.write([put("p=a")], name: .invocation(isRetry: true)) == "repeated")
     }
+
+    @Test func `a table is deleted although one shard has more of it than a step may rewrite`() throws {
+        let shop = Shop(shards: 1)
+        shop.tables.storage = GroupLimits()
+        shop.edit { $0.schema.indexes += Array(repeating: Shop.index, count: 4) }
+        let large = Item.Attribute(bytes("v"), .binary(ByteBuffer(repeating: 1, count: 390_000)))
+        for number in 0..<30 { shop.write([ItemChange(.put, Item(item("p=k\(number) c=red").attributes + [large]))]) }
+        #expect(try shop.census()[.item] == 180)
+        shop.edit { $0.isDeleting = true }
+        #expect(try shop.census() == [:] && shop.rows(of: .catalogue).count == 1)
+    }
+
+    @Test func `a fence that is too large drops one space at a time`() throws {
+        shop.write([put("p=a c=red t=1900000000")])
+        shop.tables.intercept = { request, _ in
+            let isFence = request.program.readableBytesView.first == UInt8(StepKind.fence.rawValue)
+            return isFence && request.program.readableBytes > 16 ? .notApplied(GroupFailure(.tooLarge, "")) : nil
+        }
+        shop.edit { $0.isDeleting = true }
+        #expect(try shop.census()[.item] == nil && shop.census()[.expiry] == nil)
+        #expect(try shop.rows(of: .catalogue).count == 1)
+    }
 }

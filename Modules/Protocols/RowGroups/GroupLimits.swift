@@ -22,7 +22,7 @@ package struct GroupLimits: Sendable {
     package var fanout: Int = 8
     /// The number of removed rows in a row that a scan may pass before its program clears them away.
     package var gapRows: Int = 256
-    /// What one program may write, together with the pages that it rewrites.
+    /// What one program may write, together with the pages that it rewrites. Removed rows do not count.
     package var programBytes: Int = 64 << 20
     /// A batch begins no further program once its programs have written and returned this much.
     package var batchBytes: Int = 1 << 20

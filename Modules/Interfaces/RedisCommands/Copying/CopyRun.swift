@@ -21,11 +21,8 @@ struct CopyRun {
         guard program.getInteger(at: program.readerIndex, as: UInt8.self) ?? 0 >= CopyRequest.Action.survey.rawValue,
             let request = try? CopyRequest(decoding: program)
         else { return nil }
-        // A low limit for scripts must not prevent an export.
-        let own: DatabaseLimits = DatabaseLimits(
-            valueBytes: limits.valueBytes, time: max(limits.time, Program.standardTimeLimit))
         let database: RowDatabase = RowDatabase(
-            rows, for: DatabaseStep(.sizes, in: request.database), at: time, within: own)
+            rows, for: DatabaseStep(.sizes, in: request.database), at: time, within: limits.forUpkeep)
         do {
             return ProgramEnd(try CopyRun(request: request, database: database).answer().encoded)
         } catch {

@@ -21,7 +21,8 @@ package struct DatabaseRun {
         guard let step = try? DatabaseStep(decoding: &rest) else {
             throw GroupFailure(.invalid, "the node that runs this database cannot read the request: upgrade it")
         }
-        let database: RowDatabase = RowDatabase(rows, for: step, at: time, within: limits)
+        let own: DatabaseLimits = if case .expire = step.work { limits.forUpkeep } else { limits }
+        let database: RowDatabase = RowDatabase(rows, for: step, at: time, within: own)
         let reply: Reply = try DatabaseRun(database: database, scripts: scripts).reply()
         guard reply.packedByteLimit <= 2 * GroupLimits.messageBytes else { throw replyTooLarge }
         guard !database.clock.isDoubtful else {
@@ -120,7 +121,7 @@ package struct DatabaseRun {
     private func expire() throws -> Reply {
         let now: UInt64 = database.clock.now()
         try database.removeExpiredKeys()
-        for key in try watches.timetable.keys(before: now, limit: 256) { try watches.end(of: key) }
+        for key in try watches.timetable.keys(before: now, limit: 256) where database.hasRoomForCleaning { try watches.end(of: key) }
         let next: UInt64? = try [database.expiries, watches.timetable].compactMap { try $0.firstTime() }.min()
         if let next, next < now, try Following.current(in: database) != nil { return .integer(1000) }
         return next.map { .integer($0 < now ? 0 : Int(clamping: $0 - now + 1)) } ?? .null

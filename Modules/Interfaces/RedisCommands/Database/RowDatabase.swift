@@ -46,6 +46,7 @@ package final class RowDatabase {
     private var stamps: SeededGenerator
     private var messageBytes: Int = 0
     private var tracedBytes: Int = 0
+    private lazy var cleaningDeadline: ProcessorDeadline = ProcessorDeadline(after: access.limits.time / 8)
 
     init(_ rows: GroupRows, for step: DatabaseStep, at time: CommonTime, within limits: DatabaseLimits) {
         (access, self.step, clock, stamps) = (
@@ -119,11 +120,16 @@ package final class RowDatabase {
         try clock.hasPassed(expiry) && Following.current(in: self) == nil
     }
 
+    /// Whether the step can remove another key that has expired, and stay far from all of its limits.
+    var hasRoomForCleaning: Bool {
+        access.rows.hasRoom && messageBytes <= Outbox.byteLimit / 8 && !cleaningDeadline.hasPassed
+    }
+
     /// Removes some of the keys that have expired, and returns how many of them are left.
     @discardableResult
     func removeExpiredKeys() throws -> Int {
         guard let first = try expiries.firstTime(), try hasExpired(first) else { return 0 }
-        for key in try expiries.keys(before: clock.estimate, limit: 256) {
+        for key in try expiries.keys(before: clock.estimate, limit: 256) where hasRoomForCleaning {
             _ = try StoredValue(named: key.dropping(ByteBuffer.hashBytes), in: self)
         }
         return try expiries.count(before: clock.estimate)

@@ -12,6 +12,9 @@ package struct DatabaseLimits: Sendable {
     package init(valueBytes: Int, time: Duration) {
         (self.valueBytes, self.time) = (valueBytes, time)
     }
+
+    /// The limits for expiry and copies, which a low limit for scripts must not prevent.
+    var forUpkeep: DatabaseLimits { DatabaseLimits(valueBytes: valueBytes, time: max(time, Program.standardTimeLimit)) }
 }
 
 /// The rows of a database for one step, and the time and the memory that it has used. The module's page has the layout.

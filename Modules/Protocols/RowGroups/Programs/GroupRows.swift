@@ -33,7 +33,7 @@ package struct ProgramEnd {
 package final class GroupRows {
     package typealias Row = (key: ByteBuffer, value: ByteBuffer)
 
-    /// A range with at most this many rows is removed row by row, which copies no page.
+    /// A range with at most this many rows, and the size of a page, is removed row by row, which copies no page.
     private static let smallRange: Int = 32
 
     /// The awaited row for which the program runs again.
@@ -71,23 +71,33 @@ package final class GroupRows {
         editor = TreeEditor(reader: reader, limits: limits)
     }
 
+    /// Whether the program is still far from its limit of bytes. Work that can go on in a later program, such as
+    /// expiry, asks before each unit. A program begins with room, so such work always makes progress.
+    package var hasRoom: Bool { editor.byteCount <= limits.programBytes / 16 }
+
     package func value(for key: ByteBuffer) throws(GroupFailure) -> ByteBuffer? {
         try attempt { () throws(GroupFailure) in try reader.value(for: key, in: root) }
     }
 
-    /// Returns the first or last rows of a range. Their bytes are slices of pages.
-    package func rows(in range: KeyRange, isReversed: Bool = false, limit: Int) throws(GroupFailure) -> [Row] {
+    /// Returns the first or last rows of a range, up to the one that reaches a limit. Their bytes are slices of pages.
+    package func rows(in range: KeyRange, isReversed: Bool = false, limit: Int, byteLimit: Int = .max)
+        throws(GroupFailure) -> [Row]
+    {
         guard limit > 0 else { return [] }
         var found: [Row] = []
+        var byteCount: Int = 0
         var removals: (first: ByteBuffer, count: Int)?
         try attempt { () throws(GroupFailure) in
             try reader.scan(range, isReversed: isReversed, in: root) { key, value in
-                if let value { found.append((key, value)) }
+                if let value {
+                    found.append((key, value))
+                    byteCount += key.readableBytes + value.readableBytes
+                }
                 removals = value == nil ? (removals?.first ?? key, (removals?.count ?? 0) + 1) : nil
                 if let (first, count) = removals, count > limits.gapRows {
                     gap = isReversed ? KeyRange(start: key, end: first) : KeyRange(start: first, end: key)
                 }
-                return found.count < limit
+                return found.count < limit && byteCount < byteLimit
             }
         }
         return found
@@ -126,15 +136,16 @@ package final class GroupRows {
     @discardableResult
     package func remove(_ key: ByteBuffer) throws(GroupFailure) -> ByteBuffer? { try replace(key, by: nil) }
 
-    /// Removes the rows of a range, in a time that does not depend on their number.
+    /// Removes the rows of a range, at a cost that depends on neither their number nor their size.
     package func remove(_ range: KeyRange) throws(GroupFailure) {
-        let first: [Row] = try rows(in: range, limit: Self.smallRange + 1)
-        guard first.count > Self.smallRange else {
+        let first: [Row] = try rows(in: range, limit: Self.smallRange + 1, byteLimit: limits.pageBytes)
+        let byteCount: Int = first.reduce(0) { $0 + $1.key.readableBytes + $1.value.readableBytes }
+        guard first.count > Self.smallRange || byteCount >= limits.pageBytes else {
             for row in first { try remove(row.key) }
             return
         }
         try cut(range)
-        growth -= first.reduce(0) { $0 + $1.key.readableBytes + $1.value.readableBytes }
+        growth -= byteCount
     }
 
     /// Removes all rows. It neither reads nor writes a page, so it works in a damaged group.

@@ -14,6 +14,8 @@ struct TreeEditor {
     private(set) var garbage: [Garbage] = []
     /// The size of what it was given and has copied.
     private(set) var byteCount: Int = 0
+    /// The part of that which it has removed again, and which therefore does not count against the limit.
+    private var freedBytes: Int = 0
     private let reader: PageReader
     private let limits: GroupLimits
 
@@ -53,13 +55,17 @@ struct TreeEditor {
     private mutating func push(toChild index: Int, of parent: inout Page) throws(GroupFailure) {
         let moved: Range<Int> = parent.rows.indices(in: parent.range(ofChild: index))
         var child: Page = try open(parent.children[index])
+        let before: Int = child.rows.bytes.readableBytes
         child.rows.merge(parent.rows[moved])
+        if child.height == 0 { freedBytes += max(before - child.rows.bytes.readableBytes, 0) }
         parent.rows.remove(PlantedBug.flushDropsOtherChanges.isPlanted ? parent.rows.indices : moved)
         parent.replace(index...index, with: try settle(child))
     }
 
     private mutating func cut(_ range: KeyRange, from page: inout Page) throws(GroupFailure) {
-        page.rows.remove(page.rows.indices(in: range))
+        let removed: Range<Int> = page.rows.indices(in: range)
+        if page.height == 0, !removed.isEmpty { freedBytes += page.rows.byteCount(of: removed) }
+        page.rows.remove(removed)
         let bounds: [KeyRange] = page.children.indices.map(page.range)
         for (index, own) in bounds.enumerated().reversed() {
             guard var part = range.overlap(with: own) else { continue }
@@ -70,7 +76,10 @@ struct TreeEditor {
                 drop(page.children[index])
                 page.replace(index...index, with: [])
             } else {
-                var child: Page = try open(page.children[index])
+                var child: Page = try reader.page(of: page.children[index])
+                // The neighbour of a range may be a large row.
+                if child.height == 0, child.rows.indices(in: part).isEmpty { continue }
+                try retire(page.children[index], child)
                 try cut(part, from: &child)
                 page.replace(index...index, with: try settle(child))
             }
@@ -127,11 +136,14 @@ struct TreeEditor {
     /// Returns a page that is about to be replaced.
     private mutating func open(_ subtree: Subtree) throws(GroupFailure) -> Page {
         let page: Page = try reader.page(of: subtree)
-        if let reference = subtree.reference {
-            garbage.append(Garbage(page: reference, isWhole: false))
-            try count(page.rows)
-        }
+        try retire(subtree, page)
         return page
+    }
+
+    private mutating func retire(_ subtree: Subtree, _ page: Page) throws(GroupFailure) {
+        guard let reference = subtree.reference else { return }
+        garbage.append(Garbage(page: reference, isWhole: false))
+        try count(page.rows)
     }
 
     private mutating func drop(_ subtree: Subtree) {
@@ -143,7 +155,7 @@ struct TreeEditor {
 
     private mutating func count(_ rows: PackedRows) throws(GroupFailure) {
         byteCount += rows.bytes.readableBytes
-        guard byteCount <= limits.programBytes else { throw .tooLarge("the change", limit: limits.programBytes) }
+        guard byteCount - freedBytes <= limits.programBytes else { throw .tooLarge("the change", limit: limits.programBytes) }
     }
 }
 

@@ -66,9 +66,7 @@ final class Catalogue {
             }
             return next()
         }
-        gatherAll(Array(0..<calls.limits.shardCount)) {
-            calls.send(fence, to: .shard($0), then: $1)
-        } then: { [self] result in
+        fence.spread(through: calls) { [self] result in
             guard case .success = result else { return next() }
             var fenced: Table = table
             fenced.fence = nil

@@ -143,6 +143,7 @@ struct WriteDraft {
                 addEntry(after.row, value, isOwn: context.limits.shard(ofRow: after.row) == shard)
             }
             if let before, before.row != after?.row || PlantedBug.entryRemovalWinsTie.isPlanted {
+                entryBytes += before.item.byteCount
                 addEntry(before.row, nil, isOwn: context.limits.shard(ofRow: before.row) == shard)
             }
         }

@@ -18,6 +18,24 @@ struct Fence: Step, Equatable, Sendable {
         }
         return Done()
     }
+
+    /// Brings the fence to all shards.
+    func spread(through calls: Calls, then next: @escaping Completion<[Done]>) {
+        gatherAll(Array(0..<calls.limits.shardCount), each: { send(to: $0, through: calls, then: $1) }, then: next)
+    }
+
+    /// Drops the spaces in as many steps as it takes. The cost of one space has a small bound.
+    private func send(to shard: Int, through calls: Calls, then next: @escaping Completion<Done>) {
+        calls.send(self, to: .shard(shard)) { result in
+            guard case .failure(.failed(.notApplied(let failure))) = result, failure.kind == .tooLarge, dropped.count > 1
+            else { return next(result) }
+            gatherAll(dropped) {
+                Fence(version: version, dropped: [$0]).send(to: shard, through: calls, then: $1)
+            } then: {
+                next($0.map { _ in Done() })
+            }
+        }
+    }
 }
 
 extension Fence {

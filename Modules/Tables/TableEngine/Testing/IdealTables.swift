@@ -8,6 +8,8 @@ package final class IdealTables {
     package var epoch: UInt64 = 1_800_000_000_000
     /// Never iterated.
     var groups: [ByteBuffer: IdealGroup] = [:]
+    /// The limits within which new groups store their pages, if they do.
+    var storage: GroupLimits?
     /// Sees each program, and may return an outcome in place of its run.
     var intercept: (GroupRequest, _ group: ByteBuffer) -> GroupOutcome? = { _, _ in nil }
     private let limits: TableLimits
@@ -57,7 +59,7 @@ package final class IdealTables {
     func run(_ request: GroupRequest, on group: ByteBuffer) -> GroupOutcome {
         let time: CommonTime = CommonTime(epoch + UInt64(now.nanoseconds / 1_000_000))
         do {
-            let end: ProgramEnd = try groups[group, default: IdealGroup()].run(seed: generator.next()) {
+            let end: ProgramEnd = try groups[group, default: IdealGroup(storingWithin: storage)].run(seed: generator.next()) {
                 rows throws(GroupFailure) in
                 try TableInterpreter.run(request.program, on: rows, at: time, limits: limits)
             }
