@@ -147,7 +147,11 @@ import Testing
         tree.limits.programBytes = 100_000
         try tree.run { rows in
             for first in stride(from: 0, to: 120, by: 2 * rowsAtOnce) {
-                if rowsAtOnce == 1 { try rows.remove(key(first)) } else { try rows.remove(keys(first..<first + rowsAtOnce)) }
+                if rowsAtOnce == 1 {
+                    try rows.remove(key(first))
+                } else {
+                    try rows.remove(keys(first..<first + rowsAtOnce))
+                }
             }
             #expect(try rows.count(in: .all) == 60)
         }

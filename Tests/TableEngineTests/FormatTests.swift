@@ -48,9 +48,11 @@ import Testing
         _ = try (shop.get(["k1", "b"]), shop.page(PageRequest(table: 0, .segment(0, of: 1))))
         shop.edit { $0.schema.indexes = [Shop.index] }
         _ = (shop.tables.perform(.list), shop.tables.perform(.describe("t", withSizes: true)))
+        try shop.restore(["p=a c=red"], as: "u")
+        try shop.draft(.findSource(table: "u"))
         let groups = shop.tables.groups
         shop.tables.wait(.seconds(5))
-        #expect(Set(shop.steps).count == 11)
+        #expect(Set(shop.steps).count == 16)
         for (program, name) in shop.programs {
             for place in 0..<program.readableBytes {
                 shop.tables.groups = [:]

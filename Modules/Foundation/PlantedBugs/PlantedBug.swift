@@ -450,6 +450,8 @@
     case lateLoadEntersTable
     /// The rows of a draft whose writer has died are never removed.
     case abandonedDraftStays
+    /// A restored table is used while some shards still serve the table that it replaces.
+    case arrivingTableIsUsed
     /// A key expires early although one of its values has no expiry.
     case lastingSiblingExpiresEarly
     /// A key with a register expires early.

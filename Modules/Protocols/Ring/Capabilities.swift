@@ -54,7 +54,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let tables: Self = Self(rawValue: 1 << 18)
     /// Takes several reads in one frame.
     package static let readBundles: Self = Self(rawValue: 1 << 19)
-    /// Fills a table out of sight and installs it in one step, and removes dropped rows in several steps.
+    /// Fills a table out of sight, and installs it in one step.
     package static let tableDrafts: Self = Self(rawValue: 1 << 20)
     /// Tells the first attempts of a write from its retries, and keeps receipts within a budget.
     package static let countedAttempts: Self = Self(rawValue: 1 << 21)

@@ -16,6 +16,8 @@ package struct DynamoCall: Sendable {
         package var region: String
         /// The answer to `DescribeEndpoints`.
         package var host: String
+        /// Whether the port also has Toystore's own operations for restores.
+        package var offersDrafts: Bool = false
 
         package init(caller: String, invocation: String? = nil, isRetry: Bool, region: String, host: String) {
             (self.caller, self.invocation, self.isRetry) = (caller, invocation, isRetry)
@@ -34,7 +36,7 @@ package struct DynamoCall: Sendable {
         }
     }
 
-    private typealias Reader = @Sendable (Parameters, Origin) throws(TableError) -> Translation
+    typealias Reader = @Sendable (Parameters, Origin) throws(TableError) -> Translation
 
     private static let readers: [String: Reader] = [
         "CreateTable": TableCalls.create, "DescribeTable": TableCalls.describe, "UpdateTable": TableCalls.update,
@@ -57,7 +59,9 @@ package struct DynamoCall: Sendable {
 
     /// Reads a request for an operation such as `PutItem`, and checks all that does not depend on its tables.
     package init(operation: String, body: ByteBuffer, from origin: Origin) throws(DynamoReply) {
-        guard let read = Self.readers[operation] else { throw Refusals.reply(to: operation) }
+        guard let read = Self.readers[operation] ?? (origin.offersDrafts ? DraftCalls.readers[operation] : nil) else {
+            throw Refusals.reply(to: operation)
+        }
         guard body.readableBytes <= Self.bodyByteLimit else {
             throw DynamoReply(error: "ValidationException", "The request has more than 16 MB", status: 413)
         }

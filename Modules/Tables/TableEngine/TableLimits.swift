@@ -20,6 +20,8 @@ package struct TableLimits: Sendable {
     package var pendingAge: UInt64 = 3000
     /// The milliseconds after which the upkeep finishes a transaction.
     package var orphanAge: UInt64 = 10_000
+    /// The milliseconds after which the upkeep discards a draft that nobody fills.
+    package var draftAge: UInt64 = 120_000
     package var receiptAge: UInt64 = 600_000
 
     package init() {}

@@ -30,7 +30,10 @@ package final class TablePlane: StateMachine {
         upkeep = Upkeep(catalogue)
     }
 
-    deinit { calls.abandon() }
+    deinit {
+        calls.abandon()
+        catalogue.abandon()
+    }
 
     package var nextDeadline: Instant? { calls.nextDeadline }
 
@@ -59,6 +62,8 @@ package final class TablePlane: StateMachine {
             catalogue.describe(name, withSizes: withSizes) { reply($0.mapError(\.failure)) }
         case .edit(let name, let request, let change):
             TableEdit(of: name, by: change, as: request, in: catalogue) { reply($0.mapError(\.failure)) }.run()
+        case .draft(let request):
+            Drafts(catalogue: catalogue).serve(request) { reply($0.map { .draft($0) }.mapError(\.failure)) }
         case .list:
             calls.send(ListNames(), to: .catalogue) { reply($0.map { .names($0) }.mapError(\.failure)) }
         }

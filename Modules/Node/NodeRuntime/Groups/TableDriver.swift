@@ -23,6 +23,7 @@ final class TableDriver: TableService, @unchecked Sendable {
     private var groups: GroupDriver?
     /// Why the cluster cannot have tables yet.
     private var refusal: GroupFailure?
+    private var draftRefusal: GroupFailure?
     private var effects: Effects<TableEffect> = Effects()
     private var clients: [UInt64: Completion] = [:]
     private var lastClient: UInt64 = 0
@@ -51,6 +52,7 @@ final class TableDriver: TableService, @unchecked Sendable {
 
     func adopt(_ view: ClusterView) {
         refusal = Capabilities.tables.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
+        draftRefusal = Capabilities.tableDrafts.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
     }
 
     func stop() {
@@ -66,6 +68,7 @@ final class TableDriver: TableService, @unchecked Sendable {
         guard let groups else { return }
         let now: Instant = Clock.now()
         for (request, completion) in inbox.withLock({ exchange(&$0, with: []) }) ?? [] {
+            let refusal: GroupFailure? = if case .draft = request { draftRefusal } else { self.refusal }
             if let refusal {
                 completion(.failure(.notApplied(refusal)))
                 continue

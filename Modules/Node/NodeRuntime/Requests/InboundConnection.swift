@@ -352,8 +352,9 @@ final class InboundConnection: RPCConnectionDelegate {
         var body: ByteBuffer = frame.payload
         let operation: String = try body.decodePrefixedString(limit: 64, "operation")
         guard !operation.isEmpty else { throw .invalid("operation") }
-        let origin: DynamoCall.Origin = DynamoCall.Origin(
+        var origin: DynamoCall.Origin = DynamoCall.Origin(
             caller: login?.caller.tokenName ?? "", invocation: nil, isRetry: false, region: "us-east-1", host: "")
+        origin.offersDrafts = true
         let context: RequestContext = RequestContext(via: .rpc, by: login?.caller, in: line)
         service.gate.call(operation, body: body, from: origin, in: context, on: connection.eventLoop) {
             [control] reply in

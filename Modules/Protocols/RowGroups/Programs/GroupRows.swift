@@ -40,7 +40,7 @@ package final class GroupRows {
     package let wakingKey: ByteBuffer?
     /// A random number for this run.
     package let seed: UInt64
-    /// By how many bytes the rows have grown. The removal of a large range counts as that of its first rows.
+    /// By how many bytes the rows have grown. The removal of a large range counts as what it frees in the pages.
     private(set) var growth: Int = 0
     private(set) var trees: GroupTrees
     private(set) var editor: TreeEditor
@@ -144,8 +144,9 @@ package final class GroupRows {
             for row in first { try remove(row.key) }
             return
         }
+        let before: Int = root.byteCount
         try cut(range)
-        growth -= byteCount
+        growth -= max(before - root.byteCount, byteCount)
     }
 
     /// Removes all rows. It neither reads nor writes a page, so it works in a damaged group.

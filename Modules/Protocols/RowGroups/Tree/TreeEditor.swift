@@ -155,7 +155,9 @@ struct TreeEditor {
 
     private mutating func count(_ rows: PackedRows) throws(GroupFailure) {
         byteCount += rows.bytes.readableBytes
-        guard byteCount - freedBytes <= limits.programBytes else { throw .tooLarge("the change", limit: limits.programBytes) }
+        guard byteCount - freedBytes <= limits.programBytes else {
+            throw .tooLarge("the change", limit: limits.programBytes)
+        }
     }
 }
 

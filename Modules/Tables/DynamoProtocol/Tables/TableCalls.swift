@@ -18,7 +18,8 @@ enum TableCalls {
         "TableClass", "StreamSpecification", "SSESpecification",
     ]
 
-    static func create(_ given: Parameters, from origin: DynamoCall.Origin) throws(TableError) -> Translation {
+    /// Reads the parameters of `CreateTable`.
+    static func definition(_ given: Parameters) throws(TableError) -> Table {
         let name: String = try given.tableName()
         try Refusals.check(given)
         let reader: SchemaReader = try SchemaReader(given.required("AttributeDefinitions"))
@@ -36,7 +37,12 @@ enum TableCalls {
         }
         try reader.check(schema)
         try settings.checkBilling()
-        let table: Table = Table(schema, settings: settings.packed)
+        return Table(schema, settings: settings.packed)
+    }
+
+    static func create(_ given: Parameters, from origin: DynamoCall.Origin) throws(TableError) -> Translation {
+        let table: Table = try definition(given)
+        let name: String = table.schema.name
         let request: TableRequest = .edit(name) { old throws(TableError) in
             guard let old else { return table }
             throw TableError(.inUse, "Table \(old.isDeleting ? "is being deleted" : "already exists"): \(name)")

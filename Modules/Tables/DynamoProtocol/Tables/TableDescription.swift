@@ -19,9 +19,9 @@ struct TableDescription {
         let created: Double = Double(table.creationTime) / 1000
         json.object(name) { json in
             json.write("TableName", table.schema.name)
-            json.write("TableStatus", table.isDeleting ? "DELETING" : "ACTIVE")
+            json.write("TableStatus", table.isDeleting ? "DELETING" : table.isArriving ? "CREATING" : "ACTIVE")
             json.write("TableArn", arn)
-            json.write("TableId", uuid)
+            json.write("TableId", Self.uuid(of: table))
             writeSize(at: 0, as: "TableSizeBytes", to: &json)
             json.write("PendingIntents", literal: sizes?.reduce(0) { $0 + $1.intentCount })
             json.object("BillingModeSummary") { json in
@@ -47,7 +47,7 @@ struct TableDescription {
         }
     }
 
-    private var uuid: String {
+    static func uuid(of table: Table) -> String {
         let digits: String = String(UInt128(table.schema.id) << 64 | UInt128(table.creationTime), radix: 16)
         var text: [Character] = Array(repeating: "0", count: 32 - digits.count) + Array(digits)
         for place in [20, 16, 12, 8] { text.insert("-", at: place) }

@@ -1,10 +1,14 @@
+import PlantedBugs
 import StateMachines
 import TableItems
 
 /// A node's way to the catalogue, with the tables that it has read at the latest version.
 final class Catalogue {
     let calls: Calls
-    /// Neither is iterated.
+    /// A version that all shards are known to have.
+    private var fencedVersion: Int = 0
+    /// None of these is iterated.
+    private var awaitingFence: [Int: [Completion<Done>]] = [:]
     private var cache: (version: Int, tables: [String: Table]) = (0, [:])
     private var building: Set<[UInt64]> = []
 
@@ -26,6 +30,33 @@ final class Catalogue {
             next(result)
         }
     }
+
+    /// Looks up tables for the use of their items. If one is arriving, a node with an old cache could still use its
+    /// predecessor. So this first makes all shards refuse that node.
+    func open(_ names: [String], then next: @escaping Completion<Excerpt>) {
+        lookUp(LookUp(names: names)) { [self] result in
+            guard case .success(let excerpt) = result, excerpt.tables.contains(where: \.isArriving),
+                !PlantedBug.arrivingTableIsUsed.isPlanted
+            else { return next(result) }
+            raiseShards(to: excerpt.version) { next($0.map { _ in excerpt }) }
+        }
+    }
+
+    /// Sends one fence for all requests that need it.
+    private func raiseShards(to version: Int, then next: @escaping Completion<Done>) {
+        guard version > fencedVersion else { return next(.success(Done())) }
+        awaitingFence[version, default: []].append(next)
+        guard awaitingFence[version]?.count == 1 else { return }
+        Fence(version: version, dropped: []).spread(through: calls) { [self] result in
+            if case .success = result { fencedVersion = max(fencedVersion, version) }
+            for next in awaitingFence.removeValue(forKey: version) ?? [] {
+                next(result.map { _ in Done() }.mapError(\.withoutEffect))
+            }
+        }
+    }
+
+    /// Drops the functions, which refer to this object.
+    func abandon() { awaitingFence = [:] }
 
     /// Swaps an entry, and passes `nil` if that has changed.
     func replace(_ name: String, _ old: Table, by new: Table?, then next: @escaping Completion<Excerpt?>) {
@@ -70,6 +101,7 @@ final class Catalogue {
             guard case .success = result else { return next() }
             var fenced: Table = table
             fenced.fence = nil
+            fenced.isArriving = false
             replace(table.schema.name, table, by: table.isDeleting ? nil : fenced) { [self] result in
                 guard case .success(let excerpt?) = result, !table.isDeleting else { return next() }
                 complete(fenced, at: excerpt.version, then: next)
@@ -80,7 +112,8 @@ final class Catalogue {
     func remember(_ excerpt: Excerpt) {
         calls.latestVersion = max(calls.latestVersion, excerpt.version)
         if excerpt.version > cache.version { cache = (excerpt.version, [:]) }
-        for var table in excerpt.tables where excerpt.version == cache.version && !table.isDeleting {
+        for var table in excerpt.tables where excerpt.version == cache.version && !table.isDeleting && !table.isArriving
+        {
             table.settings = table.settings.detached
             cache.tables[table.schema.name] = table
         }

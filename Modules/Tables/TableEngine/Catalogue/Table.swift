@@ -4,7 +4,10 @@ import TableItems
 /// A table's entry in the catalogue.
 package struct Table: Equatable, Sendable {
     package static let countLimit: Int = 2500
+    static let tooMany: TableError = TableError(.limitExceeded, "The cluster has its limit of \(countLimit) tables")
     private static let format: Int = 1
+    /// The same layout, while a table is arriving. A release without drafts must not use such a table.
+    private static let arrivingFormat: Int = 2
 
     package var schema: TableSchema
     /// What only the interface reads, such as tags.
@@ -19,6 +22,8 @@ package struct Table: Equatable, Sendable {
     var builtRow: ByteBuffer?
     /// What each shard has to be told before the table's last change is complete.
     var fence: Fence?
+    /// Whether it was a draft, and its fence has not reached all shards. Its items cannot be used until then.
+    package internal(set) var isArriving: Bool = false
 
     package init(_ schema: TableSchema, settings: ByteBuffer = ByteBuffer()) {
         (self.schema, self.settings) = (schema, settings)
@@ -33,17 +38,33 @@ package struct Table: Equatable, Sendable {
     var spaces: [UInt64] {
         isDeleting ? [] : [schema.id] + schema.indexes.map(\.id) + (schema.expiry.map { [$0.id] } ?? [])
     }
+
+    /// Returns the table with a random ID in place of each that is 0.
+    func withIDs(from generator: inout SeededGenerator) -> Table {
+        var table: Table = self
+        func fill(_ id: inout UInt64) { while id == 0 { id = generator.next() } }
+        fill(&table.schema.id)
+        for place in table.schema.indexes.indices { fill(&table.schema.indexes[place].id) }
+        if var expiry = table.schema.expiry {
+            fill(&expiry.id)
+            table.schema.expiry = expiry
+        }
+        return table
+    }
 }
 
 extension Table: Packable {
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        guard try buffer.unpack() == Self.format else { throw .invalid("format") }
+        let format: Int = try buffer.unpack()
+        guard format == Self.format || format == Self.arrivingFormat else { throw .invalid("format") }
+        isArriving = format == Self.arrivingFormat
         (schema, settings, isDeleting) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
         (creationTime, building) = try (buffer.unpack(), buffer.unpack())
         (builtRow, fence) = try (buffer.unpack(), buffer.unpack())
     }
 
     package func encode(into buffer: inout ByteBuffer) {
-        buffer.pack(Self.format, schema, settings, isDeleting, creationTime, building, builtRow, fence)
+        buffer.pack(isArriving ? Self.arrivingFormat : Self.format)
+        buffer.pack(schema, settings, isDeleting, creationTime, building, builtRow, fence)
     }
 }

@@ -23,7 +23,8 @@ struct TableEdit {
         catalogue.lookUp(LookUp(names: [name])) { result in
             guard let excerpt = result.value(else: completion) else { return }
             let old: Table? = excerpt.tables.first
-            do throws(TableError) { replace(old, by: withIDs(try change(old))) } catch { reject(with: error) }
+            do throws(TableError) { replace(old, by: try change(old).withIDs(from: &catalogue.calls.generator)) } catch
+            { reject(with: error) }
         }
     }
 
@@ -37,8 +38,7 @@ struct TableEdit {
                 catalogue.remember(excerpt)
                 catalogue.complete(table, at: excerpt.version) { completion(.success(.table(table, sizes: nil))) }
             case .outdated: run()
-            case .tooManyTables:
-                reject(with: TableError(.limitExceeded, "The cluster has its limit of \(Table.countLimit) tables"))
+            case .tooManyTables: reject(with: Table.tooMany)
             case .repeated(let receipt): end(with: receipt.results.first)
             case nil: break
             }
@@ -65,17 +65,5 @@ struct TableEdit {
             guard case .success(let excerpt) = result, let current = excerpt.tables.first else { return reply() }
             catalogue.complete(current, at: excerpt.version, then: reply)
         }
-    }
-
-    private func withIDs(_ draft: Table) -> Table {
-        var table: Table = draft
-        func fill(_ id: inout UInt64) { while id == 0 { id = catalogue.calls.generator.next() } }
-        fill(&table.schema.id)
-        for place in table.schema.indexes.indices { fill(&table.schema.indexes[place].id) }
-        if var expiry = table.schema.expiry {
-            fill(&expiry.id)
-            table.schema.expiry = expiry
-        }
-        return table
     }
 }

@@ -25,7 +25,7 @@ final class PlanRun {
     }
 
     private func lookUp() {
-        catalogue.lookUp(LookUp(names: names)) { [self] result in
+        catalogue.open(names) { [self] result in
             do throws(TableFailure) {
                 let excerpt: Excerpt = try result.mapError(\.failure).get()
                 let present: [String] = excerpt.tables.filter { !$0.isDeleting }.map(\.schema.name)

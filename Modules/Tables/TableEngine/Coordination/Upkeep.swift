@@ -20,7 +20,9 @@ final class Upkeep {
         guard visited.insert(group).inserted else { return }
         switch group {
         case .catalogue:
-            forEachTable(of: LookUp(findsWork: true), catalogue.complete) { self.visited.remove(group) }
+            forEachTable(of: LookUp(findsWork: true), catalogue.complete) { [self] in
+                Drafts(catalogue: catalogue).tidy { self.visited.remove(group) }
+            }
         case .shard(let shard):
             tidy(shard) { self.visited.remove(group) }
         }

@@ -18,6 +18,8 @@ package enum TableRequest: Sendable {
     case edit(String, request: RequestName? = nil, Edit)
     /// Answered by `names`, which are all, in their order.
     case list
+    /// Answered by `draft`.
+    case draft(DraftRequest)
 }
 
 package enum TableAnswer: Sendable {
@@ -25,6 +27,7 @@ package enum TableAnswer: Sendable {
     /// The sizes are those of the table, and then of each index.
     case table(Table, sizes: [TableSize]?)
     case names([String])
+    case draft(DraftAnswer)
 }
 
 package typealias TableOutcome = Result<TableAnswer, TableFailure>

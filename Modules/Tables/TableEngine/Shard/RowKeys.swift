@@ -12,6 +12,8 @@ enum RowKeys {
         case receipt = 3
         case expiry = 4
         case item = 5
+        case draft = 8
+        case source = 9
     }
 
     static let hashes: Range<Int> = 0..<1 << 32
@@ -56,6 +58,13 @@ enum RowKeys {
             key.writeImmutableBuffer(item.sort)
         }
         return key
+    }
+
+    /// Returns the entry that an index has for an item; `nil` if the item does not fit its key.
+    static func entry(for item: Item?, in index: IndexSchema, of schema: TableSchema) -> (row: ByteBuffer, item: Item)?
+    {
+        guard let item, let key = index.key.key(of: item) else { return nil }
+        return (row(key, in: index.id, of: schema.key.key(of: item)), schema.entry(for: item, in: index))
     }
 
     static func rows(of partition: ByteBuffer, in space: UInt64, sortKeys: KeyRange) -> KeyRange {

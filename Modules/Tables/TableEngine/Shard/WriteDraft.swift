@@ -127,15 +127,8 @@ struct WriteDraft {
     /// Adds what follows from the change of an item for its indexes and its time to live.
     private mutating func changeEntries(of row: ByteBuffer, from old: Item?, to new: Item?, in schema: TableSchema) {
         for index in schema.indexes {
-            func entry(for item: Item?) -> (row: ByteBuffer, item: Item)? {
-                guard let item, let key = index.key.key(of: item) else { return nil }
-                return (
-                    RowKeys.row(key, in: index.id, of: schema.key.key(of: item)), schema.entry(for: item, in: index)
-                )
-            }
-            let (before, after): ((row: ByteBuffer, item: Item)?, (row: ByteBuffer, item: Item)?) = (
-                entry(for: old), entry(for: new)
-            )
+            let before = RowKeys.entry(for: old, in: index, of: schema)
+            let after = RowKeys.entry(for: new, in: index, of: schema)
             guard before?.item != after?.item else { continue }
             let shard: Int = context.limits.shard(ofRow: row)
             if let after {

@@ -24,10 +24,12 @@ struct Fence: Step, Equatable, Sendable {
         gatherAll(Array(0..<calls.limits.shardCount), each: { send(to: $0, through: calls, then: $1) }, then: next)
     }
 
-    /// Drops the spaces in as many steps as it takes. The cost of one space has a small bound.
+    /// Drops the spaces one by one if they cannot go together. The cost of one space has a small bound.
     private func send(to shard: Int, through calls: Calls, then next: @escaping Completion<Done>) {
         calls.send(self, to: .shard(shard)) { result in
-            guard case .failure(.failed(.notApplied(let failure))) = result, failure.kind == .tooLarge, dropped.count > 1
+            guard case .failure(.failed(.notApplied(let failure))) = result,
+                failure.kind == .tooLarge || failure.kind == .damaged,
+                dropped.count > 1
             else { return next(result) }
             gatherAll(dropped) {
                 Fence(version: version, dropped: [$0]).send(to: shard, through: calls, then: $1)

@@ -32,6 +32,11 @@ enum StepKind: Int {
     case resolve = 9
     case tidy = 10
     case rejectEdit = 11
+    case changeDraft = 32
+    case load = 33
+    case installDraft = 34
+    case findSource = 35
+    case tidyDrafts = 36
 }
 
 /// The answer of a step that has nothing to tell.
@@ -78,6 +83,11 @@ package enum TableInterpreter {
         case .resolve: try run(Resolve.self)
         case .tidy: try run(Tidy.self)
         case .rejectEdit: try run(RejectEdit.self)
+        case .changeDraft: try run(ChangeDraft.self)
+        case .load: try run(Load.self)
+        case .installDraft: try run(InstallDraft.self)
+        case .findSource: try run(FindSource.self)
+        case .tidyDrafts: try run(TidyDrafts.self)
         }
         // An older writer would not remove the entries that this one has added to a new index.
         if let version, rows.hasWritten, !PlantedBug.newerWriterLeavesFence.isPlanted {

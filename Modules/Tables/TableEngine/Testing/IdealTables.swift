@@ -59,7 +59,9 @@ package final class IdealTables {
     func run(_ request: GroupRequest, on group: ByteBuffer) -> GroupOutcome {
         let time: CommonTime = CommonTime(epoch + UInt64(now.nanoseconds / 1_000_000))
         do {
-            let end: ProgramEnd = try groups[group, default: IdealGroup(storingWithin: storage)].run(seed: generator.next()) {
+            let end: ProgramEnd = try groups[group, default: IdealGroup(storingWithin: storage)].run(
+                seed: generator.next()
+            ) {
                 rows throws(GroupFailure) in
                 try TableInterpreter.run(request.program, on: rows, at: time, limits: limits)
             }

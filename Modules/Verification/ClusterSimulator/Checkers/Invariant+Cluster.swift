@@ -22,6 +22,7 @@ extension Invariant {
     ]
     static let ofTables: [Invariant] = [
         .tablesAreSerializable, .repetitionsCountOnce, .indexesEqualTables, .tablesLeaveNothing,
+        .tablesAreRestoredWhole,
     ]
     static let ofCaches: [Invariant] = [.onlyCachedValuesGo, .cachesMakeRoom, .cachesKeepWhatFits]
 
@@ -172,6 +173,8 @@ extension Invariant {
         "repetitionsCountOnce", "the repetitions of a named write get the reply of the one that was applied")
     package static let indexesEqualTables: Invariant = Invariant(
         "indexesEqualTables", "in the end each index has exactly the entries of its table")
+    package static let tablesAreRestoredWhole: Invariant = Invariant(
+        "tablesAreRestoredWhole", "a restore replaces a table by a whole one at one instant, and undoes no later write")
     package static let tablesLeaveNothing: Invariant = Invariant(
         "tablesLeaveNothing", "in the end there is no intent, record, receipt, expired item or row of a dropped table")
     package static let onlyCachedValuesGo: Invariant = Invariant(

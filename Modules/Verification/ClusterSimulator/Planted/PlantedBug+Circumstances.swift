@@ -149,7 +149,7 @@ extension PlantedBug {
             .entriesFollowTheCommit, .entryRemovalWinsTie, .transactionLeavesEntries, .outdatedWriterPasses,
             .newerWriterLeavesFence, .backfillSkipsIntents, .commitIgnoresReceipt, .rejectionLeavesNoReceipt,
             .editIgnoresReceipt, .firstAttemptsShareReceipt, .retryAbsorbsAllFirstAttempts, .fullBudgetForgetsWrite,
-            .draftRefusesUnindexedItem, .lateLoadEntersTable, .abandonedDraftStays:
+            .draftRefusesUnindexedItem, .lateLoadEntersTable, .abandonedDraftStays, .arrivingTableIsUsed:
             .tables
         case .lastingSiblingExpiresEarly, .registerExpiresEarly, .earlyExpiryAsksNobody, .earlyExpiryTakesLaterWrite,
             .earlyExpiryIsStampedAnew, .earlyExpiryStaysLocal:

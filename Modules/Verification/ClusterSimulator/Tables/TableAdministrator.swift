@@ -24,18 +24,17 @@ final class TableAdministrator {
     /// Returns the request that changes a table, which it creates if there is none.
     static func edit(_ name: String, _ change: @escaping @Sendable (inout Table) -> Void) -> TableRequest {
         .edit(name) { old in
-            let local: KeySchema = KeySchema(partition: KeyAttribute("p", .string), sort: KeyAttribute("c", .number))
-            let indexes: [IndexSchema] = [
-                IndexSchema(name: "local", key: local, isGlobal: false, projected: []), index(0),
-            ]
-            var table: Table =
-                old
-                ?? Table(
-                    TableSchema(name: name, key: ItemName.keySchema, indexes: name == ItemName.tables[1] ? [] : indexes)
-                )
+            var table: Table = old ?? newTable(name)
             change(&table)
             return table
         }
+    }
+
+    static func newTable(_ name: String) -> Table {
+        let local: KeySchema = KeySchema(partition: KeyAttribute("p", .string), sort: KeyAttribute("c", .number))
+        let indexes: [IndexSchema] = [IndexSchema(name: "local", key: local, isGlobal: false, projected: []), index(0)]
+        return Table(
+            TableSchema(name: name, key: ItemName.keySchema, indexes: name == ItemName.tables[1] ? [] : indexes))
     }
 
     func start() {

@@ -23,7 +23,7 @@ struct TableAudit {
 
     /// Lets the upkeep end its work, and compares the tables with the histories, the indexes and the shards.
     func check() throws(Violation) {
-        let names: [String] = ItemName.tables + [TableAdministrator.passing]
+        let names: [String] = ItemName.tables + [TableAdministrator.passing, TableRestorer.table]
         try run(30 * second) { false }
         for name in names {
             _ = try complete(

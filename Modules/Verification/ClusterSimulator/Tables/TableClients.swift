@@ -8,7 +8,8 @@ import TableItems
 final class TableClients {
     let nodes: TableNodes
     let administrator: TableAdministrator
-    var isStopped: Bool = false
+    private let restorer: TableRestorer
+    var isStopped: Bool = false { didSet { restorer.isStopped = isStopped } }
     private(set) var marks: GroupMarks = GroupMarks()
     /// What the reads of each round have seen.
     private(set) var histories: [TableHistory] = [TableHistory()]
@@ -26,12 +27,14 @@ final class TableClients {
         isMoving = generator.chance(1, in: 4)
         nodes = TableNodes(in: cluster, seed: generator.next())
         administrator = TableAdministrator(of: nodes, seed: generator.next())
+        restorer = TableRestorer(of: nodes, longestPause: longestPause, seed: generator.next())
     }
 
     private var now: Int64 { nodes.cluster.now }
 
     func start() {
         administrator.start()
+        restorer.start()
         nodes.visit()
         for _ in 0..<3 + generator.below(4) { scheduleTurn() }
     }
@@ -43,7 +46,7 @@ final class TableClients {
 
     /// Judges the replies before some time.
     func judge(before end: Int64) throws(Violation) {
-        if let violation = violation ?? administrator.violation, end == .max { throw violation }
+        if let violation = violation ?? administrator.violation ?? restorer.violation, end == .max { throw violation }
         var judged: [TableHistory] = histories.map { TableHistory(events: $0.events.filter { $0.ended ?? end < end }) }
         for write in writes { judged[write.actions[0].name.round].events += try write.events(before: end) }
         for (round, history) in judged.enumerated() {

@@ -35,6 +35,7 @@ final class TableNodes {
     init(in cluster: any TableCluster, seed: UInt64) {
         (self.cluster, generator) = (cluster, SeededGenerator(seed: seed))
         limits.shardCount = 2 + Int(generator.below(4))
+        limits.draftAge = 2000 << generator.below(6)
         limits.batchItems = 1 << generator.below(6)
         limits.batchIntents = 1 << generator.below(8)
         if generator.chance(1, in: 2) {

@@ -1,0 +1,63 @@
+import StateMachines
+import TableItems
+
+/// A node's way to the drafts of tables.
+struct Drafts {
+    private static let gone: TableError = TableError(
+        .notFound, "The draft of the table was unused for too long, or was discarded: begin again")
+    private static let tooMany: TableError = TableError(
+        .limitExceeded, "Too many restores are in progress, or were interrupted: try again later")
+
+    let catalogue: Catalogue
+
+    var calls: Calls { catalogue.calls }
+
+    func serve(_ request: DraftRequest, then next: @escaping Completion<DraftAnswer>) {
+        switch request {
+        case .findSource(let table):
+            calls.send(FindSource(table: table), to: .catalogue) { next($0.map { .source($0) }) }
+        case .begin(let definition):
+            let table: Table = definition.withIDs(from: &calls.generator)
+            let name: DraftName = DraftName(table: table.schema.name, id: table.schema.id)
+            send(.begin(table), of: name) { result in
+                guard let excerpt = result.value(else: next) else { return }
+                next(excerpt.tables.isEmpty ? .failure(.failed(.refused(Self.tooMany))) : .success(.begun(name)))
+            }
+        case .load(let name, let items):
+            DraftLoad(of: items, into: name, among: self, then: next).run()
+        case .install(let name, let itemCount, let source, let consent):
+            DraftInstallation(
+                name: name, itemCount: itemCount, source: source, consent: consent, drafts: self,
+                deadline: calls.now.advanced(by: calls.limits.timeout), completion: next
+            ).run()
+        case .discard(let name):
+            send(.discard, of: name) { next($0.map { _ in .done }) }
+        }
+    }
+
+    /// Keeps a draft open, and passes it with a version of the catalogue at which it was.
+    func renew(_ name: DraftName, then next: @escaping Completion<(table: Table, version: Int)>) {
+        send(.renew, of: name) { result in
+            guard let excerpt = result.value(else: next) else { return }
+            guard let table = excerpt.tables.first else { return next(.failure(.failed(.refused(Self.gone)))) }
+            next(.success((table, excerpt.version)))
+        }
+    }
+
+    /// Removes the rows that closed and abandoned drafts have left, for as long as that makes progress.
+    func tidy(after finished: [Fence] = [], then next: @escaping () -> Void) {
+        calls.send(TidyDrafts(finished: finished), to: .catalogue) { result in
+            gather((try? result.get()) ?? []) { fence, next in
+                fence.spread(through: calls) { next(try? $0.map { _ in fence }.get()) }
+            } then: { (fences: [Fence?]) in
+                let finished: [Fence] = fences.compactMap(\.self)
+                if finished.isEmpty { next() } else { tidy(after: finished, then: next) }
+            }
+        }
+    }
+
+    private func send(_ change: ChangeDraft.Change, of name: DraftName, then next: @escaping Completion<Excerpt>) {
+        calls.send(
+            ChangeDraft(name: name, change: change, leastVersion: calls.latestVersion), to: .catalogue, then: next)
+    }
+}
