@@ -73,6 +73,8 @@ kill_now "${started[@]: -2}"
 
 succeeds other restore backup
 has 0 original
+succeeds other restore backup --atomic-db 0 --as 12
+has 12 original
 succeeds other import --atomic-db 6 all
 has 6 original
 succeeds other import --atomic-db 7 moving

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Exports and backups have every item of a table, and backups its definition. An import names a bad line. A restore
-# neither merges nor revives a table, and one that is interrupted does not pass for complete.
+# neither merges nor revives a table, and one that is interrupted leaves no table.
 # shellcheck source=Tests/BlackBox/lib/tables.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/tables.sh"
 require_aws_clients
@@ -33,15 +33,23 @@ prints 'large was left alone, because deleted items could return' "$toystore" re
 kill_now "${pids[@]}"
 
 use_tables "$other_port"
-"$toystore" restore backup --table large --rate 64KiB --node "127.0.0.1:$other_port" >/dev/null 2>&1 &
+"$toystore" restore backup --table large --rate 128KiB --node "127.0.0.1:$other_port" >progress 2>&1 &
 started+=($!)
-is_incomplete() { other tables | grep 'restore of large is incomplete'; }
-eventually is_incomplete
+eventually grep 'restoring table large' progress
 kill_now $!
+prints '^there are no tables$' other tables
+# The application has created one table, and a restore of release 0.5 has left a fragment of another.
+succeeds "${client[@]}" add orders
+succeeds "${client[@]}" begin large
+prints 'restore of large is incomplete' other tables
 refused 1 'large is incomplete' other export --table large -
 refused 1 'large is incomplete' other backup second
 prints 'lacks these tables: large' other backup second --partial
-prints '^table large was restored with 6 items' other restore backup
+refused 1 'orders was left alone, because it exists' other restore backup
+grep -q '^table large was restored with 6 items' out || fail "the fragment stays" out
+refused 2 'empty has deletion protection' other restore backup --table empty --table orders --replace
+grep -q '^table orders was restored' out || fail "one table has stopped the next" out
+succeeds other restore backup
 succeeds "${client[@]}" show orders large empty
 diff original out | cut -c -200 || fail "the restored tables differ"
 
@@ -55,7 +63,10 @@ succeeds other import --table orders - < <(item 1)
 refused 2 'because it exists' other restore backup --table orders
 succeeds other restore backup --table orders --replace
 has orders orders.gz
-refused 2 'protect' other restore backup --table empty --replace
+refused 2 'exactly one' other restore backup --table orders --table large --as former
+prints 'time to live of former is off' other restore backup --table orders --as former
+has former orders.gz
+prints '^former +p, s +40 .*B +- +local, global$' other tables
 
 import() { other import --table copy "$@"; }
 refused 1 'there is no table copy' import orders.gz

@@ -37,16 +37,20 @@ import Testing
     @Test func `keys expire although they share many pages with others`() throws {
         let database = TestDatabase(programBytes: 32 << 10)
         fill(database, count: 200, valueBytes: 200)
-        for number in 0..<400 { database.run(arguments("SET lasting\(number)") + [ByteBuffer(repeating: 1, count: 200)]) }
+        for number in 0..<400 {
+            database.run(arguments("SET lasting\(number)") + [ByteBuffer(repeating: 1, count: 200)])
+        }
         try drain(database, leaving: 400)
     }
 
-    @Test func `keys expire although their notifications are large`() throws {
-        let database = TestDatabase()
-        fill(database, count: 256, nameBytes: 4000, valueBytes: 1)
-        database.perform(.events(try #require(KeyEvents(ByteBuffer(string: "KEx")))))
-        try drain(database)
-        #expect(database.messages.count == 512)
+    @Test func `reads do not fail for the notifications of the keys that they remove`() {
+        let database = TestDatabase(programBytes: .max)
+        fill(database, count: 1100, nameBytes: 4000, valueBytes: 1)
+        database.perform(.events(KeyEvents(letters: "KEx")))
+        database.time = CommonTime(TestKey.wall + 60_000)
+        let reads = Array(repeating: Program.Step.command(arguments("DBSIZE")), count: 5)
+        #expect(
+            database.perform(.transaction(reads, watching: [], stamps: [])) == .array(reads.map { _ in .integer(0) }))
     }
 
     @Test func `keys expire although scripts have no time`() {

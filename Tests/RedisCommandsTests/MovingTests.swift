@@ -112,4 +112,17 @@ import Testing
         }
         #expect(database.run("KEYS *") == "*1|$1|k" && replay(from: 4) == false)
     }
+
+    @Test func `the restored copy of a following database takes writes, and names its source`() throws {
+        follow()
+        #expect(replay(from: 0, "SET k 1") == true)
+        _ = database.answer(CopyRequest(.pin, in: 3, copy: 8))
+        var rows = CopyRequest(.writeRows, in: 3, copy: 9)
+        rows.bytes = try #require(database.answer(CopyRequest(.readRows, in: 3, copy: 8))).bytes
+        var last = CopyRequest(.replace, in: 3, copy: 9)
+        last.number = .max
+        #expect(
+            [CopyRequest(.draft, in: 3, copy: 9), rows, last].map { database.answer($0)?.source } == [nil, nil, .max])
+        #expect(replay(from: 1, "SET k 5") == false && database.run(arguments("INCR k")) == .integer(2))
+    }
 }

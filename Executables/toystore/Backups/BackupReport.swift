@@ -32,10 +32,10 @@ struct BackupReport: Encodable {
     let partitions: CoverageReport
     let damagedFiles: [DamagedFile]
     /// The databases of the atomic Redis port that the backup has, and has omitted. Absent if there are none.
-    var atomicDatabases: [DatabaseReport]?
+    var atomicDatabases: [PartReport]?
     var omittedAtomicDatabases: [Int]?
     /// The same for tables.
-    var tables: [TableCopyReport]?
+    var tables: [PartReport]?
     var omittedTables: [String]?
     /// How long it took until all members had a snapshot. Absent after `--verify`.
     var snapshotSeconds: Double?
@@ -61,11 +61,13 @@ struct BackupReport: Encodable {
         time = ValueReport.time(manifest.cluster.time)
         partitions = CoverageReport(manifest.coverage(damaged: damaged))
         damagedFiles = checked?.damagedFiles ?? []
-        if !manifest.databases.isEmpty { atomicDatabases = manifest.databases.map { DatabaseReport($0) } }
+        if !manifest.databases.isEmpty { atomicDatabases = manifest.databases.map { PartReport(part: .database($0)) } }
         if !manifest.omittedDatabases.isEmpty { omittedAtomicDatabases = manifest.omittedDatabases }
-        if !manifest.tables.files.isEmpty { tables = manifest.tables.files.map { TableCopyReport($0) } }
+        if !manifest.tables.files.isEmpty { tables = manifest.tables.files.map { PartReport(part: .table($0)) } }
         if !manifest.tables.omitted.isEmpty { omittedTables = manifest.tables.omitted }
     }
+
+    private var parts: [PartReport] { (atomicDatabases ?? []) + (tables ?? []) }
 
     func text(for screen: Screen) -> String {
         var table = Table(columns: [.left, .right, .right, .right])
@@ -77,8 +79,8 @@ struct BackupReport: Encodable {
         let problems = members.compactMap { member in member.problem.map { "\(member.name): \($0)\n" } }.joined()
         let damage = damagedFiles.map { "\($0.name): \($0.problem)\n" }.joined()
         let databases: String =
-            DatabaseReport.text(of: atomicDatabases, omitted: omittedAtomicDatabases)
-            + TableCopyReport.text(of: tables, omitted: omittedTables)
+            (parts.map(\.sentence) + PartReport.omissions(databases: omittedAtomicDatabases, tables: omittedTables))
+            .map { $0 + "\n" }.joined()
         return "backup of cluster \(cluster) at \(time)\n\n\(table.text(for: screen))\n\(problems)\(databases)"
             + (damage.isEmpty ? "all files were read back, and are as they were written\n" : damage) + partitions.text
     }

@@ -19,12 +19,13 @@ struct Restore: Verb {
             deleted if they have reaped tombstones since. It then goes to the quarantine of the node that --node \
             names: see toystore quarantine.
 
-            Exits with 1 if a key is too large for its owners, or if damage has left something unread.
+            Exits with 1 if a key is too large for its owners, if damage has left something unread, or if another \
+            cluster is left without a table or a database of the backup.
 
             To undo deletes, use --as-writes. It writes the backup's values again for the keys that have none now.
 
             Tables and the databases of the atomic Redis port are not merged. Another cluster gets those that it has \
-            not used. Otherwise, name one with --table or --atomic-db.
+            not used. Otherwise, name them with --table or --atomic-db. Each appears in one step, once it is whole.
             """)
 
     @Argument(help: "The directory of the backup, on this machine.", completion: .directory) var directory: String
@@ -47,16 +48,7 @@ struct Restore: Verb {
         help: ArgumentHelp("Bytes of data per second, such as 20MiB. (default: unlimited)", valueName: "size"),
         transform: ByteRate.parse)
     var rate: ByteRate?
-    @Option(
-        help: ArgumentHelp(
-            "Restore only this database of the atomic Redis port, if it has no keys.", valueName: "number"),
-        transform: AtomicDatabase.parse)
-    var atomicDb: Int?
-    @Option(
-        help: ArgumentHelp("Restore only this table, if the cluster does not have it.", valueName: "name"),
-        transform: TableName.parse)
-    var table: String?
-    @Flag(help: "With --atomic-db or --table: discard what the cluster has there.") var replace: Bool = false
+    @OptionGroup var selection: PartSelection
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
@@ -66,63 +58,43 @@ struct Restore: Verb {
         guard asWrites == nil || revive == nil else {
             throw CommandFailure(.usage, "give only one of --as-writes, --revive and --no-revive.")
         }
-        if let table { return try await restoreTable(table, on: console) }
-        if let atomicDb { return try await restoreDatabase(atomicDb, on: console) }
-        guard !replace else { throw CommandFailure(.usage, "--replace needs --atomic-db or --table.") }
+        try selection.check()
+        guard selection.isEmpty else { return try await restoreSelection(on: console) }
         var prefix: ByteBuffer?
         if let asWrites { prefix = try keyEncoding.decode(prefix: asWrites, on: console).bytes }
         Self.raiseDescriptorLimit()
+        var failures: [CommandFailure] = []
         let report = try await cluster.withMembers(on: console, to: "restore \(directory)") { links in
             let backup = try CheckedBackup(at: directory, on: console)
             try checkDamage(of: backup)
             if let prefix { return try await restoreAsWrites(backup, under: prefix, through: links, on: console) }
-            return try await restoreCopies(backup, through: links, on: console)
+            return try await restoreCopies(backup, through: links, failures: &failures, on: console)
         }
         try console.write(cluster.json ? report.json : report.text, effect: " The restore is finished.")
-        if let shortfall = report.shortfall { throw CommandFailure(.no, shortfall) }
+        if let failure = CommandFailure(joining: failures + report.shortfalls) { throw failure }
     }
 
-    private func restoreDatabase(_ number: Int, on console: Console) async throws(CommandFailure) {
+    private func restoreSelection(on console: Console) async throws(CommandFailure) {
         guard asWrites == nil, revive == nil else {
-            throw CommandFailure(.usage, "--atomic-db takes no --as-writes, --revive or --no-revive.")
+            throw CommandFailure(.usage, "--atomic-db and --table take no --as-writes, --revive or --no-revive.")
         }
-        let report: DatabaseReport = try await cluster.withMembers(on: console, to: "restore \(directory)") { links in
+        let reports: [PartReport] = try await cluster.withMembers(on: console, to: "restore \(directory)") { links in
             let backup: CheckedBackup = try CheckedBackup(at: directory, on: console)
-            guard let file = backup.manifest.databases.first(where: { $0.database == number }) else {
-                throw CommandFailure(
-                    .no, "the backup has no keys of atomic database \(number). See toystore backup --verify.")
-            }
-            console.ifInterrupted(say: "The database has either all of its old keys, or all of the backup's.")
-            return try await DatabaseRestore(
-                backup: backup, links: links, permission: replace ? .all : .empty, rate: rate
-            ).restore(file, on: console)
+            let parts: [BackupPart] = try selection.parts(in: backup.manifest)
+            let rule: OverwriteRule = OverwriteRule(replaces: selection.replace)
+            console.ifInterrupted(say: "Nothing is replaced before its copy is whole. Run the command again.")
+            return try await PartRestore(of: backup, through: links, by: rule, at: rate, on: console).restore(parts)
         }
-        guard report.outcome == .restored else {
-            throw CommandFailure(report.outcome == .damaged ? .no : .usage, report.sentence + ".")
+        let restored: String = reports.filter { $0.shortfall == nil }.map { $0.sentence + "\n" }.joined()
+        if !restored.isEmpty {
+            let fields: [String: [PartReport]?] = ["atomicDatabases": reports.databases, "tables": reports.tables]
+            try console.write(
+                cluster.json ? fields.compactMapValues(\.self).json : restored, effect: " The restore is finished.")
         }
-        try console.write(
-            cluster.json ? ["atomicDatabases": [report]].json : report.sentence + "\n",
-            effect: " The restore is finished.")
-    }
-
-    private func restoreTable(_ name: String, on console: Console) async throws(CommandFailure) {
-        guard asWrites == nil, revive == nil, atomicDb == nil else {
-            throw CommandFailure(.usage, "--table takes no --atomic-db, --as-writes, --revive or --no-revive.")
+        let failures: [CommandFailure] = reports.compactMap {
+            if case .leftAlone = $0.outcome { CommandFailure(.usage, $0.sentence + ".") } else { $0.shortfall }
         }
-        let report: TableCopyReport = try await cluster.withMembers(on: console, to: "restore \(directory)") { links in
-            let backup: CheckedBackup = try CheckedBackup(at: directory, on: console)
-            guard let file = backup.manifest.tables.files.first(where: { $0.table == name }) else {
-                throw CommandFailure(.no, "the backup does not have the table \(name). See toystore backup --verify.")
-            }
-            console.ifInterrupted(say: TableRestore.advice)
-            return try await TableRestore(backup: backup, links: links, permission: replace ? .all : .empty, rate: rate)
-                .restore(file, on: console)
-        }
-        guard report.outcome == .restored else {
-            throw CommandFailure(report.outcome == .damaged ? .no : .usage, report.sentence + ".")
-        }
-        try console.write(
-            cluster.json ? ["tables": [report]].json : report.sentence + "\n", effect: " The restore is finished.")
+        if let failure = CommandFailure(joining: failures) { throw failure }
     }
 
     private func checkDamage(of backup: CheckedBackup) throws(CommandFailure) {
@@ -135,9 +107,10 @@ struct Restore: Verb {
             """)
     }
 
-    /// Brings the copies of a backup into the cluster with their versions, and then its tokens.
+    /// Brings the copies of a backup into the cluster with their versions, and then its other parts and its tokens. One
+    /// of these that fails does not stop the others.
     private func restoreCopies(
-        _ backup: CheckedBackup, through links: MemberLinks, on console: Console
+        _ backup: CheckedBackup, through links: MemberLinks, failures: inout [CommandFailure], on console: Console
     ) async throws -> RestoreReport {
         let tokens = noTokens ? nil : try BackedUpTokens(in: directory).read()
         var batches = try BackupBatches(of: backup, on: console)
@@ -146,29 +119,30 @@ struct Restore: Verb {
             try await batches.lookAhead("comparing") { try await run.compare($0) }
             try run.checkComparison()
         }
-        let permission: DatabaseRestore.Permission =
-            backup.manifest.isOf(links.cluster) || revive == false ? .nothing : revive == true ? .empty : .unused
-        let databases: DatabaseRestore = DatabaseRestore(
-            backup: backup, links: links, permission: permission, rate: rate)
-        var outcomes: [DatabaseReport] = []
-        var tables: TableRestore = TableRestore(backup: backup, links: links, permission: permission, rate: rate)
-        try await tables.recallEarlierRestores()
-        var tableOutcomes: [TableCopyReport] = []
-        try await Self.writing(on: console) {
-            try await batches.forEach("restoring", at: rate) { try await run.restore($0) }
-            // After the keys, because a draft leaves tombstones, whose reaping could stop their restore.
-            for file in backup.manifest.databases { outcomes.append(try await databases.restore(file, on: console)) }
-            for file in backup.manifest.tables.files {
-                tableOutcomes.append(try await tables.restore(file, on: console))
+        let rule: OverwriteRule = OverwriteRule(inOwnCluster: backup.manifest.isOf(links.cluster), revives: revive)
+        let parts: PartRestore = try await PartRestore(of: backup, through: links, by: rule, at: rate, on: console)
+        func attempt(_ body: () async throws -> Void) async throws {
+            do { try await Self.writing(on: console, body) } catch {
+                if Task.isCancelled { throw error }
+                failures.append(error)
             }
-            if let tokens { try await BackedUpTokens.restore(tokens, through: links, on: console) }
+        }
+        try await attempt { try await batches.forEach("restoring", at: rate) { try await run.restore($0) } }
+        let hasKeys: Bool = failures.isEmpty
+        // After the keys, because a draft leaves tombstones, whose reaping could stop their restore.
+        let outcomes: [PartReport] = try await parts.restore(BackupPart.all(in: backup.manifest))
+        if let tokens { try await attempt { try await BackedUpTokens.restore(tokens, through: links, on: console) } }
+        if !hasKeys, let failure = CommandFailure(joining: failures + outcomes.compactMap(\.shortfall)) {
+            for outcome in outcomes where outcome.shortfall == nil { console.remark(outcome.sentence + "\n") }
+            throw failure
         }
         if backup.manifest.isOf(links.cluster), run.session.tally.merged > 0 {
             console.remark("keys that were deleted since the backup stay deleted: --as-writes brings them back\n")
         }
         var report: RestoreReport = RestoreReport(backup, read: batches.reader, by: run.session)
-        if !outcomes.isEmpty { report.atomicDatabases = outcomes }
-        if !tableOutcomes.isEmpty { report.tables = tableOutcomes }
+        report.atomicDatabases = outcomes.databases
+        report.tables = outcomes.tables
+        if rule.isRecovery { failures += report.omissions.map { CommandFailure(.no, $0 + ".") } }
         return report
     }
 
@@ -213,6 +187,12 @@ struct Restore: Verb {
 }
 
 extension CommandFailure {
+    /// Creates a failure with the messages of some, and the status of the first; `nil` if there are none.
+    fileprivate init?(joining failures: [CommandFailure]) {
+        guard let first = failures.first else { return nil }
+        self.init(first.status, failures.map(\.message).joined(separator: "\n"))
+    }
+
     /// Creates the failure of a restore that does not begin.
     init(_ refusal: RestoreRefusal) {
         switch refusal {

@@ -30,10 +30,10 @@ struct RestoreReport: Encodable {
     var written: Int?
     var present: Int?
     /// The databases of the atomic Redis port that the backup has, and has omitted. Absent if there are none.
-    var atomicDatabases: [DatabaseReport]?
+    var atomicDatabases: [PartReport]?
     var omittedAtomicDatabases: [Int]?
     /// The same for tables.
-    var tables: [TableCopyReport]?
+    var tables: [PartReport]?
     var omittedTables: [String]?
 
     /// Creates the part about the backup, whose reader has come to its end.
@@ -42,12 +42,7 @@ struct RestoreReport: Encodable {
         time = ValueReport.time(backup.manifest.cluster.time)
         partitions = CoverageReport(backup.manifest.coverage(damaged: backup.damagedMembers))
         if !backup.manifest.omittedDatabases.isEmpty { omittedAtomicDatabases = backup.manifest.omittedDatabases }
-        if !backup.manifest.databases.isEmpty {
-            atomicDatabases = backup.manifest.databases.map { DatabaseReport($0, .notRequested) }
-        }
-        let saved: BackedUpTables = backup.manifest.tables
-        if !saved.files.isEmpty { tables = saved.files.map { TableCopyReport($0, .notRequested) } }
-        if !saved.omitted.isEmpty { omittedTables = saved.omitted }
+        if !backup.manifest.tables.omitted.isEmpty { omittedTables = backup.manifest.tables.omitted }
         if reader.unreadCount > 0 { unreadRecords = reader.unreadCount }
         if reader.passedOverCount > 0 { passedOver = reader.passedOverCount }
     }
@@ -55,6 +50,11 @@ struct RestoreReport: Encodable {
     init(_ backup: CheckedBackup, read reader: BackupReader, by rewrite: Rewrite) {
         self.init(backup, read: reader)
         (written, present) = (rewrite.written, rewrite.present)
+        let parts: [PartReport] = BackupPart.all(in: backup.manifest).map {
+            PartReport(part: $0, outcome: .leftAlone(.notRequested, isMissing: false))
+        }
+        atomicDatabases = parts.databases
+        tables = parts.tables
     }
 
     init(_ backup: CheckedBackup, read reader: BackupReader, by run: RestoreSession) {
@@ -71,13 +71,14 @@ struct RestoreReport: Encodable {
         quarantineAddress = run.cluster.membership[run.quarantineMember]?.endpoint.description
     }
 
-    /// What the backup has, and the cluster may lack. `nil` if everything was restored.
-    var shortfall: String? {
+    private var parts: [PartReport] { (atomicDatabases ?? []) + (tables ?? []) }
+    var omissions: [String] { PartReport.omissions(databases: omittedAtomicDatabases, tables: omittedTables) }
+
+    /// What the backup has, and the cluster may lack.
+    var shortfalls: [CommandFailure] {
         func list(_ keys: [String]) -> String {
             keys.prefix(3).joined(separator: ", ") + (keys.count > 3 ? " and \(keys.count - 3) more" : "")
         }
-        let lost: DatabaseReport? = atomicDatabases?.first { $0.outcome == .damaged }
-        let lostTable: TableCopyReport? = tables?.first { $0.outcome == .damaged || $0.outcome == .incomplete }
         let sentences = [
             tooLarge.map {
                 """
@@ -104,14 +105,13 @@ struct RestoreReport: Encodable {
                 These copies were not restored, and may have been the latest.
                 """
             },
-            lost.map { $0.sentence + "." },
-            lostTable.map { $0.sentence + "." },
         ].compactMap(\.self)
-        return sentences.isEmpty ? nil : sentences.joined(separator: "\n")
+        return parts.compactMap(\.shortfall) + sentences.map { CommandFailure(.no, $0) }
     }
 
     var text: String {
-        var lines = ["restored the backup of cluster \(cluster) at \(time)"]
+        let share: String = parts.contains { $0.shortfall != nil } ? "only a part of " : ""
+        var lines = ["restored \(share)the backup of cluster \(cluster) at \(time)"]
         if let written, let present {
             lines.append(
                 "\(Quantity.keys(written)) written again, \(Quantity.keys(present)) left alone for having a value")
@@ -134,8 +134,6 @@ struct RestoreReport: Encodable {
         if let names = incompleteMembers, !names.isEmpty {
             lines.append("not everything has reached \(names.joined(separator: ", ")): run toystore repair --now")
         }
-        return lines.map { "\($0)\n" }.joined()
-            + DatabaseReport.text(of: atomicDatabases, omitted: omittedAtomicDatabases)
-            + TableCopyReport.text(of: tables, omitted: omittedTables) + partitions.text
+        return (lines + parts.map(\.sentence) + omissions).map { "\($0)\n" }.joined() + partitions.text
     }
 }

@@ -39,4 +39,8 @@ extension Quantity {
     static func keys(_ number: Int) -> String {
         "\(count(UInt64(clamping: number))) \(number == 1 ? "key" : "keys")"
     }
+
+    static func items(_ number: Int) -> String {
+        "\(count(UInt64(clamping: number))) \(number == 1 ? "item" : "items")"
+    }
 }

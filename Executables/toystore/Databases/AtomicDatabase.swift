@@ -41,7 +41,7 @@ struct AtomicDatabase: Sendable {
     }
 
     /// Lets `fill` write the draft with an ID, and installs that. Returns `false` if the database has keys that stay.
-    func install(replacing: Bool, _ fill: (UInt64) async throws -> Void) async throws -> Bool {
+    func install(replacing: Bool, source: UInt64 = 0, _ fill: (UInt64) async throws -> Void) async throws -> Bool {
         try await withCopy(.draft) { draft, _ in
             do {
                 try await fill(draft)
@@ -49,8 +49,9 @@ struct AtomicDatabase: Sendable {
                 throw CommandFailure(error, to: "write \(name)").adding("The database is unchanged.")
             }
             do {
-                return try await send(CopyRequest(replacing ? .replace : .install, in: number, copy: draft)).installed
-                    == draft
+                var request: CopyRequest = CopyRequest(replacing ? .replace : .install, in: number, copy: draft)
+                request.number = source
+                return try await send(request).installed == draft
             } catch {
                 // A repetition fails if the first attempt has used up the draft.
                 if (try? await survey().installed) == draft { return true }

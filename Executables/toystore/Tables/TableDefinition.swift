@@ -1,7 +1,7 @@
 /// All of a table but its items: the members of the replies to `DescribeTable`, `DescribeTimeToLive` and
 /// `ListTagsOfResource`, in one object.
 struct TableDefinition: Sendable {
-    /// The value of a tag that a table has until its restore is complete.
+    /// The value of a tag that a table has until its ``InPlaceTableRestore`` is complete.
     static let incompleteMark: JSONSlice = JSONSlice(string: "toystore restore is incomplete")
 
     let json: JSONSlice

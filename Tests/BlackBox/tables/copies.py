@@ -1,4 +1,4 @@
-"""The client of tables-copies.sh: `fill`, `show TABLE…`, `add TABLE` or `delete TABLE`."""
+"""The client of tables-copies.sh: `fill`, `show TABLE…`, `add TABLE`, `begin TABLE` or `delete TABLE`."""
 
 import sys
 from pprint import pprint
@@ -74,8 +74,14 @@ def add(name):
     create(name, 1, BillingMode="PAY_PER_REQUEST")
 
 
+def begin(name):
+    create(name, 1, BillingMode="PAY_PER_REQUEST", DeletionProtectionEnabled=True)
+    mark = {"Key": "toystore:restore", "Value": "toystore restore is incomplete"}
+    client.tag_resource(ResourceArn=client.describe_table(TableName=name)["Table"]["TableArn"], Tags=[mark])
+
+
 def delete(name):
     client.delete_table(TableName=name)
 
 
-{"fill": fill, "show": show, "add": add, "delete": delete}[sys.argv[1]](*sys.argv[2:])
+{"fill": fill, "show": show, "add": add, "begin": begin, "delete": delete}[sys.argv[1]](*sys.argv[2:])

@@ -24,7 +24,7 @@ package struct CopyRequest: Equatable, Sendable {
         case readKeys
         /// Adds such parts to a draft, unless it has had a request with this number. The numbers begin with 1.
         case writeKeys
-        /// Installs a draft if the database has no keys, and surveys the database.
+        /// Installs a draft if the database has no keys, and surveys the database. The number identifies its source.
         case install
         /// Does the same even if it has keys.
         case replace
@@ -105,6 +105,8 @@ package struct CopyAnswer: Equatable, Sendable {
     package var keyCount: Int = 0
     /// The ID of the draft from which the database has last been restored or imported; 0 for none.
     package var installed: UInt64 = 0
+    /// The `number` of the request that has installed that draft. Only a survey has it, and release 0.5 does not.
+    package var source: UInt64?
     /// Where a read goes on; empty at its end.
     package var next: ByteBuffer = ByteBuffer()
     /// What was read, or the reason of a failure.
@@ -121,6 +123,7 @@ package struct CopyAnswer: Equatable, Sendable {
         status = Status(rawValue: try rest.decodeInteger("status")) ?? .failed
         (keyCount, installed) = try (rest.decodeCount(limit: .max, "keys"), rest.decodeInteger("draft"))
         (next, bytes) = try (rest.decodePrefixed(limit: .max, "cursor"), rest.decodePrefixed(limit: .max, "bytes"))
+        source = rest.readInteger()
     }
 
     package var encoded: ByteBuffer {
@@ -129,6 +132,7 @@ package struct CopyAnswer: Equatable, Sendable {
         output.writeInteger(installed)
         output.writePrefixed(next)
         output.writePrefixed(bytes)
+        if let source { output.writeInteger(source) }
         return output
     }
 }

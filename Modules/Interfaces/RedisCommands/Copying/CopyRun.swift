@@ -4,9 +4,10 @@ import StateMachines
 
 /// Runs a ``CopyRequest`` on the rows of its group.
 struct CopyRun {
-    /// The settings with the ID of the installed draft, and with the number of a draft's last `writeKeys`.
+    /// The settings with the ID of the installed draft, the number of a draft's last `writeKeys`, and its source.
     private static let installedKey: ByteBuffer = ByteBuffer(bytes: [128])
     private static let progressKey: ByteBuffer = ByteBuffer(bytes: [129])
+    private static let sourceKey: ByteBuffer = ByteBuffer(bytes: [131])
     private static let rowTarget: Int = 2048
 
     private let request: CopyRequest
@@ -82,6 +83,7 @@ struct CopyRun {
     private func survey() throws -> CopyAnswer {
         var answer: CopyAnswer = CopyAnswer()
         (answer.keyCount, answer.installed) = try (database.access[.records].count(), setting(Self.installedKey))
+        answer.source = try settings.value(for: Self.sourceKey).flatMap { $0.getInteger(at: $0.readerIndex) }
         return answer
     }
 
@@ -108,6 +110,8 @@ struct CopyRun {
         while rest.readableBytes > 0 {
             try rows.set(rest.decodePrefixed(limit: .max, "key"), to: rest.decodePrefixed(limit: .max, "row"))
         }
+        // The copy of a database that was following a Redis does not follow it.
+        try settings.remove(Following.key)
     }
 
     private func writeKeys() throws {
@@ -134,6 +138,7 @@ struct CopyRun {
             try database.change(events: events)
         }
         try settings.set(Self.installedKey, to: ByteBuffer(integer: request.copy))
+        try settings.set(Self.sourceKey, to: ByteBuffer(integer: request.number))
     }
 
     private func setting(_ key: ByteBuffer) throws -> UInt64 {

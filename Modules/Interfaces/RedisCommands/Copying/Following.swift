@@ -8,7 +8,7 @@ import StateMachines
 ///
 ///     the importer's draft 8 · number of the next command 8 · end of the lease 8
 struct Following {
-    private static let key: ByteBuffer = ByteBuffer(bytes: [130])
+    static let key: ByteBuffer = ByteBuffer(bytes: [130])
     /// How long the state outlasts the last request, in milliseconds.
     private static let lease: UInt64 = 300_000
 

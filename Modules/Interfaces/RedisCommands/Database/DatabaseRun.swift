@@ -121,7 +121,9 @@ package struct DatabaseRun {
     private func expire() throws -> Reply {
         let now: UInt64 = database.clock.now()
         try database.removeExpiredKeys()
-        for key in try watches.timetable.keys(before: now, limit: 256) where database.hasRoomForCleaning { try watches.end(of: key) }
+        for key in try watches.timetable.keys(before: now, limit: 256) where database.hasRoomForCleaning {
+            try watches.end(of: key)
+        }
         let next: UInt64? = try [database.expiries, watches.timetable].compactMap { try $0.firstTime() }.min()
         if let next, next < now, try Following.current(in: database) != nil { return .integer(1000) }
         return next.map { .integer($0 < now ? 0 : Int(clamping: $0 - now + 1)) } ?? .null

@@ -1,0 +1,57 @@
+import Backup
+import StateMachines
+
+/// Reads a file of a backup for a restore, at a rate, and shows the progress.
+final class ChunkReader {
+    private let file: any ChunkedFile
+    private let directory: BackupDirectory
+    private let rate: ByteRate?
+    private let progress: BackupProgress
+    private var offset: Int = 0
+
+    init(of file: any ChunkedFile, in directory: BackupDirectory, at rate: ByteRate?, progress: BackupProgress) {
+        self.file = file
+        self.directory = directory
+        self.rate = rate
+        self.progress = progress
+    }
+
+    /// Passes the rows of a database, chunk by chunk.
+    func forEachChunk(_ body: (ByteBuffer) async throws -> Void) async throws {
+        while let chunk = try file.chunk(at: &offset, in: directory) {
+            try await pace(chunk.readableBytes) { try await body(chunk) }
+        }
+    }
+
+    /// Returns the first chunk of a table.
+    func definition() throws(BackupFailure) -> TableDefinition {
+        guard let json = try nextJSON() else { throw .misread(file.name) }
+        return TableDefinition(json)
+    }
+
+    /// Passes the items that follow the definition, in batches that fit into a request.
+    func forEachBatch(_ body: ([JSONSlice]) async throws -> Void) async throws {
+        while var rest = try nextJSON()?.elements[...] {
+            while !rest.isEmpty {
+                var batch: [JSONSlice] = []
+                var byteCount: Int = 0
+                while batch.count < 2048, byteCount < 512 << 10, let item = rest.popFirst() {
+                    batch.append(item)
+                    byteCount += item.bytes.count + 1
+                }
+                try await pace(byteCount) { try await body(batch) }
+            }
+        }
+    }
+
+    private func nextJSON() throws(BackupFailure) -> JSONSlice? {
+        try file.chunk(at: &offset, in: directory).map { JSONSlice(bytes: Array($0.readableBytesView)[...]) }
+    }
+
+    private func pace(_ byteCount: Int, _ send: () async throws -> Void) async throws {
+        let began: ContinuousClock.Instant = .now
+        try await send()
+        progress.advance(by: byteCount)
+        try await rate?.pause(after: byteCount, since: began)
+    }
+}
