@@ -20,13 +20,18 @@ prints ConditionalCheckFailedException dynamodb "${put[@]}"
 
 clients use || fail "a check has failed" n1.log
 prints '^31$' dynamodb scan --table-name orders --page-size 7 --query Count
+prints '^things .* 1\.9 MiB +- +score$' "$toystore" tables
+prints '^toystore_table_invocation_collisions_total [1-9]' curl -s "$(url 2)/metrics"
+says n2 'collision of invocation IDs.*things' 10
 
 succeeds clients show
 mv out before
 kill_now "${pids[@]}"
-for index in 1 2 3; do restart "$index" "${cluster_options[@]}"; done
+for index in 1 2; do restart "$index" "${cluster_options[@]}"; done
+restart 3 "${cluster_options[@]}" --invocation-ids ignore
 for index in 1 2 3; do says "n$index" '^ready ' 60; done
 eventually "$toystore" status --check
 succeeds clients show
 diff before out >differences || fail "the tables differ after a kill of all nodes" differences
 echo "ok: tables, items and receipts outlast a kill of all nodes"
+succeeds clients ignore

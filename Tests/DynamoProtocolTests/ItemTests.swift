@@ -93,11 +93,33 @@ import Testing
         let cases = [
             ("ann", "1", 1, 1), ("ann", "1", 1, 1), ("bob", "1", 1, 2), ("ann", "2", 1, 3), ("ann", "1", 2, 5),
         ]
+        client.origin.isRetry = true
         for (caller, invocation, step, sum) in cases {
             (client.origin.caller, client.origin.invocation) = (caller, invocation)
             let add = "\(key),AttributeUpdates:{v:{Action:'ADD',Value:{N:'\(step)'}}},ReturnValues:'UPDATED_NEW'"
             client.expect("UpdateItem", add, "Attributes:{v:{N:'\(sum)'}}")
         }
+    }
+
+    @Test func callsThatShareAnInvocationAreAllApplied() {
+        client.origin.invocation = "1"
+        let puts = [
+            ("PutItem", "Item:\(book(1))"), ("BatchWriteItem", "RequestItems:{books:[{PutRequest:{Item:\(book(1))}}]}"),
+            ("TransactWriteItems", "TransactItems:[{Put:{TableName:'books',Item:\(book(1))}}]"),
+        ]
+        for (operation, members) in puts + puts {
+            client.expect(operation, members, "…")
+            client.expect("GetItem", key, "Item:\(book(1))")
+            client.expect("DeleteItem", key)
+            client.expect("GetItem", key)
+        }
+        for _ in 0..<2 {
+            client.expect("DeleteTable", "", "…")
+            client.expect("ListTables", "", "TableNames:[]")
+            client.expect("CreateTable", Client.table(), "…")
+            client.expect("CreateTable", Client.table(), "…", error: "ResourceInUseException")
+        }
+        #expect(client.tables.collisions == Array(repeating: "books", count: 12))
     }
 
     @Test func aRepeatedChangeOfATableHasItsFirstReply() {

@@ -1,3 +1,4 @@
+import NIOHTTP1
 import Testing
 
 @testable import NodeHTTPAPI
@@ -64,8 +65,18 @@ import Testing
         #expect(answer.contains("Allow-\(origin)") && answer.contains("Expose-Headers: x-amzn-RequestId, x-amz-crc32"))
     }
 
-    @Test func `only an attempt after the first is a retry`() {
-        let fields = ["attempt=1", "attempt=1; max=4", "max=2", "ttl=20260101T000000Z; attempt=2; max=4", "attempt=10"]
-        #expect(fields.map(TableCall.isRetry) == [false, false, false, true, true])
+    @Test(arguments: ["amz-sdk-invocation-id", "aws-sdk-invocation-id"])
+    func `an attempt may be a retry unless it says that it is the first`(name: String) {
+        func read(_ field: String, _ values: String...) -> [Bool?] {
+            values.map { SDKAttempt([name: "1", field: $0])?.mayBeRetry }
+        }
+        #expect(read("amz-sdk-request", "attempt=1", "attempt=1; max=4") == [false, false])
+        #expect(
+            read("amz-sdk-request", "max=2", "ttl=20260101T000000Z; attempt=2; max=4", "attempt=10") == [
+                true, true, true,
+            ])
+        #expect(read("aws-sdk-retry", "0/0", "1/25") == [false, true])
+        #expect(read("amz-sdk-retry", "0/0/500", "10/0/500") == [false, true])
+        #expect(SDKAttempt([name: ""]) == nil)
     }
 }

@@ -80,6 +80,7 @@ import Testing
         Limit("redis-multi", accepted: ["batches", "per-key"], rejected: words + ["perKey"]),
         Limit("redis-flush", accepted: ["numbered", "all"], rejected: words + ["on"]),
         Limit("script-time-limit", accepted: ["10ms", "1m"], rejected: ["9ms", "61s", "5", "never"]),
+        Limit("invocation-ids", accepted: ["trust", "ignore"], rejected: words + ["on"]),
         Limit(
             "allow-origin", accepted: ["http://a", "https://a.example:8443", "http://[::1]:3000", "http://127.0.0.1"],
             rejected: [

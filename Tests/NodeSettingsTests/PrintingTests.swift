@@ -52,6 +52,7 @@ import Testing
                 redis-multi: batches
                 redis-flush: numbered
                 script-time-limit: "2s"
+                invocation-ids: trust
                 allow-origin: []
                 allow-host: []
                 # event-loops: one fewer than the usable cores
@@ -113,6 +114,7 @@ import Testing
                 redis-multi: per-key
                 redis-flush: all
                 script-time-limit: "200ms"
+                invocation-ids: ignore
                 allow-origin:
                   - "https://a.example"
                 allow-host:

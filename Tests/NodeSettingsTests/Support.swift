@@ -114,6 +114,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("redis-multi", "per-key", "batches") { $0.redisMulti == .perKey },
         Sample("redis-flush", "all", "numbered") { $0.redisFlush == .all },
         Sample("script-time-limit", "200ms", "3s") { $0.server.scriptTimeLimit == .milliseconds(200) },
+        Sample("invocation-ids", "ignore", "trust") { $0.invocationIDs == .ignore },
         Sample("allow-origin", "https://a.example", "http://localhost:3000") {
             $0.allowedOrigins == ["https://a.example"]
         },

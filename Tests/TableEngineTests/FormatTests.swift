@@ -26,10 +26,28 @@ import Testing
             15cf0d001750000000001a3185c5000013c69a1b6d15cf0d0000101012f1829af001ef205;
         """
 
+    func hex(_ buffer: ByteBuffer) -> String {
+        buffer.readableBytesView.map { String(Int($0) + 256, radix: 16).dropFirst() }.joined()
+    }
+
+    @Test func `a receipt with details, its reply and its tally have these bytes`() throws {
+        shop.write([put("p=a v=" + String(repeating: "w", count: 120))])
+        var change = delete("a")
+        change.returned = .allOld
+        shop.write([change], name: .invocation(isRetry: true))
+        let golden = """
+            03 0000000000000000 30313233343536373839616263646566 =
+                000001a3185c5000 00 00 1a28690da8a8d057 01 01 01 0000000000000000;
+            06 0000000000000000 0000000000000000 1a28690da8a8d057 30313233343536373839616263646566 =
+                01 00 8501 01 02 0170000161 01760078 \(String(repeating: "77", count: 120)) 01 00;
+            07 0000000000000000 1a28690da8a8d057 = e801;
+            """
+        let words = try shop.rows(of: .shard(33)).map { "\(hex($0.key))=\(hex($0.value));" }
+        #expect(words.joined() == golden.filter { !$0.isWhitespace })
+    }
+
     @Test func `rows have these bytes, in these groups`() throws {
-        func hex(_ buffer: ByteBuffer) -> String {
-            buffer.readableBytesView.map { String(Int($0) + 256, radix: 16).dropFirst() }.joined()
-        }
+        shop.tables.countAttempts(false, at: 0)
         shop.write([put("p=a c=red t=1900000000")])
         shop.failing = [.resolve, .fence]
         shop.write([put("p=b")], name: .token(content: 7))

@@ -127,6 +127,9 @@ let goldenHelp = """
       --script-time-limit <duration>
                               The processor time of a script or a transaction of a Redis client. Keep
                               it below the timeout. (default: 2s)
+      --invocation-ids <trust|ignore>
+                              Whether the invocation ID of an AWS SDK makes a retried write count once.
+                              (default: trust)
       --allow-origin <url>    An origin whose web pages may use the node, such as https://example.org;
                               may be repeated.
       --allow-host <name>     Another host name by which HTTP requests may address the node; may be

@@ -33,6 +33,8 @@ struct Tables: Verb {
         /// Absent if some shards have not answered.
         let items: UInt64?
         let bytes: UInt64?
+        /// What is kept for retries. Also absent while a member runs release 0.5.
+        let receiptBytes: UInt64?
         let indexes: [Index]
         /// The attribute of the time to live. Absent if that is off.
         let ttl: String?
@@ -41,6 +43,7 @@ struct Tables: Verb {
         init(_ name: String, _ definition: TableDefinition) {
             func number(_ name: String) -> UInt64? { definition.table[name].flatMap { UInt64($0.description) } }
             (self.name, keys, items, bytes) = (name, definition.keyNames, number("ItemCount"), number("TableSizeBytes"))
+            receiptBytes = number("ReceiptBytes")
             indexes = ["Local", "Global"].flatMap { kind -> [Index] in
                 definition.table[kind + "SecondaryIndexes"]?.elements.map { Index($0, isGlobal: kind == "Global") }
                     ?? []
@@ -56,7 +59,8 @@ struct Tables: Verb {
             }
             return [
                 name, keys.map(shown).joined(separator: ", "), items.map { Quantity.count($0) } ?? "?",
-                bytes.map { Quantity.bytes($0) } ?? "?", ttl.map(shown) ?? "-",
+                bytes.map { Quantity.bytes($0) } ?? "?", receiptBytes.map { Quantity.bytes($0) } ?? "?",
+                ttl.map(shown) ?? "-",
                 indexes.isEmpty ? "-" : indexes.map(\.text).joined(separator: ", "),
             ]
         }
@@ -72,8 +76,10 @@ struct Tables: Verb {
         }
         guard !cluster.json else { return try console.write(["tables": rows].json) }
         guard !rows.isEmpty else { return try console.write("there are no tables\n") }
-        var table: Table = Table(columns: [.left, .left, .right, .right, .left, .left])
-        table.add(header: ["NAME", "KEYS", "ITEMS", "SIZE", "TTL", "INDEXES"], optional: ["TTL", "KEYS"])
+        var table: Table = Table(columns: [.left, .left, .right, .right, .right, .left, .left])
+        table.add(
+            header: ["NAME", "KEYS", "ITEMS", "SIZE", "RECEIPTS", "TTL", "INDEXES"],
+            optional: ["RECEIPTS", "TTL", "KEYS"])
         for row in rows { table.add(row.cells) }
         let notes: [String] = rows.filter(\.restoreIsIncomplete).map { "the restore of \($0.name) is incomplete\n" }
         try console.write(table.text(for: console.screen) + notes.joined())

@@ -71,6 +71,8 @@ public struct HTTPAPIConfiguration: Sendable {
     public var metrics: (@Sendable () async -> MetricsSnapshot)?
     /// Receives the reason why a host name or an origin is refused: each one once, and at most 16 in all.
     package var onRefusal: @Sendable (String) -> Void = { _ in }
+    /// Whether the invocation ID of an AWS SDK makes its retries count once.
+    package var trustsInvocationIDs: Bool = true
     /// Adds handlers in front of HTTP to each connection.
     package var prepareChannel: ChannelPreparation = { _, _ in }
 

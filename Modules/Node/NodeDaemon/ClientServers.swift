@@ -22,6 +22,7 @@ struct ClientServers {
         settings.bodyByteLimit = configuration.server.bufferBytes(atMost: settings.bodyByteLimit)
         settings.batchByteLimit = min(settings.batchByteLimit, settings.bodyByteLimit)
         settings.allowedOrigins = configuration.allowedOrigins
+        settings.trustsInvocationIDs = configuration.invocationIDs == .trust
         settings.wallClock = { [node] in node.clusterTime() }
         settings.metrics = { [node] in await node.metrics() }
         settings.onRefusal = { [logger] in logger.warning("an HTTP request was refused: \($0)") }

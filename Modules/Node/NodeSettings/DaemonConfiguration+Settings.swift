@@ -180,6 +180,9 @@ extension DaemonConfiguration: Configurable {
                 .duration(in: .milliseconds(10)...RequestOptions.timeoutLimit),
                 "The processor time of a script or a transaction of a Redis client. Keep it below the timeout."),
             Setting(
+                "invocation-ids", \.invocationIDs, .choice,
+                "Whether the invocation ID of an AWS SDK makes a retried write count once."),
+            Setting(
                 "allow-origin", each: \.allowedOrigins, .origin, plural: "origins",
                 "An origin whose web pages may use the node, such as https://example.org; may be repeated."),
             Setting(

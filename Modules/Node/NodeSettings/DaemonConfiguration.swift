@@ -23,6 +23,12 @@ public struct DaemonConfiguration: Sendable {
         case all
     }
 
+    /// Whether the invocation ID of an AWS SDK makes its retries count once.
+    package enum InvocationIDs: String, CaseIterable, Sendable {
+        case trust
+        case ignore
+    }
+
     /// The configuration of the node, which also has the defaults.
     public var server = ServerConfiguration()
     /// The origins whose web pages may use the node.
@@ -35,6 +41,7 @@ public struct DaemonConfiguration: Sendable {
     package var isRedisStrict = false
     package var redisMulti = RedisMulti.batches
     package var redisFlush = RedisFlush.numbered
+    package var invocationIDs: InvocationIDs = .trust
     /// Where the path of the secret's file was given.
     var secretFileOrigin: SettingOrigin = .flag("secret-file")
     /// Where the path of the certificate was given.

@@ -8,9 +8,9 @@ package struct DynamoCall: Sendable {
     package struct Origin: Sendable {
         /// The scope of tokens and invocation IDs. It is empty without logins.
         package var caller: String
-        /// The header `amz-sdk-invocation-id`.
+        /// The ID that an SDK gives to all attempts of a call.
         package var invocation: String?
-        /// Whether the header `amz-sdk-request` has an attempt after the first.
+        /// Whether an earlier attempt with that ID may have been sent.
         package var isRetry: Bool
         /// The region in ARNs.
         package var region: String

@@ -59,6 +59,12 @@ package struct DynamoReply: Error, Sendable {
             self.init(error: "IdempotentParameterMismatchException") {
                 $0.write("Message", "The ClientRequestToken was used with other parameters in the last ten minutes")
             }
+        // SDKs do not retry an error with the status 400 whose type they do not know.
+        case .replyIsDropped(let wasApplied):
+            let outcome = wasApplied ? "was applied, once, by" : "was not applied: a condition has failed in"
+            self.init(
+                error: "ReplyNotKeptException",
+                "The request \(outcome) an earlier attempt. The item in that reply is no longer kept: read the item")
         case .unknown(let cause):
             self.init(error: "InternalServerError", "The request may have been applied: \(cause.reason)", status: 500)
         case .notApplied(let cause):

@@ -21,6 +21,10 @@ package struct TableLimits: Sendable {
     /// The milliseconds after which the upkeep finishes a transaction.
     package var orphanAge: UInt64 = 10_000
     package var receiptAge: UInt64 = 600_000
+    /// The budget of a shard for results that return items.
+    package var keptReplyBytes: Int = 2 << 20
+    /// Results up to this size, such as a counter's value, last as long as their receipts.
+    package var smallReplyBytes: Int = 128
 
     package init() {}
 

@@ -6,6 +6,8 @@ package enum TableEvent: Sendable {
     /// A request has arrived. No other one that is in progress has the number `client`.
     case requested(TableRequest, client: UInt64)
     case answered(GroupOutcome, call: UInt64)
+    /// Whether all members have the capability `countedAttempts`. A new plane assumes so.
+    case attemptsAreCounted(Bool)
     /// Some node has to get this for each group that exists, every few seconds.
     case visitIsDue(TableGroup)
 }
@@ -13,6 +15,8 @@ package enum TableEvent: Sendable {
 /// What a ``TablePlane`` wants done.
 package enum TableEffect: Sendable {
     case reply(TableOutcome, client: UInt64)
+    /// Tell the operator that two requests for a table had the same invocation.
+    case reportCollision(table: String)
     /// Have ``TableInterpreter`` run a program on a group, and report its outcome.
     case perform(GroupRequest, group: ByteBuffer, call: UInt64)
 }
@@ -40,6 +44,7 @@ package final class TablePlane: StateMachine {
         case .requested(let request, let client):
             serve(request) { [calls] in calls.effects.append(.reply($0, client: client)) }
         case .answered(let outcome, let call): calls.receive(outcome, of: call)
+        case .attemptsAreCounted(let areCounted): calls.countsAttempts = areCounted
         case .visitIsDue(let group): upkeep.visit(group)
         }
         pass(into: &effects)

@@ -8,6 +8,7 @@ struct TableCalls: Sendable {
                 switch errorType {
                 case nil: .ok
                 case _ where status >= 500: .failed
+                case "ReplyNotKeptException": .failed
                 case "ConditionalCheckFailedException", "TransactionCanceledException":
                     .rejected
                 case "ThrottlingException": .throttled
@@ -43,6 +44,11 @@ struct TableCalls: Sendable {
             return zip(Result.allCases, counts).compactMap { Series([operation, "\($0)"], $1) }
         }
     }
+
+    static let collisions: Metric = .counter(
+        "toystore_table_invocation_collisions_total",
+        "Writes that had the invocation ID and the body of another call. Their retries cannot be told apart.",
+        of: .invocationCollision)
 
     private static let resultCount: Int = Result.allCases.count
 

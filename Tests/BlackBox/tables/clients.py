@@ -1,4 +1,4 @@
-"""clients.py use|show NODE NODE NODE: the checks of tables.sh, or a listing of all tables."""
+"""clients.py use|ignore|show NODE NODE NODE: the checks of tables.sh, or a listing of all tables."""
 
 import random
 import sys
@@ -8,7 +8,9 @@ from decimal import Decimal
 from http.client import HTTPConnection
 from pprint import pprint
 from threading import Event
+from unittest import mock
 from urllib.parse import urlsplit
+from uuid import uuid4
 
 from boto3.dynamodb.conditions import Attr, Key
 from common import SESSION, check_index, client, create, error_of, index_on, key, number, post, scan, wait_until
@@ -160,14 +162,52 @@ def a_repeated_request_counts_once():
 
     def send_copy(request, **_):
         assert "Signature=" in request.headers["Authorization"].decode()
-        assert post(NODES[1], "UpdateItem", request.body, request.headers)[0] == 200
+        retry = {**request.headers, "amz-sdk-request": "attempt=2"}
+        assert post(NODES[1], "UpdateItem", request.body, retry)[0] == 200
 
     doubling = client(NODES[0])
     doubling.meta.events.register("before-send", send_copy)
     for _ in range(2):
         doubling.update_item(**addition("signed"))
-    for name, count in (("unsigned", 1), ("left", 1), ("right", 1), ("signed", 2)):
+    for node, retries in zip(NODES, ("0/0", "1/25", "0/0"), strict=True):
+        post(node, "UpdateItem", addition("php"), {"aws-sdk-invocation-id": "one", "aws-sdk-retry": retries})
+    for name, count in (("php", 2), ("unsigned", 1), ("left", 1), ("right", 1), ("signed", 2)):
         assert third.get_item(TableName="things", Key=key(name))["Item"]["n"] == number(count), name
+
+
+def workers_that_share_their_invocation_ids_all_count():
+    def work(dynamodb):
+        for _ in range(5):
+            dynamodb.update_item(**addition("forked"))
+        try:
+            dynamodb.put_item(TableName="things", Item=key("lock"), ConditionExpression="attribute_not_exists(id)")
+        except dynamodb.exceptions.ConditionalCheckFailedException:
+            return False
+        return True
+
+    with mock.patch("uuid.uuid4", return_value=uuid4()), ThreadPoolExecutor() as pool:
+        assert sum(pool.map(work, (first, second, third))) == 1
+    assert first.get_item(TableName="things", Key=key("forked"))["Item"]["n"] == number(15)
+
+
+def a_retry_whose_item_is_no_longer_kept_ends_with_an_error():
+    update = addition("large") | {"ReturnValues": "ALL_NEW"}
+
+    def lose_reply(attempts, **_):
+        if attempts > 1:
+            return None
+        for _ in range(5):
+            second.update_item(**update)
+        return 0
+
+    first.put_item(TableName="things", Item=key("large") | {"text": {"S": "x" * 400_000}})
+    unlucky = client(NODES[0])
+    unlucky.meta.events.register("needs-retry", lose_reply)
+    error = error_of(unlucky.update_item, **update)
+    assert error["Error"]["Code"] == "ReplyNotKeptException" and "was applied" in error["Error"]["Message"], error
+    assert error["ResponseMetadata"]["RetryAttempts"] == 1, error
+    removed = third.delete_item(TableName="things", Key=key("large"), ReturnValues="ALL_OLD")
+    assert removed["Attributes"]["n"] == number(6)
 
 
 def bad_input_has_no_effect():
@@ -212,11 +252,17 @@ def expired_items_are_deleted():
 
 if sys.argv[1] == "show":
     # This changes nothing as long as the nodes remember these requests.
-    add_once(NODES[2], 3)
+    add_once(NODES[1], 3)
     for table in first.list_tables()["TableNames"]:
         pprint(second.describe_table(TableName=table)["Table"])
         pprint(second.describe_time_to_live(TableName=table)["TimeToLiveDescription"])
         pprint(scan(third, table))
+elif sys.argv[1] == "ignore":
+    for attempt in (1, 2):
+        fields = {"amz-sdk-invocation-id": "one", "amz-sdk-request": f"attempt={attempt}"}
+        post(NODES[2], "UpdateItem", addition("ignored"), fields)
+        third.transact_write_items(TransactItems=[{"Update": addition("ignored")}], ClientRequestToken="two")
+    assert first.get_item(TableName="things", Key=key("ignored"))["Item"]["n"] == number(3)
 else:
     for check in (
         a_time_to_live_is_switched_on,
@@ -224,6 +270,8 @@ else:
         pynamodb_has_indexes_versions_and_transactions,
         an_index_is_added_under_writes,
         a_repeated_request_counts_once,
+        workers_that_share_their_invocation_ids_all_count,
+        a_retry_whose_item_is_no_longer_kept_ends_with_an_error,
         bad_input_has_no_effect,
         expired_items_are_deleted,
     ):

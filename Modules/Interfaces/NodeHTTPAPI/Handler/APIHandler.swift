@@ -50,7 +50,10 @@ final class APIHandler: HTTPHandler {
 
     func accept(_ head: HTTPHead) -> Acceptance<ParsedRequest> {
         let (head, fields): (RequestHead, HTTPHeaders) = (RequestHead(head), head.fields)
-        if head.amazonTarget != nil { tableCall = TableCall(head, fields: fields, at: api.gate, by: visitor) }
+        if head.amazonTarget != nil {
+            tableCall = TableCall(
+                head, fields: fields, at: api.gate, by: visitor, trustsIDs: api.configuration.trustsInvocationIDs)
+        }
         do throws(Problem) {
             let isOpen: Bool = head.target.path == "/healthz" || head.target.path == "/readyz"
             origin = try api.access.check(head, isOpen: isOpen)

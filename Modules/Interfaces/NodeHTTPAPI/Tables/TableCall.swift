@@ -20,20 +20,15 @@ final class TableCall {
     private var claim: (signature: RequestSignature, visitor: any SigningVisitor)?
 
     /// Returns `nil` for a request to another route.
-    init?(_ head: RequestHead, fields: HTTPHeaders, at gate: Gate, by visitor: (any Visitor)?) {
+    init?(_ head: RequestHead, fields: HTTPHeaders, at gate: Gate, by visitor: (any Visitor)?, trustsIDs: Bool) {
         guard let target = head.amazonTarget, head.method == .POST, head.target.path == "/" else { return nil }
         (self.gate, self.visitor, field) = (gate, visitor, head.authorization.flatMap(SignatureField.init))
         operation =
             target.hasPrefix(Self.targetPrefix) ? String(target.dropFirst(Self.targetPrefix.utf8.count).prefix(64)) : ""
+        let attempt = trustsIDs ? SDKAttempt(fields) : nil
         origin = DynamoCall.Origin(
-            caller: "", invocation: fields.first(name: "amz-sdk-invocation-id"),
-            isRetry: fields.first(name: "amz-sdk-request").map(Self.isRetry) ?? false,
+            caller: "", invocation: attempt?.invocation, isRetry: attempt?.mayBeRetry ?? false,
             region: field?.region ?? "us-east-1", host: head.host ?? "")
-    }
-
-    /// Reads a field such as `attempt=2; max=4`.
-    static func isRetry(_ field: String) -> Bool {
-        field.split(separator: ";").contains { $0.trimmed.hasPrefix("attempt=") && $0.trimmed != "attempt=1" }
     }
 
     /// Decides whether the body is read.

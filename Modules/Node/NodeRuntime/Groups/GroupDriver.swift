@@ -60,7 +60,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     {
         (self.view, self.shards, self.control, self.limits) = (view, shards, control, limits)
         shard = shards[shards.count - 1]
-        tables = TableDriver(on: shard.eventLoop)
+        tables = TableDriver(on: shard.eventLoop, observers: control.observers)
         scrub = GroupScrub(control: control)
         var own: GroupLimits = GroupLimits()
         own.cacheBytes = min(own.cacheBytes, (memoryLimit ?? .max) / 32)

@@ -1,6 +1,7 @@
 import NIOCore
 import NodeCore
 import NodeGate
+import NodeMetrics
 import Ring
 import RowGroups
 import StateMachines
@@ -15,10 +16,12 @@ final class TableDriver: TableService, @unchecked Sendable {
     private static let visitInterval: Duration = .seconds(5)
     /// The visits from one full sweep of a group to the next: an hour.
     private static let sweepVisits: Int = 720
+    private static let warningInterval: Duration = .seconds(600)
 
     /// The requests that other threads have left; `nil` once the driver has stopped.
     private let inbox: Mutex<[(TableRequest, Completion)]?> = Mutex([])
     private let eventLoop: any EventLoop
+    private let observers: NodeObservers
     private let plane: TablePlane = TablePlane(seed: .random(in: 0 ... .max))
     private var groups: GroupDriver?
     /// Why the cluster cannot have tables yet.
@@ -28,9 +31,11 @@ final class TableDriver: TableService, @unchecked Sendable {
     private var lastClient: UInt64 = 0
     private var visits: (count: Int, next: Instant) = (0, Clock.now().advanced(by: visitInterval))
     private var timer: DeadlineTimer = DeadlineTimer()
+    private var nextWarning: Instant = Clock.now()
 
-    init(on eventLoop: any EventLoop) {
+    init(on eventLoop: any EventLoop, observers: NodeObservers) {
         self.eventLoop = eventLoop
+        self.observers = observers
     }
 
     /// Serves a request from any thread. Calls `completion` once, on any thread.
@@ -51,6 +56,8 @@ final class TableDriver: TableService, @unchecked Sendable {
 
     func adopt(_ view: ClusterView) {
         refusal = Capabilities.tables.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
+        let areCounted = Capabilities.countedAttempts.refusal(by: view.ring.members) == nil
+        plane.receive(.attemptsAreCounted(areCounted), at: Clock.now(), into: &effects)
     }
 
     func stop() {
@@ -101,6 +108,11 @@ final class TableDriver: TableService, @unchecked Sendable {
         for effect in effects.takeAll() {
             switch effect {
             case .reply(let outcome, let client): clients.removeValue(forKey: client)?(outcome)
+            case .reportCollision(let table):
+                observers.count(.invocationCollision)
+                guard nextWarning <= now else { break }
+                nextWarning = now.advanced(by: Self.warningInterval)
+                observers.log?.noteCollision(in: table)
             case .perform(let request, let group, let call):
                 _ = groups.perform(request, on: group) { self.receive($0, of: call) }
             }

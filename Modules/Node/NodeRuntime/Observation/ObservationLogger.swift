@@ -33,6 +33,13 @@ struct ObservationLogger: Sendable {
         logger.warning("\(problem.message)")
     }
 
+    /// Logs that two calls of DynamoDB's interface had the same invocation ID and the same body.
+    func noteCollision(in table: String) {
+        logger.warning(
+            "a collision of invocation IDs: two calls had the same one, and both were served; but a retry can be taken for the other call, and its write is then lost. Give forked clients their own random numbers, or start the nodes with --invocation-ids ignore",
+            metadata: ["table": "\(table)"])
+    }
+
     private func note(_ observation: NodeObservation) {
         switch observation {
         case .shard: break

@@ -24,6 +24,7 @@ struct TableDescription {
             json.write("TableId", uuid)
             writeSize(at: 0, as: "TableSizeBytes", to: &json)
             json.write("PendingIntents", literal: sizes?.reduce(0) { $0 + $1.intentCount })
+            json.write("ReceiptBytes", literal: sizes?.first?.receiptBytes)
             json.object("BillingModeSummary") { json in
                 json.write("BillingMode", settings.billingMode)
                 if settings.isOnDemand { json.write("LastUpdateToPayPerRequestDateTime", literal: created) }

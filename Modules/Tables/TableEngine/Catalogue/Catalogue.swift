@@ -44,14 +44,10 @@ final class Catalogue {
             guard withSizes else { return next(.success(.table(table, sizes: nil))) }
             let step: Measure = Measure(spaces: [table.schema.id] + table.schema.indexes.map(\.id))
             gatherAll(Array(0..<calls.limits.shardCount)) {
-                calls.send(step, to: .shard($0), then: $1)
+                step.send(to: $0, by: calls, then: $1)
             } then: { result in
                 let sums: [TableSize]? = try? result.get().reduce(step.spaces.map { _ in TableSize() }) { sums, sizes in
-                    zip(sums, sizes).map {
-                        TableSize(
-                            itemCount: $0.itemCount + $1.itemCount, byteCount: $0.byteCount + $1.byteCount,
-                            intentCount: $0.intentCount + $1.intentCount)
-                    }
+                    zip(sums, sizes).map { $0.adding($1) }
                 }
                 next(.success(.table(table, sizes: sums?.count == step.spaces.count ? sums : nil)))
             }

@@ -2,7 +2,7 @@ import RowGroups
 import StateMachines
 import TableItems
 
-/// Makes the rejection of a retried change final. If an earlier try has a receipt, it returns that instead.
+/// Makes the rejection of a change final for its other tries. If one of them has a receipt, it returns that instead.
 struct RejectEdit: Step {
     static let kind: StepKind = .rejectEdit
     static let isRead: Bool = false

@@ -14,7 +14,8 @@ struct TableEdit {
         of name: String, by change: @escaping TableRequest.Edit, as request: RequestName?, in catalogue: Catalogue,
         then next: @escaping Completion<TableAnswer>
     ) {
-        (self.name, self.change, self.request, self.catalogue, completion) = (name, change, request, catalogue, next)
+        (self.name, self.change, self.catalogue, completion) = (name, change, catalogue, next)
+        self.request = request?.scoped(to: .catalogue, if: catalogue.calls.countsAttempts)
         deadline = catalogue.calls.now.advanced(by: catalogue.calls.limits.timeout)
     }
 
@@ -30,7 +31,7 @@ struct TableEdit {
     private func replace(_ old: Table?, by new: Table) {
         let step: ReplaceTable = ReplaceTable(
             name: name, old: old, new: old?.isDeleting == true ? old : new, request: request)
-        catalogue.calls.send(step, to: .catalogue) { result in
+        catalogue.calls.send(step, to: .catalogue, table: name) { result in
             switch result.value(else: completion) {
             case .replaced(let excerpt):
                 guard let table = excerpt.tables.first else { return completion(.failure(.malformed)) }
@@ -45,10 +46,10 @@ struct TableEdit {
         }
     }
 
-    /// A retry may have been rejected only because its first try was applied.
+    /// A try may have been rejected only because another one was applied.
     private func reject(with error: TableError) {
-        guard let retry = request?.retry else { return end(with: .rejected(error)) }
-        catalogue.calls.send(RejectEdit(request: retry, error: error), to: .catalogue) { result in
+        guard let request, request.isRetry || request.scope != nil else { return end(with: .rejected(error)) }
+        catalogue.calls.send(RejectEdit(request: request, error: error), to: .catalogue, table: name) { result in
             guard let receipt = result.mapError(\.withoutEffect).value(else: completion) else { return }
             end(with: receipt?.results.first ?? .rejected(error))
         }

@@ -38,6 +38,7 @@ final class Calls {
     var effects: [TableEffect] = []
     /// The latest version of the catalogue that any group has told.
     var latestVersion: Int = 0
+    var countsAttempts: Bool = true
     private var lastCall: UInt64 = 0
     private var alarms: Heap<Alarm> = []
     /// None of these is iterated.
@@ -52,14 +53,16 @@ final class Calls {
     var nextDeadline: Instant? { alarms.min?.time }
 
     /// Sends a step, which a shard refuses if it knows a later version than the one that is given.
+    /// A step with a request's name needs the name of its table, for the report of a collision.
     func send<Own: Step>(
-        _ step: Own, to group: TableGroup, version: Int? = nil, then next: @escaping Completion<Own.Answer>
+        _ step: Own, to group: TableGroup, version: Int? = nil, table: String = "",
+        then next: @escaping Completion<Own.Answer>
     ) {
         var program: ByteBuffer = ByteBuffer(capacity: 256)
         program.pack(Own.kind.rawValue, version, step)
         lastCall += 1
         steps[lastCall] = { [unowned self] outcome in
-            let result: Result<Own.Answer, Setback> = answer(in: outcome)
+            let result: Result<Own.Answer, Setback> = answer(in: outcome, for: table)
             next(Own.isRead ? result.mapError(\.withoutEffect) : result)
         }
         let request: GroupRequest = GroupRequest(
@@ -92,13 +95,15 @@ final class Calls {
     /// Drops the functions, which refer to this object.
     func abandon() { (steps, pauses) = ([:], [:]) }
 
-    private func answer<Answer: Packable>(in outcome: GroupOutcome) -> Result<Answer, Setback> {
+    private func answer<Answer: Packable>(in outcome: GroupOutcome, for table: String) -> Result<Answer, Setback> {
         switch outcome {
         case .notApplied(let failure): return .failure(.failed(.notApplied(failure)))
         case .unknown(let failure): return .failure(.failed(.unknown(failure)))
         case .done(var output):
             do {
-                guard try output.unpack() else { return .success(try Answer(packed: output)) }
+                let kind: OutputKind = try output.unpack()
+                if kind == .collision { effects.append(.reportCollision(table: table)) }
+                guard kind == .laterVersion else { return .success(try Answer(packed: output)) }
                 latestVersion = max(latestVersion, try Int(packed: output))
                 return .failure(.outdated)
             } catch {

@@ -92,7 +92,7 @@ final class Transaction {
     private func commit(_ results: [ActionResult], before late: [WritePlan.Part]) {
         let step: Decide = Decide(
             attempt: attempt, name: plan.name, shards: others, results: plan.name == nil ? [] : results)
-        calls.send(step, to: .shard(plan.home)) { [self] result in
+        calls.send(step, to: .shard(plan.home), table: plan.table) { [self] result in
             switch result {
             case .success(let answer) where answer.isCommitted:
                 errand.finish(attempt, in: others)
@@ -112,16 +112,21 @@ final class Transaction {
     }
 
     private func abortion(rejection: [ActionResult]? = nil) -> Decide {
-        let kept: [ActionResult]? = plan.name?.retry == nil ? nil : rejection.map(Receipt.results)
-        return Decide(attempt: attempt, name: plan.name, shards: nil, results: kept)
+        let hasInvocation = plan.name?.invocation != nil
+        // A first try that may still be applied must not use up the receipt of its retry.
+        let skipsReceipt = rejection == nil && hasInvocation && plan.name?.isRetry == false
+        return Decide(
+            attempt: attempt, name: skipsReceipt ? nil : plan.name, shards: nil,
+            results: hasInvocation ? rejection.map(Receipt.results) : nil)
     }
 
     /// Ends an attempt that cannot commit any more.
     private func abort(_ reason: Result<Outcome, Setback>) {
         discardIntents()
-        calls.send(abortion(rejection: try? reason.get().results), to: .shard(plan.home)) { [self] result in
+        let step = abortion(rejection: try? reason.get().results)
+        calls.send(step, to: .shard(plan.home), table: plan.table) { [self] result in
             // A full disk may have refused only the receipt.
-            if case .failure = result, plan.name?.retry != nil {
+            if case .failure = result, plan.name?.invocation != nil {
                 calls.send(abortion(), to: .shard(plan.home)) { _ in }
             }
             // A condition may have failed only because a repetition of this request was faster.
@@ -147,7 +152,10 @@ final class Transaction {
 
     private func end(with receipt: Receipt) {
         guard receipt.content == plan.name?.content else { return completion(.failure(.failed(.tokenIsUsed))) }
-        guard !receipt.results.isEmpty else { return completion(.failure(.failed(.conflict(plan.places)))) }
+        guard !receipt.results.isEmpty else {
+            let failure: TableFailure? = receipt.details.map { .replyIsDropped(wasApplied: $0.wasApplied) }
+            return completion(.failure(.failed(failure ?? .conflict(plan.places))))
+        }
         end(with: receipt.results, isRepetition: true)
     }
 
@@ -178,7 +186,7 @@ final class Transaction {
         then next: @escaping Completion<Prepare.Answer>
     ) {
         let step: Prepare = Prepare(attempt: attempt, mayWait: mayWait, opening: opening, work: part.work)
-        calls.send(step, to: .shard(part.shard), version: errand.version) { [self] result in
+        calls.send(step, to: .shard(part.shard), version: errand.version, table: plan.table) { [self] result in
             switch result {
             case .success(.blocked(let holders, let blocked, let areOverdue)):
                 errand.settle(holders, in: part.shard, isImpatient: areOverdue) { [self] result in

@@ -14,6 +14,8 @@ struct WritePlan {
     /// Whether the parts are prepared one after the other, by their shards. Only then can they wait without a deadlock.
     private(set) var isOrdered: Bool = false
     let name: RequestName?
+    /// The name of the table of the first item, if the write has a name.
+    private(set) var table: String = ""
 
     /// Plans work of the upkeep.
     init(_ work: Work, in shard: Int) {
@@ -32,7 +34,16 @@ struct WritePlan {
             let home: Int = errand.calls.limits.shard(ofHash: RowKeys.hash(of: name.digest))
             shards = [shards.first { $0.shard == home } ?? (home, [])] + shards.filter { $0.shard != home }
         }
-        self.name = name
+        if let name, let first = actions.first?.item.table {
+            // A write to several tables must not be applied again to those that have stayed.
+            let scope = RequestName.Scope(
+                space: tables[first].schema.id,
+                endsWithTable: name.content == nil && actions.allSatisfy { $0.item.table == first })
+            self.name = name.scoped(to: scope, if: errand.calls.countsAttempts)
+            table = tables[first].schema.name
+        } else {
+            self.name = nil
+        }
         parts = shards.map { shard, places in
             let used: [Int] = places.map { actions[$0].item.table }.distinct
             let own: [Work.Action] = places.map {

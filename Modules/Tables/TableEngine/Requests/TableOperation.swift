@@ -30,25 +30,6 @@ package struct ItemAddress: Hashable, Sendable {
     }
 }
 
-/// What the repetitions of a write have in common, so that only one of them is applied within ten minutes.
-package struct RequestName: Equatable, Sendable {
-    package enum Kind: Equatable, Sendable {
-        /// The digest covers the content. If a retry is rejected, that is final too.
-        case invocation(isRetry: Bool)
-        /// The client has chosen the name, and must not use it for another content, of which this is the digest.
-        /// A rejection is final only for the invocation, since the client may try again with its token.
-        indirect case token(content: UInt64, invocation: RequestName? = nil)
-    }
-
-    /// A hash, and the caller, who must not be able to choose the name of another.
-    package let digest: ByteBuffer
-    package let kind: Kind
-
-    package init(digest: ByteBuffer, _ kind: Kind) {
-        (self.digest, self.kind) = (digest, kind)
-    }
-}
-
 /// A page of a query or a scan, before any filter. It ends with the item that reaches the limit, or 1 MiB.
 package struct PageRequest: Sendable {
     package enum Extent: Sendable {

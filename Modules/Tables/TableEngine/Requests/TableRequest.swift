@@ -40,6 +40,8 @@ package enum TableFailure: Error, Equatable, Sendable {
     case transactionIsTooLarge
     /// A request with the same token and another content was applied.
     case tokenIsUsed
+    /// An earlier try was applied or rejected, and the items that it has returned are no longer kept.
+    case replyIsDropped(wasApplied: Bool)
     case notApplied(GroupFailure)
     case unknown(GroupFailure)
 }
@@ -50,4 +52,13 @@ package struct TableSize: Equatable, Sendable {
     package var byteCount: Int = 0
     /// The rows that transactions hold.
     package var intentCount: Int = 0
+    /// The receipts of a table, with the replies that they keep; `nil` until all members count them.
+    package var receiptBytes: Int?
+
+    func adding(_ other: TableSize) -> TableSize {
+        TableSize(
+            itemCount: itemCount + other.itemCount, byteCount: byteCount + other.byteCount,
+            intentCount: intentCount + other.intentCount,
+            receiptBytes: other.receiptBytes.map { $0 + (receiptBytes ?? 0) })
+    }
 }

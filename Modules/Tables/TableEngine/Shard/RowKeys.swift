@@ -12,6 +12,8 @@ enum RowKeys {
         case receipt = 3
         case expiry = 4
         case item = 5
+        case reply = 6
+        case tally = 7
     }
 
     static let hashes: Range<Int> = 0..<1 << 32

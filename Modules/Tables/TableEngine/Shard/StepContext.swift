@@ -35,6 +35,10 @@ final class StepContext {
     var awaited: ByteBuffer?
     /// Whether the step stores something that a full disk has to refuse. All else ends transactions or frees space.
     var addsData: Bool = false
+    /// Whether the request is a first try that has met the receipt of another one.
+    var sharesInvocation: Bool = false
+    /// Whether such a request ends with this step.
+    var reportsCollision: Bool = false
 
     init(_ rows: GroupRows, at time: CommonTime, limits: TableLimits) throws(GroupFailure) {
         (self.rows, self.time, self.limits) = (rows, time, limits)
@@ -43,6 +47,8 @@ final class StepContext {
 
     var intents: Intents { Intents(context: self) }
     var receipts: Receipts { Receipts(context: self) }
+    /// The generations that have receipts, the later one first.
+    var generations: [UInt64] { [state.generation, state.generation &- 1] }
 
     /// A time that has surely come, in milliseconds since 1970.
     var certainTime: UInt64 { time.agreement == .unchecked ? 0 : time.wall }

@@ -12,6 +12,7 @@ struct Fence: Step, Equatable, Sendable {
 
     func run(in context: StepContext) throws(GroupFailure) -> Done {
         try context.raiseVersion(to: version)
+        for space in dropped { try KeptReplies(context: context).drop(in: space) }
         for rows in dropped.flatMap({ [RowKeys.all(.item, in: $0), RowKeys.all(.expiry, in: $0)] }) {
             try context.rows.remove(rows)
             try context.rows.remove(Intents.keys(on: rows))

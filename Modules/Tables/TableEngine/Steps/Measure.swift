@@ -23,6 +23,49 @@ struct Measure: Step {
                 intentCount: try context.rows.count(in: Intents.keys(on: RowKeys.all(.item, in: space))))
         }
     }
+
+    /// Measures a shard, and also the receipts of the first space if all members can.
+    func send(to shard: Int, by calls: Calls, then next: @escaping Completion<[TableSize]>) {
+        guard calls.countsAttempts else { return calls.send(self, to: .shard(shard), then: next) }
+        calls.send(MeasureWithReceipts(items: self), to: .shard(shard)) { next($0.map(\.sizes)) }
+    }
+}
+
+/// Does the same as ``Measure``, and adds the bytes of the receipts of the first space.
+struct MeasureWithReceipts: Step {
+    struct Answer {
+        var sizes: [TableSize]
+    }
+
+    static let kind: StepKind = .measureWithReceipts
+    static let isRead: Bool = true
+
+    let items: Measure
+
+    func run(in context: StepContext) throws(GroupFailure) -> Answer {
+        var sizes = try items.run(in: context)
+        if let table = items.spaces.first {
+            sizes[0].receiptBytes = try ReceiptTally(space: table, context: context).byteCount()
+        }
+        return Answer(sizes: sizes)
+    }
+}
+
+extension MeasureWithReceipts {
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) { items = try buffer.unpack() }
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(items) }
+}
+
+extension MeasureWithReceipts.Answer: Packable {
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        sizes = try buffer.unpack()
+        if !sizes.isEmpty { sizes[0].receiptBytes = try Int(decoding: &buffer) }
+    }
+
+    func encode(into buffer: inout ByteBuffer) {
+        buffer.pack(sizes)
+        if let bytes = sizes.first?.receiptBytes { buffer.pack(bytes) }
+    }
 }
 
 extension Measure {

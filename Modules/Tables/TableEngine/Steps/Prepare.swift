@@ -42,7 +42,9 @@ struct Prepare: Step {
     let work: Work
 
     func run(in context: StepContext) throws(GroupFailure) -> Answer {
-        if let receipt = try context.receipts.receipt(of: opening?.name) { return .repeated(receipt) }
+        if let receipt = try context.receipts.receipt(of: opening?.name, knowsLatestTable: true) {
+            return .repeated(receipt)
+        }
         let draft: WriteDraft = try WriteDraft(work, isSole: opening?.isSole ?? false, in: context)
         if let first = draft.obstacles.first {
             let intents: [Intent] = draft.obstacles.map(\.held.intent)

@@ -7,7 +7,7 @@ import TableItems
 /// A program for one group of tables.
 ///
 ///     program   kind n · optional version n · the step
-///     output    0 · the answer,   or   1 · the group's later version n
+///     output    0 · the answer,   or   1 · the group's later version n,   or   2 · the answer after a collision
 protocol Step: Packable {
     associatedtype Answer: Packable
 
@@ -32,6 +32,14 @@ enum StepKind: Int {
     case resolve = 9
     case tidy = 10
     case rejectEdit = 11
+    case measureWithReceipts = 12
+}
+
+/// The first number of an output.
+enum OutputKind: Int, Packable {
+    case answer = 0
+    case laterVersion = 1
+    case collision = 2
 }
 
 /// The answer of a step that has nothing to tell.
@@ -59,11 +67,12 @@ package enum TableInterpreter {
         var output: ByteBuffer = ByteBuffer(capacity: 256)
         if let version, version < context.state.version, kind != .prepare || !PlantedBug.outdatedWriterPasses.isPlanted
         {
-            output.pack(true, context.state.version)
+            output.pack(OutputKind.laterVersion, context.state.version)
             return ProgramEnd(output)
         }
         func run<Own: Step>(_: Own.Type) throws(GroupFailure) {
-            output.pack(false, try Own(stored: rest).run(in: context))
+            let answer = try Own(stored: rest).run(in: context)
+            output.pack(context.reportsCollision ? OutputKind.collision : .answer, answer)
         }
         switch kind {
         case .lookUp: try run(LookUp.self)
@@ -78,6 +87,7 @@ package enum TableInterpreter {
         case .resolve: try run(Resolve.self)
         case .tidy: try run(Tidy.self)
         case .rejectEdit: try run(RejectEdit.self)
+        case .measureWithReceipts: try run(MeasureWithReceipts.self)
         }
         // An older writer would not remove the entries that this one has added to a new index.
         if let version, rows.hasWritten, !PlantedBug.newerWriterLeavesFence.isPlanted {

@@ -10,6 +10,8 @@ package final class IdealTables {
     var groups: [ByteBuffer: IdealGroup] = [:]
     /// Sees each program, and may return an outcome in place of its run.
     var intercept: (GroupRequest, _ group: ByteBuffer) -> GroupOutcome? = { _, _ in nil }
+    /// The table of each collision.
+    package private(set) var collisions: [String] = []
     private let limits: TableLimits
     private let planes: [TablePlane]
     private var generator: SeededGenerator = SeededGenerator(seed: 1)
@@ -26,6 +28,11 @@ package final class IdealTables {
             preconditionFailure("\(request) has no outcome")
         }
         return outcome
+    }
+
+    /// Tells a node whether all members count attempts.
+    func countAttempts(_ areCounted: Bool, at node: Int) {
+        _ = handle(.attemptsAreCounted(areCounted), by: planes[node])
     }
 
     /// Lets some time pass, and then visits each group.
@@ -45,6 +52,8 @@ package final class IdealTables {
                 switch effect {
                 case .reply(let outcome, _):
                     reply = outcome
+                case .reportCollision(let table):
+                    collisions.append(table)
                 case .perform(let request, let group, let call):
                     let outcome: GroupOutcome = intercept(request, group) ?? run(request, on: group)
                     plane.receive(.answered(outcome, call: call), at: now, into: &effects)

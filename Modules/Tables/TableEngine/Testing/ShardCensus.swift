@@ -5,6 +5,7 @@ import StateMachines
 package struct ShardCensus: Equatable {
     package let intents: Int
     package let records: Int
+    /// Receipts, kept replies and tallies.
     package let receipts: Int
     /// Items, and the entries of indexes and of times to live.
     package let rows: Int
@@ -12,7 +13,9 @@ package struct ShardCensus: Equatable {
     package init(of shard: GroupRows) throws(GroupFailure) {
         intents = try shard.count(in: RowKeys.all(.intent))
         records = try shard.count(in: RowKeys.all(.record))
-        receipts = try shard.count(in: RowKeys.all(.receipt))
+        receipts =
+            try shard.count(in: RowKeys.all(.receipt)) + shard.count(in: RowKeys.all(.reply))
+            + shard.count(in: RowKeys.all(.tally))
         rows = try shard.count(in: RowKeys.all(.item)) + shard.count(in: RowKeys.all(.expiry))
     }
 }

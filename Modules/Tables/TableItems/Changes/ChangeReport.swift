@@ -34,6 +34,9 @@ package struct ChangeReport: Equatable, Sendable {
 }
 
 extension ChangeReport: Packable {
+    /// Returns whether a report has ``values``, without decoding them.
+    package static func hasValues(packed: ByteBuffer) -> Bool { packed.readableBytesView.first == 1 }
+
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         (values, units, indexUnits) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
     }

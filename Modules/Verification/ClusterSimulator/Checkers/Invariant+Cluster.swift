@@ -21,7 +21,7 @@ extension Invariant {
         .groupsAreLinearizable, .programsRunOnce, .headsHaveTheirPages, .groupsLeaveNothing, .waitersAreServed,
     ]
     static let ofTables: [Invariant] = [
-        .tablesAreSerializable, .repetitionsCountOnce, .indexesEqualTables, .tablesLeaveNothing,
+        .tablesAreSerializable, .repetitionsCountOnce, .firstTriesCount, .indexesEqualTables, .tablesLeaveNothing,
     ]
     static let ofCaches: [Invariant] = [.onlyCachedValuesGo, .cachesMakeRoom, .cachesKeepWhatFits]
 
@@ -170,6 +170,8 @@ extension Invariant {
         "tablesAreSerializable", "transactions, writes and reads of items and indexes are strictly serializable")
     package static let repetitionsCountOnce: Invariant = Invariant(
         "repetitionsCountOnce", "the repetitions of a named write get the reply of the one that was applied")
+    package static let firstTriesCount: Invariant = Invariant(
+        "firstTriesCount", "first tries that share a name are all applied, except for one that a retry has overtaken")
     package static let indexesEqualTables: Invariant = Invariant(
         "indexesEqualTables", "in the end each index has exactly the entries of its table")
     package static let tablesLeaveNothing: Invariant = Invariant(

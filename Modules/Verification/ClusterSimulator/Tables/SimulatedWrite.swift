@@ -5,10 +5,12 @@ import TableItems
 
 /// A write of some items, with all of its tries. Those of a named write count as one.
 final class SimulatedWrite {
-    enum Naming {
+    enum Naming: Equatable {
         case none
         case invocation
         case token
+        /// The only try of a forked worker, which has the invocation of another write, and no condition.
+        case shared(with: Int, isRetry: Bool)
     }
 
     let actions: [ModelAction]
@@ -30,6 +32,7 @@ final class SimulatedWrite {
             switch naming {
             case .none: nil
             case .invocation: invocation
+            case .shared(let writer, let isRetry): RequestName(digest: writer.packed, .invocation(isRetry: isRetry))
             case .token:
                 RequestName(digest: "token \(actions[0].writer)".packed, .token(content: 1, invocation: invocation))
             }
@@ -49,16 +52,28 @@ final class SimulatedWrite {
         }
     }
 
+    /// Returns whether its first try was taken for a repetition, in a reply before some time.
+    func isAbsorbed(before end: Int64) -> Bool {
+        guard case let reply?? = tries.first, reply.time < end else { return false }
+        return switch reply.result {
+        case .success(.written(_, isRepetition: true)), .failure(.replyIsDropped): true
+        default: false
+        }
+    }
+
     /// Returns what the replies before some time say.
     func events(before end: Int64) throws(Violation) -> [TableHistory.Event] {
+        if case .shared = naming, isAbsorbed(before: end) { return [] }
         var (events, isInDoubt, isRefused): ([TableHistory.Event], Bool, Bool) = ([], false, false)
-        var applied: [(time: Int64, reports: [ByteBuffer])] = []
+        var applied: [(time: Int64, reports: [ByteBuffer]?)] = []
         for (number, reply) in tries.enumerated() {
             switch reply.flatMap({ $0.time < end ? $0 : nil }) {
             case nil, (_, .failure(.unknown))?:
                 isInDoubt = true
             case (let time, .success(.written(let reports, _)))?:
                 applied.append((time, reports))
+            case (let time, .failure(.replyIsDropped(let wasApplied)))?:
+                if wasApplied { applied.append((time, nil)) } else { isRefused = true }
             case (let time, .success(.rejected(let errors)))?:
                 isRefused = isRefused || number > 0
                 for case (let action, let error?) in zip(actions, errors) {
@@ -77,10 +92,11 @@ final class SimulatedWrite {
             return events
                 + (isInDoubt && !isRefused ? [TableHistory.Event(began: began, ended: nil, actions: actions)] : [])
         }
-        guard !isRefused, applied.allSatisfy({ $0.reports == first.reports }) else {
+        let replies = applied.compactMap(\.reports)
+        guard !isRefused, Set(replies).count <= 1 else {
             throw flaw("has different replies")
         }
-        let facts: [TableHistory.Fact] = zip(actions, first.reports).map { action, report in
+        let facts: [TableHistory.Fact] = zip(actions, replies.first ?? []).map { action, report in
             .equals(action.name.place, (try? ChangeReport(packed: report))?.values.map(ModelItem.init))
         }
         return events + [TableHistory.Event(began: began, ended: first.time, facts: facts, actions: actions)]

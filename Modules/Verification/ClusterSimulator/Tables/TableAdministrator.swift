@@ -55,8 +55,9 @@ final class TableAdministrator {
             guard !isStopped else { return }
             editCount += 1
             let change: TableRequest = drawChange()
-            send(change, number: editCount, isRetry: false)
-            if generator.chance(1, in: 3) {
+            let isRetried = generator.chance(1, in: 3)
+            send(change, number: editCount, isRetry: false, sharesName: !isRetried && !nodes.isUpgrading)
+            if isRetried {
                 nodes.cluster.after(generator.logUniform(100_000...200_000_000)) { [unowned self, editCount] in
                     if !isStopped { send(change, number: editCount, isRetry: true) }
                 }
@@ -66,18 +67,21 @@ final class TableAdministrator {
     }
 
     /// Sends one try of a change, which also adds its number to the table's settings.
-    private func send(_ request: TableRequest, number: Int, isRetry: Bool) {
+    private func send(_ request: TableRequest, number: Int, isRetry: Bool, sharesName: Bool = false) {
         guard case .edit(let name, _, let change) = request else { return }
-        let own: RequestName = RequestName(digest: number.packed, .invocation(isRetry: isRetry))
+        let own: RequestName = RequestName(digest: (sharesName ? 0 : number).packed, .invocation(isRetry: isRetry))
         let noted: TableRequest = .edit(name, request: own) { old throws(TableError) in
             var table: Table = try change(old)
             table.settings = (((try? [Int](packed: table.settings)) ?? []) + [number]).packed
             return table
         }
         nodes.send(noted) { [unowned self] outcome in
-            guard case .success(.table(let table, _)) = outcome, let numbers = try? [Int](packed: table.settings),
-                Set(numbers).count < numbers.count
+            guard case .success(.table(let table, _)) = outcome, let numbers = try? [Int](packed: table.settings)
             else { return }
+            if !table.isDeleting, numbers.last != number {
+                violation = Violation(.firstTriesCount, "change \(number) of \(name) was acknowledged, and not applied")
+            }
+            guard Set(numbers).count < numbers.count else { return }
             violation = Violation(.repetitionsCountOnce, "the table \(name) has had the changes \(numbers)")
         }
     }

@@ -13,6 +13,7 @@ final class TableClients {
     /// What the reads of each round have seen.
     private(set) var histories: [TableHistory] = [TableHistory()]
     private var writes: [SimulatedWrite] = []
+    private var forks: [ForkedWorkers] = []
     /// What is left of the round. A failed write takes more, because it makes the search longer.
     private var budget: Int = 30
     private let longestPause: Int64
@@ -44,6 +45,7 @@ final class TableClients {
     /// Judges the replies before some time.
     func judge(before end: Int64) throws(Violation) {
         if let violation = violation ?? administrator.violation, end == .max { throw violation }
+        for workers in forks { try workers.judge(before: end) }
         var judged: [TableHistory] = histories.map { TableHistory(events: $0.events.filter { $0.ended ?? end < end }) }
         for write in writes { judged[write.actions[0].name.round].events += try write.events(before: end) }
         for (round, history) in judged.enumerated() {
@@ -71,6 +73,8 @@ final class TableClients {
             switch generator.below(10) {
             case 0..<3 where isMoving: send(move(from: names[0], to: names[1]))
             case _ where isMoving: get(names, then: waiting { [unowned self] _ in scheduleTurn() })
+            case 0 where !nodes.isUpgrading && generator.chance(1, in: 3):
+                fork(on: names.prefix(1 + Int(generator.below(2))))
             case 0..<5: send(drawWrite(of: names.prefix(max(Int(generator.below(4)), 1))))
             case 5..<8:
                 get(
@@ -101,11 +105,22 @@ final class TableClients {
                 name: name, kind: kinds[Int(generator.below(5))], writer: writes.count,
                 mustExist: generator.chance(1, in: 5) ? generator.chance(2, in: 3) : nil)
         }
-        let naming: SimulatedWrite.Naming = generator.chance(1, in: 3) ? .none : names.count > 1 ? .token : .invocation
+        let hasToken = names.count > 1 && generator.chance(3, in: 4)
+        let naming: SimulatedWrite.Naming = generator.chance(1, in: 3) ? .none : hasToken ? .token : .invocation
         writes.append(
             SimulatedWrite(
                 actions, naming: naming, reachesFurther: names.count > 1 && generator.chance(1, in: 6), at: now))
         return writes[writes.count - 1]
+    }
+
+    private func fork(on names: ArraySlice<ItemName>) {
+        let workers = ForkedWorkers(
+            writes.count..<writes.count + 3, of: names, hasRetry: generator.chance(1, in: 2), at: now)
+        forks.append(workers)
+        writes += workers.writes
+        budget -= 12
+        let next = waiting { [unowned self] _ in scheduleTurn() }
+        for write in workers.writes { write.send(to: nodes, then: next) }
     }
 
     private func move(from source: ItemName, to target: ItemName) -> SimulatedWrite {

@@ -25,6 +25,8 @@ final class TableNodes {
     /// The milliseconds by which all clocks are ahead, and the most by which one is further ahead.
     var clockError: (common: UInt64, own: UInt64) = (0, 0)
     var isVisiting: Bool = true
+    /// Whether the nodes keep changing their minds on whether all members count attempts.
+    let isUpgrading: Bool
     unowned let cluster: any TableCluster
     /// What each run of the empty program has counted. Its output is its number.
     private(set) var censuses: [ShardCensus] = []
@@ -34,6 +36,7 @@ final class TableNodes {
 
     init(in cluster: any TableCluster, seed: UInt64) {
         (self.cluster, generator) = (cluster, SeededGenerator(seed: seed))
+        isUpgrading = generator.chance(1, in: 4)
         limits.shardCount = 2 + Int(generator.below(4))
         limits.batchItems = 1 << generator.below(6)
         limits.batchIntents = 1 << generator.below(8)
@@ -42,6 +45,10 @@ final class TableNodes {
             limits.pendingAge = UInt64(generator.logUniform(20...3000))
         }
         if generator.chance(1, in: 3) { clockError.own = 20_000 }
+        if generator.chance(2, in: 3) {
+            limits.smallReplyBytes = 0
+            limits.keptReplyBytes = 64 << generator.below(5)
+        }
     }
 
     /// Whether a request has no outcome, although its node is still running.
@@ -50,6 +57,9 @@ final class TableNodes {
     /// Sends a request to any node.
     func send(_ request: TableRequest, then next: @escaping (TableOutcome) -> Void) {
         guard let node = cluster.tableNodes.randomElement(using: &generator) else { return }
+        if isUpgrading {
+            deliver(.attemptsAreCounted(generator.chance(1, in: 2)), to: node, life: cluster.life(of: node))
+        }
         requests.append((node, cluster.life(of: node), next))
         deliver(.requested(request, client: UInt64(requests.count - 1)), to: node, life: cluster.life(of: node))
     }
@@ -94,6 +104,8 @@ final class TableNodes {
                     preconditionFailure("request \(client) has two outcomes")
                 }
                 request.next(outcome)
+            case .reportCollision:
+                break
             case .perform(let request, let group, let call):
                 cluster.perform(request, on: group, at: node) { [unowned self] in
                     deliver(.answered($0, call: call), to: node, life: life)
