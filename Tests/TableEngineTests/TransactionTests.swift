@@ -115,6 +115,34 @@ import Testing
         #expect(page.items.count == 3 && page.isCut)
     }
 
+    @Test(arguments: [5, 7]) func `entries may be too large for a message, up to a limit`(indexCount: Int) throws {
+        let shop = Shop(key: KeySchema(partition: KeyAttribute("p", .string), sort: KeyAttribute("s", .number)))
+        shop.edit {
+            $0.schema.indexes = (0..<indexCount).map {
+                IndexSchema(name: "i\($0)", key: Shop.index.key, isGlobal: true, projected: nil)
+            }
+        }
+        shop.tables.intercept = { [unowned shop] request, name in
+            let before = shop.tables.groups
+            let outcome = shop.tables.run(request, on: name)
+            guard case .done(let output) = outcome,
+                max(output.readableBytes, request.program.readableBytes) > GroupLimits.messageBytes
+            else { return outcome }
+            shop.tables.groups = before
+            return .notApplied(GroupFailure(.tooLarge, "a message"))
+        }
+        let large = Item.Attribute(bytes("v"), .binary(ByteBuffer(repeating: 1, count: 400_000)))
+        let changes = (0..<10).map { ItemChange(.put, Item(item("p=a c=red s=\($0)").attributes + [large])) }
+        let result = shop.perform { schema throws(TableError) in
+            .write(
+                try changes.map { change throws(TableError) in
+                    (ItemAddress(table: 0, key: try change.key(in: schema)), change)
+                }, name: nil)
+        }
+        #expect("\(result)".contains(indexCount == 5 ? "written" : "the indexes i0, i1"))
+        #expect(try shop.census() == (indexCount == 5 ? [.item: 60, .record: 1] : [:]))
+    }
+
     @Test func `intents that are too large for one step are resolved in several, the item last`() throws {
         var left: [[Bool]] = []
         shop.tables.intercept = { [unowned shop] request, name in

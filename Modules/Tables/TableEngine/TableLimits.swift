@@ -5,6 +5,8 @@ package struct TableLimits: Sendable {
     /// The size of a transaction's items, and of a page.
     static let transactionBytes: Int = 4 << 20
     static let pageBytes: Int = 1 << 20
+    /// The entries that a write may send to one shard. Its home has to resolve as many in one step.
+    static let entryBytes: Int = 24 << 20
 
     /// Stored data depends on it.
     package var shardCount: Int = 64

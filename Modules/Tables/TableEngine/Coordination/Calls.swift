@@ -15,6 +15,11 @@ enum Setback: Error {
 
     var failure: TableFailure { if case .failed(let failure) = self { failure } else { Self.timeout.failure } }
 
+    /// Whether a step had no effect, because it, its changes or its answer were too large for a group.
+    var isTooLarge: Bool {
+        if case .failed(.notApplied(let failure)) = self { failure.kind == .tooLarge } else { false }
+    }
+
     /// The same for a request that has no effect, whatever has become of this step.
     var withoutEffect: Setback {
         if case .failed(.unknown(let failure)) = self { .failed(.notApplied(failure)) } else { self }

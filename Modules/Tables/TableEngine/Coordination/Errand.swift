@@ -74,7 +74,7 @@ struct Errand {
         var step: Resolve = decided
         step.limit = min(step.limit, calls.limits.batchIntents)
         calls.send(step, to: .shard(shard)) { result in
-            if case .failure(.failed(.notApplied(let failure))) = result, failure.kind == .tooLarge, step.limit > 1 {
+            if case .failure(let setback) = result, setback.isTooLarge, step.limit > 1 {
                 step.limit = max(step.limit / 4, 1)
                 return resolve(step, in: shard, then: next)
             }

@@ -1,3 +1,4 @@
+import RowGroups
 import StateMachines
 import TableItems
 
@@ -71,7 +72,9 @@ final class PlanRun {
             Transaction.run(
                 WritePlan(actions.map { ($0.item, $0.change) }, on: tables, name: name, for: errand), for: errand
             ) { result in
-                guard let (results, isRepetition) = result.value(else: next) else { return }
+                guard let (results, isRepetition) = result.mapError(self.namingIndexes).value(else: next) else {
+                    return
+                }
                 let reports: [ByteBuffer] = results.compactMap(\.report)
                 next(
                     .success(
@@ -79,6 +82,16 @@ final class PlanRun {
                             ? .written(reports: reports, isRepetition: isRepetition) : .rejected(results.map(\.error))))
             }
         }
+    }
+
+    /// Explains why a write is too large although its items are not.
+    private func namingIndexes(in setback: Setback) -> Setback {
+        guard case .failed(.notApplied(let failure)) = setback, failure.kind == .tooLarge else { return setback }
+        let indexes = tables.flatMap(\.schema.indexes).map(\.name).joined(separator: ", ")
+        guard !indexes.isEmpty else { return setback }
+        let reason =
+            "with the indexes \(indexes), \(failure.reason): write fewer items at once, or project fewer attributes"
+        return .failed(.notApplied(GroupFailure(.tooLarge, reason)))
     }
 
     /// Ends with a failure for each operation that has no result, or for the whole request if none has one.

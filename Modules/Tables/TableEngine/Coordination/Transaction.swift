@@ -1,4 +1,5 @@
 import PlantedBugs
+import RowGroups
 import StateMachines
 import TableItems
 
@@ -57,6 +58,9 @@ final class Transaction {
                 holdItems(of: rest[...], after: [promise] + early)
             case .success:
                 completion(.failure(.malformed))
+            case .failure(let setback) where setback.isTooLarge && plan.parts[0].halves != nil:
+                plan.separateOpening()
+                open()
             case .failure(let setback):
                 if case .failed(.unknown) = setback { calls.send(abortion(), to: .shard(plan.home)) { _ in } }
                 completion(.failure(opening.isSole ? setback : setback.withoutEffect))
@@ -81,7 +85,12 @@ final class Transaction {
             return abort(.failure(.failed(.transactionIsTooLarge)))
         }
         let entries: [RowChange] = promises.flatMap(\.entries)
-        let parts: [WritePlan.Part] = errand.shards(of: entries.map(\.key)).map { shard, places in
+        let shards = errand.shards(of: entries.map(\.key))
+        for (_, places) in shards where places.reduce(0, { $0 + entries[$1].byteCount }) > TableLimits.entryBytes {
+            let reason = "the entries for one shard have more than \(TableLimits.entryBytes >> 20) MiB"
+            return abort(.failure(.failed(.notApplied(GroupFailure(.tooLarge, reason)))))
+        }
+        let parts: [WritePlan.Part] = shards.map { shard, places in
             WritePlan.Part(shard: shard, work: .entries(places.map { entries[$0] }), places: [])
         }
         guard !PlantedBug.entriesFollowTheCommit.isPlanted else { return commit(results, before: parts) }
@@ -168,15 +177,29 @@ final class Transaction {
         of parts: [WritePlan.Part], mayWait: Bool, then next: @escaping ([Prepare.Promise]) -> Void
     ) {
         others = (others + parts.map(\.shard)).distinct.filter { $0 != plan.home }
-        gatherAll(parts) { part, next in
-            prepare(part, opening: nil, mayWait: mayWait) { result in
-                next(
+        gatherAll(parts) {
+            collectPromise(of: $0, mayWait: mayWait, then: $1)
+        } then: { (result: Result<[Prepare.Promise], Setback>) in
+            if let promises = result.value(else: self.abort) { next(promises) }
+        }
+    }
+
+    /// Prepares a part, and its halves one after the other if it is too large for a step.
+    private func collectPromise(
+        of part: WritePlan.Part, mayWait: Bool, then next: @escaping Completion<Prepare.Promise>
+    ) {
+        prepare(part, opening: nil, mayWait: mayWait) { [self] result in
+            guard case .failure(let setback) = result, setback.isTooLarge, let (first, second) = part.halves else {
+                return next(
                     result.flatMap {
                         if case .promised(let promise) = $0 { .success(promise) } else { .failure(.malformed) }
                     })
             }
-        } then: { (result: Result<[Prepare.Promise], Setback>) in
-            if let promises = result.value(else: self.abort) { next(promises) }
+            collectPromise(of: first, mayWait: mayWait) { [self] result in
+                guard let promise = result.value(else: next) else { return }
+                // To wait while it holds rows of the same shard could deadlock.
+                collectPromise(of: second, mayWait: false) { next($0.map(promise.joined)) }
+            }
         }
     }
 

@@ -8,6 +8,23 @@ struct WritePlan {
         let work: Work
         /// The places of its results among those of the write.
         let places: [Int]
+
+        /// Two parts that do the same together; `nil` if it cannot be divided.
+        var halves: (Part, Part)? {
+            func divide<Element>(_ all: [Element], _ work: ([Element]) -> Work) -> (Part, Part)? {
+                let count = all.count / 2
+                guard count > 0 else { return nil }
+                return (
+                    Part(shard: shard, work: work(Array(all[..<count])), places: Array(places.prefix(count))),
+                    Part(shard: shard, work: work(Array(all[count...])), places: Array(places.dropFirst(count)))
+                )
+            }
+            switch work {
+            case .items(let schemas, let actions): return divide(actions) { .items(schemas, $0) }
+            case .entries(let changes): return divide(changes, Work.entries)
+            case .backfill, .expire: return nil
+            }
+        }
     }
 
     private(set) var parts: [Part]
@@ -57,9 +74,15 @@ struct WritePlan {
     var home: Int { parts[0].shard }
     var places: [Int] { parts.flatMap(\.places) }
 
+    /// The part of a home that only creates the record.
+    private var opening: Part { Part(shard: home, work: .items([], []), places: []) }
+
+    /// Gives the record a step of its own, so that the home's items can take several.
+    mutating func separateOpening() { parts = [opening] + parts }
+
     mutating func order() {
         let sorted: [Part] = parts.filter { !$0.places.isEmpty }.sorted { $0.shard < $1.shard }
-        parts = sorted[0].shard == home ? sorted : [Part(shard: home, work: .items([], []), places: [])] + sorted
+        parts = sorted[0].shard == home ? sorted : [opening] + sorted
         isOrdered = true
     }
 }

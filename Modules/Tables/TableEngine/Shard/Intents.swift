@@ -36,6 +36,7 @@ struct RowChange: Packable {
 
     func encode(into buffer: inout ByteBuffer) { buffer.pack(key, next, isEntry) }
 
+    var byteCount: Int { key.readableBytes + (next??.readableBytes ?? 0) }
     var isSetting: Bool { next.map { $0 != nil } ?? false }
 
     func apply(to rows: GroupRows) throws(GroupFailure) {

@@ -18,6 +18,12 @@ struct Prepare: Step {
         let results: [ActionResult]
         let entries: [RowChange]
         let itemBytes: Int
+
+        func joined(with other: Promise) -> Promise {
+            Promise(
+                results: results + other.results, entries: entries + other.entries,
+                itemBytes: itemBytes + other.itemBytes)
+        }
     }
 
     enum Answer {

@@ -55,7 +55,8 @@ final class TableDrill: TableCluster {
             }
         }
         let (kind, fault): (UInt64, GroupFailure) = (generator.below(4), GroupFailure(.unavailable, "a fault"))
-        after(delay()) { next(kind == 0 ? .notApplied(fault) : .unknown(fault)) }
+        let refusal = generator.chance(1, in: 2) ? fault : GroupFailure(.tooLarge, "a fault")
+        after(delay()) { next(kind == 0 ? .notApplied(refusal) : .unknown(fault)) }
         guard kind > 1 else { return }
         after(generator.logUniform(10_000...10_000_000_000)) { self.run(request.program, on: group, until: 0) { _ in } }
     }
