@@ -5,6 +5,8 @@ package struct TableLimits: Sendable {
     /// The size of a transaction's items, and of a page.
     static let transactionBytes: Int = 4 << 20
     static let pageBytes: Int = 1 << 20
+    /// The entries that a write may send to one shard. Its home has to resolve as many in one step.
+    static let entryBytes: Int = 24 << 20
 
     /// Stored data depends on it.
     package var shardCount: Int = 64
@@ -23,6 +25,10 @@ package struct TableLimits: Sendable {
     /// The milliseconds after which the upkeep discards a draft that nobody fills.
     package var draftAge: UInt64 = 120_000
     package var receiptAge: UInt64 = 600_000
+    /// The budget of a shard for results that return items.
+    package var keptReplyBytes: Int = 2 << 20
+    /// Results up to this size, such as a counter's value, last as long as their receipts.
+    package var smallReplyBytes: Int = 128
 
     package init() {}
 

@@ -1,4 +1,5 @@
 import PlantedBugs
+import RowGroups
 import StateMachines
 import TableItems
 
@@ -57,6 +58,9 @@ final class Transaction {
                 holdItems(of: rest[...], after: [promise] + early)
             case .success:
                 completion(.failure(.malformed))
+            case .failure(let setback) where setback.isTooLarge && plan.parts[0].halves != nil:
+                plan.separateOpening()
+                open()
             case .failure(let setback):
                 if case .failed(.unknown) = setback { calls.send(abortion(), to: .shard(plan.home)) { _ in } }
                 completion(.failure(opening.isSole ? setback : setback.withoutEffect))
@@ -81,7 +85,12 @@ final class Transaction {
             return abort(.failure(.failed(.transactionIsTooLarge)))
         }
         let entries: [RowChange] = promises.flatMap(\.entries)
-        let parts: [WritePlan.Part] = errand.shards(of: entries.map(\.key)).map { shard, places in
+        let shards = errand.shards(of: entries.map(\.key))
+        for (_, places) in shards where places.reduce(0, { $0 + entries[$1].byteCount }) > TableLimits.entryBytes {
+            let reason = "the entries for one shard have more than \(TableLimits.entryBytes >> 20) MiB"
+            return abort(.failure(.failed(.notApplied(GroupFailure(.tooLarge, reason)))))
+        }
+        let parts: [WritePlan.Part] = shards.map { shard, places in
             WritePlan.Part(shard: shard, work: .entries(places.map { entries[$0] }), places: [])
         }
         guard !PlantedBug.entriesFollowTheCommit.isPlanted else { return commit(results, before: parts) }
@@ -92,7 +101,7 @@ final class Transaction {
     private func commit(_ results: [ActionResult], before late: [WritePlan.Part]) {
         let step: Decide = Decide(
             attempt: attempt, name: plan.name, shards: others, results: plan.name == nil ? [] : results)
-        calls.send(step, to: .shard(plan.home)) { [self] result in
+        calls.send(step, to: .shard(plan.home), table: plan.table) { [self] result in
             switch result {
             case .success(let answer) where answer.isCommitted:
                 errand.finish(attempt, in: others)
@@ -112,16 +121,21 @@ final class Transaction {
     }
 
     private func abortion(rejection: [ActionResult]? = nil) -> Decide {
-        let kept: [ActionResult]? = plan.name?.retry == nil ? nil : rejection.map(Receipt.results)
-        return Decide(attempt: attempt, name: plan.name, shards: nil, results: kept)
+        let hasInvocation = plan.name?.invocation != nil
+        // A first try that may still be applied must not use up the receipt of its retry.
+        let skipsReceipt = rejection == nil && hasInvocation && plan.name?.isRetry == false
+        return Decide(
+            attempt: attempt, name: skipsReceipt ? nil : plan.name, shards: nil,
+            results: hasInvocation ? rejection.map(Receipt.results) : nil)
     }
 
     /// Ends an attempt that cannot commit any more.
     private func abort(_ reason: Result<Outcome, Setback>) {
         discardIntents()
-        calls.send(abortion(rejection: try? reason.get().results), to: .shard(plan.home)) { [self] result in
+        let step = abortion(rejection: try? reason.get().results)
+        calls.send(step, to: .shard(plan.home), table: plan.table) { [self] result in
             // A full disk may have refused only the receipt.
-            if case .failure = result, plan.name?.retry != nil {
+            if case .failure = result, plan.name?.invocation != nil {
                 calls.send(abortion(), to: .shard(plan.home)) { _ in }
             }
             // A condition may have failed only because a repetition of this request was faster.
@@ -147,7 +161,10 @@ final class Transaction {
 
     private func end(with receipt: Receipt) {
         guard receipt.content == plan.name?.content else { return completion(.failure(.failed(.tokenIsUsed))) }
-        guard !receipt.results.isEmpty else { return completion(.failure(.failed(.conflict(plan.places)))) }
+        guard !receipt.results.isEmpty else {
+            let failure: TableFailure? = receipt.details.map { .replyIsDropped(wasApplied: $0.wasApplied) }
+            return completion(.failure(.failed(failure ?? .conflict(plan.places))))
+        }
         end(with: receipt.results, isRepetition: true)
     }
 
@@ -160,15 +177,29 @@ final class Transaction {
         of parts: [WritePlan.Part], mayWait: Bool, then next: @escaping ([Prepare.Promise]) -> Void
     ) {
         others = (others + parts.map(\.shard)).distinct.filter { $0 != plan.home }
-        gatherAll(parts) { part, next in
-            prepare(part, opening: nil, mayWait: mayWait) { result in
-                next(
+        gatherAll(parts) {
+            collectPromise(of: $0, mayWait: mayWait, then: $1)
+        } then: { (result: Result<[Prepare.Promise], Setback>) in
+            if let promises = result.value(else: self.abort) { next(promises) }
+        }
+    }
+
+    /// Prepares a part, and its halves one after the other if it is too large for a step.
+    private func collectPromise(
+        of part: WritePlan.Part, mayWait: Bool, then next: @escaping Completion<Prepare.Promise>
+    ) {
+        prepare(part, opening: nil, mayWait: mayWait) { [self] result in
+            guard case .failure(let setback) = result, setback.isTooLarge, let (first, second) = part.halves else {
+                return next(
                     result.flatMap {
                         if case .promised(let promise) = $0 { .success(promise) } else { .failure(.malformed) }
                     })
             }
-        } then: { (result: Result<[Prepare.Promise], Setback>) in
-            if let promises = result.value(else: self.abort) { next(promises) }
+            collectPromise(of: first, mayWait: mayWait) { [self] result in
+                guard let promise = result.value(else: next) else { return }
+                // To wait while it holds rows of the same shard could deadlock.
+                collectPromise(of: second, mayWait: false) { next($0.map(promise.joined)) }
+            }
         }
     }
 
@@ -178,7 +209,7 @@ final class Transaction {
         then next: @escaping Completion<Prepare.Answer>
     ) {
         let step: Prepare = Prepare(attempt: attempt, mayWait: mayWait, opening: opening, work: part.work)
-        calls.send(step, to: .shard(part.shard), version: errand.version) { [self] result in
+        calls.send(step, to: .shard(part.shard), version: errand.version, table: plan.table) { [self] result in
             switch result {
             case .success(.blocked(let holders, let blocked, let areOverdue)):
                 errand.settle(holders, in: part.shard, isImpatient: areOverdue) { [self] result in

@@ -8,12 +8,31 @@ struct WritePlan {
         let work: Work
         /// The places of its results among those of the write.
         let places: [Int]
+
+        /// Two parts that do the same together; `nil` if it cannot be divided.
+        var halves: (Part, Part)? {
+            func divide<Element>(_ all: [Element], _ work: ([Element]) -> Work) -> (Part, Part)? {
+                let count = all.count / 2
+                guard count > 0 else { return nil }
+                return (
+                    Part(shard: shard, work: work(Array(all[..<count])), places: Array(places.prefix(count))),
+                    Part(shard: shard, work: work(Array(all[count...])), places: Array(places.dropFirst(count)))
+                )
+            }
+            switch work {
+            case .items(let schemas, let actions): return divide(actions) { .items(schemas, $0) }
+            case .entries(let changes): return divide(changes, Work.entries)
+            case .backfill, .expire: return nil
+            }
+        }
     }
 
     private(set) var parts: [Part]
     /// Whether the parts are prepared one after the other, by their shards. Only then can they wait without a deadlock.
     private(set) var isOrdered: Bool = false
     let name: RequestName?
+    /// The name of the table of the first item, if the write has a name.
+    private(set) var table: String = ""
 
     /// Plans work of the upkeep.
     init(_ work: Work, in shard: Int) {
@@ -32,7 +51,16 @@ struct WritePlan {
             let home: Int = errand.calls.limits.shard(ofHash: RowKeys.hash(of: name.digest))
             shards = [shards.first { $0.shard == home } ?? (home, [])] + shards.filter { $0.shard != home }
         }
-        self.name = name
+        if let name, let first = actions.first?.item.table {
+            // A write to several tables must not be applied again to those that have stayed.
+            let scope = RequestName.Scope(
+                space: tables[first].schema.id,
+                endsWithTable: name.content == nil && actions.allSatisfy { $0.item.table == first })
+            self.name = name.scoped(to: scope, if: errand.calls.countsAttempts)
+            table = tables[first].schema.name
+        } else {
+            self.name = nil
+        }
         parts = shards.map { shard, places in
             let used: [Int] = places.map { actions[$0].item.table }.distinct
             let own: [Work.Action] = places.map {
@@ -46,9 +74,15 @@ struct WritePlan {
     var home: Int { parts[0].shard }
     var places: [Int] { parts.flatMap(\.places) }
 
+    /// The part of a home that only creates the record.
+    private var opening: Part { Part(shard: home, work: .items([], []), places: []) }
+
+    /// Gives the record a step of its own, so that the home's items can take several.
+    mutating func separateOpening() { parts = [opening] + parts }
+
     mutating func order() {
         let sorted: [Part] = parts.filter { !$0.places.isEmpty }.sorted { $0.shard < $1.shard }
-        parts = sorted[0].shard == home ? sorted : [Part(shard: home, work: .items([], []), places: [])] + sorted
+        parts = sorted[0].shard == home ? sorted : [opening] + sorted
         isOrdered = true
     }
 }

@@ -100,7 +100,7 @@ struct Load: Step {
         var byteCount: Int = 0
         for row in all where byteCount < TableLimits.pageBytes {
             rows.append(row)
-            byteCount += row.key.readableBytes + (row.next??.readableBytes ?? 0)
+            byteCount += row.byteCount
         }
     }
 

@@ -18,6 +18,12 @@ struct Prepare: Step {
         let results: [ActionResult]
         let entries: [RowChange]
         let itemBytes: Int
+
+        func joined(with other: Promise) -> Promise {
+            Promise(
+                results: results + other.results, entries: entries + other.entries,
+                itemBytes: itemBytes + other.itemBytes)
+        }
     }
 
     enum Answer {
@@ -42,7 +48,9 @@ struct Prepare: Step {
     let work: Work
 
     func run(in context: StepContext) throws(GroupFailure) -> Answer {
-        if let receipt = try context.receipts.receipt(of: opening?.name) { return .repeated(receipt) }
+        if let receipt = try context.receipts.receipt(of: opening?.name, knowsLatestTable: true) {
+            return .repeated(receipt)
+        }
         let draft: WriteDraft = try WriteDraft(work, isSole: opening?.isSole ?? false, in: context)
         if let first = draft.obstacles.first {
             let intents: [Intent] = draft.obstacles.map(\.held.intent)
