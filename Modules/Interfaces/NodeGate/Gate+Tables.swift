@@ -5,8 +5,9 @@ import TableEngine
 
 /// The way to the tables of a cluster.
 package protocol TableService: Sendable {
-    /// Calls `completion` once, on any thread.
-    func perform(_ request: TableRequest, completion: @escaping @Sendable (TableOutcome) -> Void)
+    /// Calls `completion` once, on the event loop. The outcome counts as an unread reply until then.
+    func perform(
+        _ request: TableRequest, on eventLoop: any EventLoop, completion: @escaping @Sendable (TableOutcome) -> Void)
 }
 
 extension Gate {
@@ -41,12 +42,10 @@ extension Gate {
             return finish(with: DynamoReply(.unsupported("the service behind this port does not have tables")))
         }
         @Sendable func perform(with pass: WaitingLine.Pass?) {
-            tables.perform(request) { outcome in
-                eventLoop.execute {
-                    let reply: DynamoReply = call.reply(to: outcome, mayList: mayList)
-                    pass?.finish(reading: reply.body.readableBytes)
-                    finish(with: reply)
-                }
+            tables.perform(request, on: eventLoop) { outcome in
+                let reply: DynamoReply = call.reply(to: outcome, mayList: mayList)
+                pass?.finish(reading: reply.body.readableBytes)
+                finish(with: reply)
             }
         }
         guard let line = context.line else { return perform(with: nil) }

@@ -43,7 +43,7 @@ package struct DynamoReply: Error, Sendable {
             case .damaged: "InternalServerError"
             }
         self.init(error: type, status: error.kind == .damaged ? 500 : 400) {
-            $0.write(error.item == nil ? "message" : "Message", error.message)
+            $0.write(error.packedItem == nil ? "message" : "Message", error.message)
             $0.write("Item", error.item)
         }
     }

@@ -1,6 +1,6 @@
 import StateMachines
 
-/// The sizes and times of tables. Only tests change them.
+/// The sizes and times of tables. Only tests change them, except for ``replyBytes``.
 package struct TableLimits: Sendable {
     /// The size of a transaction's items, and of a page.
     static let transactionBytes: Int = 4 << 20
@@ -12,6 +12,12 @@ package struct TableLimits: Sendable {
     package var batchItems: Int = 256
     /// The intents that one step resolves, unless that would rewrite too many pages.
     package var batchIntents: Int = 1024
+    /// The node's limit on replies that are unread. The outputs of steps count as such.
+    package var replyBytes: Int = 128 << 20
+    /// The output for one item that never waits for room. The gate counts as much for a small request.
+    package var smallOutputBytes: Int = 8 << 10
+    /// The output for the largest item.
+    package var largeOutputBytes: Int = 404 << 10
     /// The time after which a request begins nothing again.
     package var timeout: Duration = .seconds(8)
     /// How long a write waits for an intent before it asks the record, and loses its place in the line.
@@ -25,6 +31,15 @@ package struct TableLimits: Sendable {
     package init() {}
 
     package var groups: [TableGroup] { (0..<shardCount).map(TableGroup.shard) + [.catalogue] }
+
+    /// The size of the outputs at which a batch of reads ends.
+    var callBytes: Int { min(replyBytes / 4, 16 << 20) }
+
+    /// Returns the usual sizes of the output for some items. A step ends with the item that exceeds 4 MB.
+    func outputSizes(ofItems count: Int) -> ClosedRange<Int> {
+        (count * smallOutputBytes...count * largeOutputBytes).clamped(
+            to: 0...Self.transactionBytes + 2 * largeOutputBytes)
+    }
 
     func shard(ofHash hash: Int) -> Int { (hash * shardCount) >> 32 }
     func shard(ofRow key: ByteBuffer) -> Int { shard(ofHash: RowKeys.hash(inRow: key)) }

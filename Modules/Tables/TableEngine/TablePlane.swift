@@ -34,6 +34,12 @@ package final class TablePlane: StateMachine {
 
     package var nextDeadline: Instant? { calls.nextDeadline }
 
+    /// Sets whether all members read steps with a limit on their output.
+    package func limitOutputs(_ isSupported: Bool) { calls.outputs.isEnforced = isSupported }
+
+    /// Notes the size of the replies that the node's clients have not read, which leaves less room for outputs.
+    package func note(unreadBytes: Int) { calls.outputs.unreadBytes = unreadBytes }
+
     package func receive(_ event: consuming TableEvent, at now: Instant, into effects: inout Effects<TableEffect>) {
         calls.now = now
         switch event {

@@ -18,14 +18,16 @@ package struct TableError: Error, Equatable, Sendable {
 
     package let kind: Kind
     package let message: String
-    /// The item that has failed a condition, if the request asks for it.
-    package let item: Item?
+    /// The item that has failed a condition, if the request asks for it. Decoded, it can be many times as large.
+    package let packedItem: ByteBuffer?
 
     /// Creates an error. A long message is cut, because it may quote a request.
     package init(_ kind: Kind, _ message: String, item: Item? = nil) {
-        (self.kind, self.item) = (kind, item)
+        (self.kind, packedItem) = (kind, item?.packed)
         self.message = String(decoding: message.utf8.prefix(Self.messageByteLimit), as: UTF8.self)
     }
+
+    package var item: Item? { packedItem.flatMap { try? Item(packed: $0) } }
 
     package static func validation(_ message: String) -> TableError { TableError(.validation, message) }
 
@@ -36,10 +38,14 @@ package struct TableError: Error, Equatable, Sendable {
 
 extension TableError: Packable {
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        (kind, message, item) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
+        (kind, message) = try (buffer.unpack(), buffer.unpack())
+        packedItem = try Item?(decoding: &buffer)?.packed
     }
 
-    package func encode(into buffer: inout ByteBuffer) { buffer.pack(kind, message, item) }
+    package func encode(into buffer: inout ByteBuffer) {
+        buffer.pack(kind, message, packedItem != nil)
+        if let packedItem { buffer.writeImmutableBuffer(packedItem) }
+    }
 }
 
 extension TableError.Kind: Packable {}

@@ -1,4 +1,5 @@
 import Causality
+import ConnectionAdmission
 import Coordinator
 import Hashing
 import NIOCore
@@ -56,11 +57,13 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     private var endpoints: PeerEndpoints = PeerEndpoints()
     private var timer: DeadlineTimer = DeadlineTimer()
 
-    init(in view: ClusterView, shards: [ShardRunner], control: ControlRunner, limits: DatabaseLimits, memoryLimit: Int?)
-    {
+    init(
+        in view: ClusterView, shards: [ShardRunner], control: ControlRunner, limits: DatabaseLimits, memoryLimit: Int?,
+        unread: UnreadAnswers
+    ) {
         (self.view, self.shards, self.control, self.limits) = (view, shards, control, limits)
         shard = shards[shards.count - 1]
-        tables = TableDriver(on: shard.eventLoop)
+        tables = TableDriver(on: shard.eventLoop, unread: unread)
         scrub = GroupScrub(control: control)
         var own: GroupLimits = GroupLimits()
         own.cacheBytes = min(own.cacheBytes, (memoryLimit ?? .max) / 32)

@@ -1,3 +1,4 @@
+import ConnectionAdmission
 import NIOCore
 import NodeCore
 import NodeGate
@@ -19,7 +20,8 @@ final class TableDriver: TableService, @unchecked Sendable {
     /// The requests that other threads have left; `nil` once the driver has stopped.
     private let inbox: Mutex<[(TableRequest, Completion)]?> = Mutex([])
     private let eventLoop: any EventLoop
-    private let plane: TablePlane = TablePlane(seed: .random(in: 0 ... .max))
+    private let plane: TablePlane
+    private let replies: TableReplies
     private var groups: GroupDriver?
     /// Why the cluster cannot have tables yet.
     private var refusal: GroupFailure?
@@ -29,12 +31,20 @@ final class TableDriver: TableService, @unchecked Sendable {
     private var visits: (count: Int, next: Instant) = (0, Clock.now().advanced(by: visitInterval))
     private var timer: DeadlineTimer = DeadlineTimer()
 
-    init(on eventLoop: any EventLoop) {
+    init(on eventLoop: any EventLoop, unread: UnreadAnswers) {
         self.eventLoop = eventLoop
+        var limits = TableLimits()
+        limits.replyBytes = unread.limit
+        plane = TablePlane(limits: limits, seed: .random(in: 0 ... .max))
+        replies = TableReplies(unread: unread, smallBytes: limits.smallOutputBytes)
+    }
+
+    func perform(_ request: TableRequest, on eventLoop: any EventLoop, completion: @escaping Completion) {
+        perform(request) { [replies] in replies.pass($0, on: eventLoop, to: completion) }
     }
 
     /// Serves a request from any thread. Calls `completion` once, on any thread.
-    func perform(_ request: TableRequest, completion: @escaping Completion) {
+    private func perform(_ request: TableRequest, completion: @escaping Completion) {
         let isTaken: Bool = inbox.withLock { inbox in
             if inbox?.isEmpty == true { eventLoop.execute { self.takeTurn() } }
             return inbox?.append((request, completion)) != nil
@@ -50,6 +60,7 @@ final class TableDriver: TableService, @unchecked Sendable {
     }
 
     func adopt(_ view: ClusterView) {
+        plane.limitOutputs(Capabilities.countedAttempts.refusal(by: view.ring.members) == nil)
         refusal = Capabilities.tables.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
     }
 
@@ -65,6 +76,7 @@ final class TableDriver: TableService, @unchecked Sendable {
     private func takeTurn() {
         guard let groups else { return }
         let now: Instant = Clock.now()
+        plane.note(unreadBytes: replies.unread.byteCount)
         for (request, completion) in inbox.withLock({ exchange(&$0, with: []) }) ?? [] {
             if let refusal {
                 completion(.failure(.notApplied(refusal)))
@@ -82,6 +94,7 @@ final class TableDriver: TableService, @unchecked Sendable {
     private func receive(_ outcome: GroupOutcome, of call: UInt64) {
         guard let groups else { return }
         let now: Instant = Clock.now()
+        plane.note(unreadBytes: replies.unread.byteCount)
         plane.receive(.answered(outcome, call: call), at: now, into: &effects)
         carryOutEffects(through: groups, at: now)
     }

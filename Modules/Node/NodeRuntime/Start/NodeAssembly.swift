@@ -74,7 +74,7 @@ struct NodeAssembly {
         let groups: GroupDriver = GroupDriver(
             in: view, shards: shards, control: control,
             limits: DatabaseLimits(valueBytes: configuration.valueByteLimit, time: configuration.scriptTimeLimit),
-            memoryLimit: memory?.limit?.byteCount)
+            memoryLimit: memory?.limit?.byteCount, unread: port.clients.unreadAnswers)
         let service: LocalNodeService = LocalNodeService(
             clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, shards: shards,
             control: control, backups: backups, groups: groups)

@@ -47,7 +47,8 @@ enum BatchCalls {
                         guard !left.contains(place) else { return }
                         let stored: StoredItem? = try ItemRead.items(in: results[place])[0]
                         byteCount += stored?.byteCount ?? 0
-                        if byteCount > replyByteLimit {
+                        // Escapes and short values make the JSON many times as large as its items.
+                        if max(byteCount, json.bytes.count) > replyByteLimit {
                             left.insert(place)
                         } else if let item = try reads[place].item(stored, in: tables, usage: &usage) {
                             json.write(item)

@@ -5,7 +5,7 @@ import TableItems
 
 /// The operations on several items at one instant.
 enum TransactionCalls {
-    private typealias Reason = (code: String, message: String?, item: Item?)
+    private typealias Reason = (code: String, message: String?, error: TableError?)
 
     static let tooLarge: TableError = .validation("Transaction request cannot be larger than 4 MB")
     /// The limit of the packed changes. The engine applies the limit of 4 MB to the items, by DynamoDB's sizes.
@@ -95,7 +95,7 @@ enum TransactionCalls {
             reasons = errors.map { error in
                 guard let error else { return none }
                 let code: String = error.kind == .conditionFailed ? "ConditionalCheckFailed" : "ValidationError"
-                return (code, error.message, error.item)
+                return (code, error.message, error)
             }
         default: return
         }
@@ -106,7 +106,7 @@ enum TransactionCalls {
             json.objects("CancellationReasons", reasons) { json, reason in
                 json.write("Code", reason.code)
                 json.write("Message", reason.message)
-                json.write("Item", reason.item)
+                json.write("Item", reason.error?.item)
             }
         }
     }

@@ -10,6 +10,7 @@ enum Setback: Error {
     case failed(TableFailure)
 
     static let timeout: Setback = .failed(.notApplied(GroupFailure(.busy, "the table keeps changing: try again later")))
+    static let noRoom: Setback = .failed(.noRoom)
     static let malformed: Setback = .failed(
         .unknown(GroupFailure(.invalid, "an owner's answer does not fit its question")))
 
@@ -33,6 +34,7 @@ final class Calls {
     }
 
     let limits: TableLimits
+    let outputs: OutputBudget
     var generator: SeededGenerator
     var now: Instant = .zero
     var effects: [TableEffect] = []
@@ -47,18 +49,22 @@ final class Calls {
 
     init(limits: TableLimits, seed: UInt64) {
         (self.limits, generator) = (limits, SeededGenerator(seed: seed))
+        outputs = OutputBudget(limits)
     }
 
-    var nextDeadline: Instant? { alarms.min?.time }
+    var nextDeadline: Instant? { outputs.nextDeadline.orEarlier(alarms.min?.time) }
 
     /// Sends a step, which a shard refuses if it knows a later version than the one that is given.
     func send<Own: Step>(
-        _ step: Own, to group: TableGroup, version: Int? = nil, then next: @escaping Completion<Own.Answer>
+        _ step: Own, to group: TableGroup, version: Int? = nil, within room: OutputBudget.Reservation? = nil,
+        then next: @escaping Completion<Own.Answer>
     ) {
         var program: ByteBuffer = ByteBuffer(capacity: 256)
+        if let room, outputs.isEnforced { program.pack(TableInterpreter.limitMark, room.byteCount) }
         program.pack(Own.kind.rawValue, version, step)
         lastCall += 1
         steps[lastCall] = { [unowned self] outcome in
+            if let room { outputs.settle(room, with: outcome) }
             let result: Result<Own.Answer, Setback> = answer(in: outcome)
             next(Own.isRead ? result.mapError(\.withoutEffect) : result)
         }
@@ -87,10 +93,14 @@ final class Calls {
 
     func expire() {
         while let alarm = alarms.min, alarm.time <= now { pauses.removeValue(forKey: alarms.removeMin().call)?() }
+        outputs.expire(at: now)
     }
 
     /// Drops the functions, which refer to this object.
-    func abandon() { (steps, pauses) = ([:], [:]) }
+    func abandon() {
+        (steps, pauses) = ([:], [:])
+        outputs.abandon()
+    }
 
     private func answer<Answer: Packable>(in outcome: GroupOutcome) -> Result<Answer, Setback> {
         switch outcome {

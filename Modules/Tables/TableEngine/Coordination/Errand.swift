@@ -9,6 +9,12 @@ struct Errand {
     let calls: Calls
     let version: Int
     let deadline: Instant
+    /// What its outputs count against. The upkeep has none: it takes one bounded batch after the other.
+    var account: OutputBudget.Account?
+    /// The number of steps that the account has on their way together.
+    var width: Int = 1
+    /// Returns why no further output is wanted, if there is a reason.
+    var veto: () -> Setback? = { nil }
 
     init(_ calls: Calls, version: Int, deadline: Instant? = nil) {
         (self.calls, self.version) = (calls, version)
@@ -25,7 +31,7 @@ struct Errand {
 
     /// Reads rows, each as it was at some instant of the read. It waits for no transaction.
     func read(_ step: Read, in shard: Int, then next: @escaping Completion<Rows>) {
-        calls.send(step, to: .shard(shard), version: version) { result in
+        Fetch(step: step, shard: shard, sizes: step.outputSizes(calls.limits), errand: self).run { result in
             guard let answer = result.value(else: next) else { return }
             let writers: [Attempt] = PlantedBug.readerIgnoresIntents.isPlanted ? [] : answer.rows.compactMap(\.writer)
             inquire(after: writers.distinct, isImpatient: false) { result in

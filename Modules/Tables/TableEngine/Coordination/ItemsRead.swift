@@ -24,15 +24,23 @@ struct ItemsRead {
     }
 
     private func readEach(then next: @escaping Completion<[StoredItem?]>) {
+        var errand = errand
         let rows: [ByteBuffer] = items.map { $0.row(in: tables) }
         let shards: [(shard: Int, places: [Int])] = errand.shards(of: rows)
-        gatherAll(shards) { part, next in
-            errand.read(.keys(part.places.map { rows[$0] }), in: part.shard, then: next)
+        var byteCount = 0
+        if shards.count > 1 {
+            errand.width = shards.count
+            errand.veto = { byteCount > TableLimits.transactionBytes ? .failed(.transactionIsTooLarge) : nil }
+        }
+        gatherAll(shards) { (part, next: @escaping Completion<Errand.Rows>) in
+            errand.read(.keys(part.places.map { rows[$0] }), in: part.shard) { result in
+                for case let item? in (try? result.get().items) ?? [] { byteCount += item.byteCount }
+                next(result)
+            }
         } then: { result in
             guard let answers = result.value(else: next) else { return }
             let all: [StoredItem?] = answers.flatMap(\.items)
-            guard all.count == rows.count, all.reduce(0, { $0 + ($1?.byteCount ?? 0) }) <= TableLimits.transactionBytes
-            else {
+            guard all.count == rows.count, byteCount <= TableLimits.transactionBytes else {
                 return next(.failure(.failed(.transactionIsTooLarge)))
             }
             var ordered: [StoredItem?] = all

@@ -46,11 +46,20 @@ final class PageRead {
 
     func run(width: Int = 1) {
         let step: Read = .range(range, isReversed: isReversed, limit: room, itemsOf: fetched)
-        gather(Array(shards.prefix(width))) {
-            errand.read(step, in: $0, then: $1)
+        var byteCount = 0
+        gather(Array(shards.prefix(width))) { (shard, next: @escaping Completion<Errand.Rows>) in
+            var errand = errand
+            errand.width = width
+            // The further shards are read on a guess, which is given up once the page is likely to be full.
+            if shard != shards.first { errand.veto = { byteCount >= TableLimits.pageBytes ? .noRoom : nil } }
+            errand.read(step, in: shard) { result in
+                for case let item? in (try? result.get().items) ?? [] { byteCount += item.byteCount }
+                next(result)
+            }
         } then: { [self] results in
             let before: Read.Limit = room
-            for result in results {
+            for (place, result) in results.enumerated() {
+                if case .failure = result, place > 0, byteCount >= TableLimits.pageBytes { return run() }
                 guard let rows = result.value(else: completion) else { return }
                 for case let item? in rows.items {
                     items.append(item)

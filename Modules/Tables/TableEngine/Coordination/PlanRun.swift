@@ -10,6 +10,8 @@ final class PlanRun {
     private let completion: (TableOutcome) -> Void
     private var tables: [Table] = []
     private var results: [Result<OperationResult, TableFailure>?] = []
+    /// The account of a batch of reads, whose items stay until it ends. Any other operation has its own.
+    private var batch: OutputBudget.Account?
 
     init(
         _ plan: @escaping TableRequest.Plan, on names: [String], in catalogue: Catalogue,
@@ -42,11 +44,22 @@ final class PlanRun {
         precondition(
             results.count == operations.count, "a plan had \(results.count) operations, and now \(operations.count)")
         tables = excerpt.tables
-        let errand: Errand = Errand(catalogue.calls, version: excerpt.version, deadline: deadline)
+        var errand: Errand = Errand(catalogue.calls, version: excerpt.version, deadline: deadline)
+        let outputs = catalogue.calls.outputs
+        if batch == nil, operations.count > 1, case .get = operations[0] { batch = outputs.open() }
+        if let batch {
+            errand.width = operations.count
+            errand.veto = { [limit = catalogue.calls.limits.callBytes] in batch.received >= limit ? .noRoom : nil }
+        }
         let open: [Int] = results.indices.filter { results[$0] == nil }
-        gather(open) {
-            perform(operations[$0], for: errand, then: $1)
-        } then: { [self] answers in
+        gather(open) { (place, next: @escaping Completion<OperationResult>) in
+            let account = batch ?? outputs.open()
+            errand.account = account
+            perform(operations[place], for: errand) { [batch] result in
+                if batch == nil { outputs.close(account) }
+                next(result)
+            }
+        } then: { [self, errand] answers in
             for (place, answer) in zip(open, answers) {
                 if case .failure(.outdated) = answer { continue }
                 results[place] = answer.mapError(\.failure)
@@ -83,6 +96,7 @@ final class PlanRun {
 
     /// Ends with a failure for each operation that has no result, or for the whole request if none has one.
     private func end(otherwise failure: TableFailure) {
+        if let batch { catalogue.calls.outputs.close(batch) }
         guard results.contains(where: { $0 != nil }) else { return completion(.failure(failure)) }
         completion(.success(.performed(tables, results.map { $0 ?? .failure(failure) })))
     }

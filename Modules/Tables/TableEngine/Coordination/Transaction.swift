@@ -13,6 +13,10 @@ final class Transaction {
     /// The shards besides its home to which the attempt has sent work.
     private var others: [Int] = []
     private var backoff: Backoff = Backoff()
+    /// The size of the items that shards have promised to the attempt.
+    private var itemBytes: Int = 0 {
+        didSet { errand.account?.holdsItems = itemBytes > 0 }
+    }
 
     static func run(_ plan: WritePlan, for errand: Errand, then next: @escaping Completion<Outcome>) {
         guard !plan.parts.isEmpty else { return next(.success(([], false))) }
@@ -37,8 +41,10 @@ final class Transaction {
     }
 
     private var calls: Calls { errand.calls }
+    private var excess: Setback? { itemBytes > TableLimits.transactionBytes ? .failed(.transactionIsTooLarge) : nil }
 
     private func open() {
+        itemBytes = 0
         let rest: [WritePlan.Part] = Array(plan.parts.dropFirst())
         guard PlantedBug.intentPrecedesRecord.isPlanted else { return openHome(before: rest, after: []) }
         collectPromises(of: rest, mayWait: false) { self.openHome(before: [], after: $0) }
@@ -76,10 +82,9 @@ final class Transaction {
     private func judge(_ promises: [Prepare.Promise]) {
         let results: [ActionResult] = zip(plan.places, promises.flatMap(\.results)).sorted { $0.0 < $1.0 }.map(\.1)
         guard results.count == plan.places.count else { return abort(.failure(.malformed)) }
+        // The size comes first, because a rejection may return the items.
+        if let excess { return abort(.failure(excess)) }
         guard results.allSatisfy({ $0.error == nil }) else { return abort(.success((results, false))) }
-        guard promises.reduce(0, { $0 + $1.itemBytes }) <= TableLimits.transactionBytes else {
-            return abort(.failure(.failed(.transactionIsTooLarge)))
-        }
         let entries: [RowChange] = promises.flatMap(\.entries)
         let parts: [WritePlan.Part] = errand.shards(of: entries.map(\.key)).map { shard, places in
             WritePlan.Part(shard: shard, work: .entries(places.map { entries[$0] }), places: [])
@@ -178,7 +183,12 @@ final class Transaction {
         then next: @escaping Completion<Prepare.Answer>
     ) {
         let step: Prepare = Prepare(attempt: attempt, mayWait: mayWait, opening: opening, work: part.work)
-        calls.send(step, to: .shard(part.shard), version: errand.version) { [self] result in
+        var way = errand
+        way.width = plan.parts.count
+        way.veto = { self.excess }
+        let sizes = calls.limits.outputSizes(ofItems: max(part.places.count, 1))
+        Fetch(step: step, shard: part.shard, sizes: sizes, errand: way).run { [self] result in
+            if case .success(.promised(let promise)) = result { itemBytes += promise.itemBytes }
             switch result {
             case .success(.blocked(let holders, let blocked, let areOverdue)):
                 errand.settle(holders, in: part.shard, isImpatient: areOverdue) { [self] result in

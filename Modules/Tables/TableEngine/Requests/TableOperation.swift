@@ -19,6 +19,16 @@ package enum OperationResult: Equatable, Sendable {
     case rejected([TableError?])
     /// A page that is cut is not empty, and has usually reached a limit. Any other is the last.
     case page([StoredItem], isCut: Bool)
+
+    /// The size of the items and reports that it has.
+    package var byteCount: Int {
+        switch self {
+        case .items(let items): items.reduce(0) { $0 + ($1?.bytes.readableBytes ?? 0) }
+        case .written(let reports, _): reports.reduce(0) { $0 + $1.readableBytes }
+        case .rejected(let errors): errors.reduce(0) { $0 + ($1?.packedItem?.readableBytes ?? 0) }
+        case .page(let items, _): items.reduce(0) { $0 + $1.bytes.readableBytes }
+        }
+    }
 }
 
 package struct ItemAddress: Hashable, Sendable {

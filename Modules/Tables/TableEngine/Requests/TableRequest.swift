@@ -42,6 +42,9 @@ package enum TableFailure: Error, Equatable, Sendable {
     case tokenIsUsed
     case notApplied(GroupFailure)
     case unknown(GroupFailure)
+
+    package static let noRoom: TableFailure = .notApplied(
+        GroupFailure(.busy, "the node does not have the memory for the reply now: try again later"))
 }
 
 package struct TableSize: Equatable, Sendable {

@@ -27,6 +27,14 @@ enum Read: Step {
     static let kind: StepKind = .read
     static let isRead: Bool = true
 
+    func outputSizes(_ limits: TableLimits) -> ClosedRange<Int> {
+        switch self {
+        case .keys(let keys): limits.outputSizes(ofItems: keys.count)
+        // Three of the largest items fill a page. Small ones take more, because each has a stamp.
+        case .range(_, _, let limit, _): limits.smallOutputBytes...min(limit.itemCount, 4) * limits.largeOutputBytes
+        }
+    }
+
     func run(in context: StepContext) throws(GroupFailure) -> Answer {
         switch self {
         case .keys(let keys):

@@ -6,7 +6,7 @@ import TableItems
 
 /// A program for one group of tables.
 ///
-///     program   kind n · optional version n · the step
+///     program   perhaps 127 and the limit of the output n · kind n · optional version n · the step
 ///     output    0 · the answer,   or   1 · the group's later version n
 protocol Step: Packable {
     associatedtype Answer: Packable
@@ -43,12 +43,16 @@ struct Done: Packable {
 
 /// Runs the programs of the groups whose names begin with ``TableGroup/prefix``.
 package enum TableInterpreter {
+    /// It precedes the limit of a step's output, and is not the number of a kind.
+    static let limitMark: Int = 127
+
     package static func run(
         _ program: ByteBuffer, on rows: GroupRows, at time: CommonTime, limits: TableLimits = TableLimits()
     )
         throws(GroupFailure) -> ProgramEnd
     {
         var rest: ByteBuffer = program
+        let outputLimit: Int = readLimit(from: &rest)
         guard let (number, version): (Int, Int?) = try? (rest.unpack(), rest.unpack()),
             let kind = StepKind(rawValue: number)
         else {
@@ -79,6 +83,9 @@ package enum TableInterpreter {
         case .tidy: try run(Tidy.self)
         case .rejectEdit: try run(RejectEdit.self)
         }
+        guard output.readableBytes <= outputLimit else {
+            throw GroupFailure(.tooLarge, "the reply has more than \(outputLimit) bytes")
+        }
         // An older writer would not remove the entries that this one has added to a new index.
         if let version, rows.hasWritten, !PlantedBug.newerWriterLeavesFence.isPlanted {
             try context.raiseVersion(to: version)
@@ -86,5 +93,12 @@ package enum TableInterpreter {
         var end: ProgramEnd = ProgramEnd(output, awaiting: context.awaited.map { [$0] } ?? [])
         (end.wakesAtRemoval, end.usesReserve) = (true, !context.addsData)
         return end
+    }
+
+    private static func readLimit(from program: inout ByteBuffer) -> Int {
+        var rest = program
+        guard (try? Int(decoding: &rest)) == limitMark, let limit = try? Int(decoding: &rest) else { return .max }
+        program = rest
+        return limit
     }
 }

@@ -42,6 +42,12 @@ final class TableNodes {
             limits.pendingAge = UInt64(generator.logUniform(20...3000))
         }
         if generator.chance(1, in: 3) { clockError.own = 20_000 }
+        // The items are tiny, so only such limits make steps wait for room, and be sent again.
+        if seed.isMultiple(of: 4) {
+            limits.smallOutputBytes = 16
+            limits.largeOutputBytes = 128
+            limits.replyBytes = 1024 << generator.below(5)
+        }
     }
 
     /// Whether a request has no outcome, although its node is still running.
@@ -79,6 +85,7 @@ final class TableNodes {
         guard cluster.life(of: node) == life else { return }
         if planes[node]?.life != life { planes[node] = (life, TablePlane(limits: limits, seed: generator.next()), nil) }
         guard let (_, plane, timer) = planes[node] else { return }
+        plane.limitOutputs(true)
         var effects: Effects<TableEffect> = Effects()
         let now: Instant = Instant(nanoseconds: cluster.now)
         if let event { plane.receive(event, at: now, into: &effects) } else { plane.expire(at: now, into: &effects) }

@@ -1,0 +1,46 @@
+import RowGroups
+import StateMachines
+
+/// Sends a step whose output may have items, within the ``OutputBudget``.
+///
+/// A step whose output exceeds its reservation has no effect. It waits for a larger one, and is sent again.
+struct Fetch<Own: Step> {
+    let step: Own
+    let shard: Int
+    /// The size of a small output, and that of the largest usual one.
+    let sizes: ClosedRange<Int>
+    let errand: Errand
+
+    private var calls: Calls { errand.calls }
+
+    func run(then next: @escaping Completion<Own.Answer>) {
+        guard let account = errand.account else {
+            return calls.send(step, to: .shard(shard), version: errand.version, then: next)
+        }
+        if let setback = errand.veto() { return next(.failure(setback)) }
+        guard let room = calls.outputs.reserve(sizes, among: errand.width, for: account) else {
+            return wait(for: sizes.upperBound, in: account, then: next)
+        }
+        send(within: room, then: next)
+    }
+
+    private func send(within room: OutputBudget.Reservation, then next: @escaping Completion<Own.Answer>) {
+        calls.send(step, to: .shard(shard), version: errand.version, within: room) { result in
+            guard case .failure(.failed(.notApplied(let failure))) = result, failure.kind == .tooLarge,
+                room.byteCount < GroupLimits.messageBytes
+            else { return next(result) }
+            let larger = room.byteCount < sizes.upperBound ? sizes.upperBound : 3 * room.byteCount
+            wait(for: min(larger, GroupLimits.messageBytes), in: room.account, then: next)
+        }
+    }
+
+    private func wait(for byteCount: Int, in account: OutputBudget.Account, then next: @escaping Completion<Own.Answer>)
+    {
+        let claim = OutputBudget.Claim(byteCount: byteCount) {
+            errand.veto() ?? (errand.isLate ? .noRoom : nil)
+        } next: { result in
+            if let room = result.value(else: next) { send(within: room, then: next) }
+        }
+        calls.outputs.enqueue(claim, for: account, at: calls.now)
+    }
+}

@@ -1,0 +1,149 @@
+import RowGroups
+import StateMachines
+
+/// The memory for what the shards return to the requests of one node. The module's page has the rules.
+final class OutputBudget {
+    /// What one operation, or one batch of reads, takes from the budget until it ends.
+    final class Account {
+        /// Whether it is a transaction with intents. Writes that wait for those may have reserved all room.
+        var holdsItems: Bool = false
+        fileprivate let number: Int
+        /// The size of the outputs that have arrived, even if they were discarded.
+        fileprivate(set) var received: Int = 0
+        /// The limits of the outputs that are on their way.
+        fileprivate var reserved: Int = 0
+        fileprivate var claims: [Claim] = []
+
+        fileprivate init(number: Int) {
+            self.number = number
+        }
+    }
+
+    /// The room for the output of one step.
+    struct Reservation {
+        let account: Account
+        let byteCount: Int
+    }
+
+    /// A step that waits for room.
+    struct Claim {
+        let byteCount: Int
+        /// Returns why it should wait no longer, if there is a reason.
+        let veto: () -> Setback?
+        let next: Completion<Reservation>
+    }
+
+    /// Claims are served by a timer, because no event tells that a client has read its reply.
+    private static let interval: Duration = .milliseconds(1)
+
+    /// The size of the replies that have left the plane, and that their clients have not read.
+    var unreadBytes: Int = 0
+    /// Whether all members know the limit of a step. Until then, outputs are only counted.
+    var isEnforced: Bool = false
+    private(set) var nextDeadline: Instant?
+    private let limits: TableLimits
+    private var usedBytes: Int = 0
+    private var reservationCount: Int = 0
+    /// The numbers from the oldest open account to the latest one, and those among them that are open.
+    private var numbers: Range<Int> = 0..<0
+    private var openNumbers: Set<Int> = []
+    /// The accounts that have claims, from the oldest.
+    private var line: [Account] = []
+
+    init(_ limits: TableLimits) {
+        self.limits = limits
+    }
+
+    private var freeBytes: Int { limits.replyBytes / 2 - usedBytes - unreadBytes }
+
+    func open() -> Account {
+        let account = Account(number: numbers.upperBound)
+        numbers = numbers.lowerBound..<account.number + 1
+        openNumbers.insert(account.number)
+        return account
+    }
+
+    func close(_ account: Account) {
+        usedBytes -= account.received
+        openNumbers.remove(account.number)
+        numbers = numbers.drop { !openNumbers.contains($0) }
+    }
+
+    /// Reserves as much of a range of sizes as can be spared, for one of `width` concurrent steps of an account.
+    /// Returns `nil` if the step has to wait, which an account with only small outputs never does.
+    func reserve(_ sizes: ClosedRange<Int>, among width: Int, for account: Account) -> Reservation? {
+        guard account.received <= width * limits.smallOutputBytes || sizes.lowerBound <= room(for: account) else {
+            return nil
+        }
+        let share = min(limits.replyBytes / 8 / (reservationCount + 1), limits.callBytes / width, freeBytes)
+        return reserve(max(sizes.lowerBound, line.isEmpty ? min(share, sizes.upperBound) : 0), for: account)
+    }
+
+    /// Replaces a reservation by the size of the output that has arrived.
+    func settle(_ reservation: Reservation, with outcome: GroupOutcome) {
+        reservationCount -= 1
+        reservation.account.reserved -= reservation.byteCount
+        usedBytes -= reservation.byteCount
+        guard case .done(let output) = outcome, openNumbers.contains(reservation.account.number) else { return }
+        reservation.account.received += output.readableBytes
+        usedBytes += output.readableBytes
+    }
+
+    func enqueue(_ claim: Claim, for account: Account, at now: Instant) {
+        if account.claims.isEmpty {
+            line.insert(account, at: (line.lastIndex { $0.number < account.number } ?? -1) + 1)
+        }
+        account.claims.append(claim)
+        nextDeadline = nextDeadline ?? now.advanced(by: Self.interval)
+    }
+
+    /// Serves the claims that have room, and ends those that have a veto.
+    func expire(at now: Instant) {
+        guard let deadline = nextDeadline, deadline <= now else { return }
+        let verdicts = takeVerdicts()
+        line.removeAll(where: \.claims.isEmpty)
+        nextDeadline = line.isEmpty ? nil : now.advanced(by: Self.interval)
+        for (claim, result) in verdicts { claim.next(result) }
+    }
+
+    /// Drops the claims, whose functions refer to their accounts.
+    func abandon() {
+        for account in line { account.claims = [] }
+    }
+
+    private func takeVerdicts() -> [(Claim, Result<Reservation, Setback>)] {
+        var verdicts: [(Claim, Result<Reservation, Setback>)] = []
+        var isBlocked = false
+        for account in line where !isBlocked || account.holdsItems {
+            while let claim = account.claims.first {
+                if let setback = claim.veto() {
+                    verdicts.append((account.claims.removeFirst(), .failure(setback)))
+                    continue
+                }
+                // Beyond this size, it goes step by step, so that a veto comes in time.
+                let size = account.received + account.reserved + claim.byteCount
+                guard size <= limits.callBytes || account.reserved == 0 else { break }
+                guard claim.byteCount <= room(for: account) || mayOverdraw(account) else {
+                    isBlocked = true
+                    break
+                }
+                verdicts.append((account.claims.removeFirst(), .success(reserve(claim.byteCount, for: account))))
+            }
+        }
+        return verdicts
+    }
+
+    private func room(for account: Account) -> Int { freeBytes + (account.holdsItems ? limits.callBytes : 0) }
+
+    /// The oldest account waits only for clients, or accounts that each have a part of their outputs would deadlock.
+    private func mayOverdraw(_ account: Account) -> Bool {
+        account.number == numbers.lowerBound && unreadBytes <= limits.replyBytes - limits.callBytes
+    }
+
+    private func reserve(_ byteCount: Int, for account: Account) -> Reservation {
+        reservationCount += 1
+        account.reserved += byteCount
+        usedBytes += byteCount
+        return Reservation(account: account, byteCount: byteCount)
+    }
+}
