@@ -29,7 +29,7 @@ import Testing
                 "v:{S:''}},ReturnValues:'ALL_NEW'": "ALL_OLD or NONE", "v:{S:''}},TableName:'a b'": "pattern",
             ], after: "Item:{c:{N:'1'},p:{S:'a'},")
         client.refuses("GetItem", ["Key:{p:{S:'a'}}": "schema", "Key:\(book(1, "v:{S:''}"))": "schema", "": "null"])
-        client.refuses("GetItem", [key + ",TableName:'other'": "other"], as: "ResourceNotFound")
+        client.refuses("GetItem", [key + ",TableName:'other'": "not found"], as: "ResourceNotFound")
         client.expect("Scan", "", "Items:[],Count:0,ScannedCount:0")
         client.expect("PutItem", "Item:{c:{N:'1'},p:{S:'\(letters(2048))'}}")
         client.expect("PutItem", "Item:" + book(1, "v:{S:'\(letters(409_594))'}"))
@@ -117,7 +117,9 @@ import Testing
         client.expect("PutItem", put("y"), "…CapacityUnits:17.0…")
         client.expect("GetItem", key + ",ReturnConsumedCapacity:'TOTAL'", "…CapacityUnits:1.0}")
         client.expect("GetItem", key + ",ReturnConsumedCapacity:'TOTAL',ConsistentRead:true", "…CapacityUnits:2.0}")
-        client.expect("DeleteItem", key + ",ReturnItemCollectionMetrics:'SIZE'", "…{ItemCollectionKey:{p:{S:'a'}}}")
+        client.expect(
+            "DeleteItem", key + ",ReturnItemCollectionMetrics:'SIZE'",
+            "…{ItemCollectionKey:{p:{S:'a'}},SizeEstimateRangeGB:[0.0,1.0]}")
     }
 
     @Test func aFailureHasTheTypeAndTheStatusThatClientsBranchOn() {

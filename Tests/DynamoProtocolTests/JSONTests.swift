@@ -10,7 +10,7 @@ import Testing
     @Test func malformedJSONIsASerializationError() {
         let values = [
             "{N:1}", "{S:'\t'}", #"{S:'\ud800'}"#, #"{S:'\x'}"#, "{B:'AAA'}", "{B:'A=AA'}", "{B:'A==='}", "{B:'AA-_'}",
-            "{BOOL:'true'}", "{L:{}}", "{L:[{S:''},]}", "{S:''}}}", "[]", "{NULL:truer}",
+            "{BOOL:'truer'}", "{L:{}}", "{L:[{S:''},]}", "{S:''}}}", "[]", "{NULL:truer}",
         ]
         for value in values { client.refuses("PutItem", ["Item:{v:\(value)}": ""], as: "Serialization") }
         client.refuses("Scan", ["Limit:'1'": "integer", "Limit:99999999999999999999": "integer"], as: "Serialization")

@@ -217,6 +217,8 @@ extension CommandFailure {
             case .storage: .notWritten
             case nil: (error as? TableClient.Refusal)?.status ?? .cannotServe
             }
-        self.init(status, "cannot \(purpose): \(error).")
+        // Some of DynamoDB's messages are whole sentences.
+        let text = "cannot \(purpose): \(error)"
+        self.init(status, text.hasSuffix(".") ? text : text + ".")
     }
 }

@@ -76,7 +76,7 @@ package struct DynamoCall: Sendable {
     /// The number of items of a batch or a transaction; otherwise 1.
     package var itemCount: Int { translation.itemCount }
     /// What the tables have to do, unless the reply needs nothing of them.
-    package var request: TableRequest? { translation.request }
+    package var request: TableRequest? { translation.request.map { translation.needsSizes ? .measuring($0) : $0 } }
 
     /// Returns the reply, given the outcome of ``request``. `mayList` selects the tables that the caller may see.
     package func reply(to outcome: TableOutcome?, mayList: (String) -> Bool) -> DynamoReply {

@@ -25,7 +25,7 @@ package struct DynamoReply: Error, Sendable {
     init(error type: String, status: Int = 400, fields: (inout JSONWriter) -> Void) {
         var json: JSONWriter = JSONWriter(escaping: .letters)
         json.object { json in
-            json.write("__type", "com.amazonaws.dynamodb.v20120810#\(type)")
+            json.write("__type", "\(Self.namespace(of: type))#\(type)")
             fields(&json)
         }
         (self.status, body, errorType) = (status, ByteBuffer(bytes: json.bytes), type)
@@ -70,6 +70,19 @@ package struct DynamoReply: Error, Sendable {
                 case .unavailable, .expired, .withdrawn: ("ServiceUnavailable", 503)
                 }
             self.init(error: type, "The request was not applied: \(cause.reason)", status: status)
+        }
+    }
+
+    /// Returns the part of AWS that raises an error. SDKs ignore it, but other programs compare the whole type.
+    private static func namespace(of type: String) -> String {
+        switch type {
+        case "ValidationException": "com.amazon.coral.validate"
+        case "ThrottlingException": "com.amazon.coral.availability"
+        case "SerializationException", "UnknownOperationException", "AccessDeniedException", "ExpiredTokenException",
+            "IncompleteSignatureException", "InvalidSignatureException", "MissingAuthenticationTokenException",
+            "UnrecognizedClientException":
+            "com.amazon.coral.service"
+        default: "com.amazonaws.dynamodb.v20120810"
         }
     }
 }

@@ -14,6 +14,8 @@ struct Translation: Sendable {
     /// Returns the reply if a table does not exist.
     var absence: @Sendable (String) -> DynamoReply = { DynamoReply(.notFound(table: $0)) }
     var itemCount: Int = 1
+    /// Whether the reply to an edit has the sizes of the table.
+    var needsSizes: Bool = false
 }
 
 extension Translation {
@@ -27,6 +29,7 @@ extension Translation {
     ) {
         self.init(accesses: accesses, request: .perform(tables: accesses.map(\.table), plan))
         self.itemCount = itemCount ?? count
+        absence = { _ in DynamoReply(TableError(.notFound, "Requested resource not found")) }
         write = { answer, json in
             guard case .performed(let tables, let results) = answer, tables.count == accesses.count,
                 results.count == count

@@ -1,5 +1,6 @@
 import RowGroups
 import StateMachines
+import TableItems
 
 /// What happens to a ``TablePlane``.
 package enum TableEvent: Sendable {
@@ -61,6 +62,16 @@ package final class TablePlane: StateMachine {
         switch request {
         case .perform(let names, let plan):
             PlanRun(plan, on: names, in: catalogue, then: reply).run()
+        case .measuring(let request):
+            serve(request) { [catalogue] outcome in
+                guard case .success(.table(let table, _)) = outcome else { return reply(outcome) }
+                catalogue.describe(table.schema.name, withSizes: true) { result in
+                    guard case .success(.table(let current, let sizes)) = result, current.schema == table.schema else {
+                        return reply(outcome)
+                    }
+                    reply(.success(.table(table, sizes: sizes)))
+                }
+            }
         case .describe(let name, let withSizes):
             catalogue.describe(name, withSizes: withSizes) { reply($0.mapError(\.failure)) }
         case .edit(let name, let request, let change):

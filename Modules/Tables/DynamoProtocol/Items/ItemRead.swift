@@ -15,7 +15,8 @@ struct ItemRead: Sendable {
     }
 
     func address(in tables: [Table]) throws(TableError) -> ItemAddress {
-        ItemAddress(table: table, key: try tables[table].schema.key.key(exactly: key))
+        for path in projection?.paths ?? [] { try path.check(in: tables[table].schema) }
+        return ItemAddress(table: table, key: try tables[table].schema.key.key(exactly: key))
     }
 
     static func items(in result: Result<OperationResult, TableFailure>, count: Int = 1) throws -> [StoredItem?] {

@@ -103,6 +103,7 @@ struct PageCall: Sendable {
         var request: PageRequest = PageRequest(table: 0, try extent(of: key, after: after?.index ?? after?.table))
         (request.index, request.after, request.limit) = (place, after, limit)
         if let index { request.fetchesItems = try needsItems(index, of: table.schema) }
+        for path in (projection?.paths ?? []) + (filter?.paths ?? []) { try path.check(in: table.schema) }
         return request
     }
 

@@ -62,9 +62,10 @@ struct JSONReader {
         throw TableError(.serialization, "A string in the JSON has a control character, a bad escape or invalid UTF-8")
     }
 
+    /// Reads a flag. Like DynamoDB, it accepts one in quotes, which some clients send.
     mutating func flag() throws(TableError) -> Bool {
-        if skip("true") { return true }
-        guard skip("false") else { throw lack(of: "true or false") }
+        if skip("true") || skip(#""true""#) { return true }
+        guard skip("false") || skip(#""false""#) else { throw lack(of: "true or false") }
         return false
     }
 

@@ -75,7 +75,8 @@ struct SchemaReader: Sendable {
     }
 
     /// Throws unless the indexes fit their table, and the definitions fit the keys that it has, or had before.
-    func check(_ schema: TableSchema, former: [KeyAttribute] = []) throws(TableError) {
+    /// An update may have further definitions: Terraform sends those of all new indexes with each one.
+    func check(_ schema: TableSchema, former: [KeyAttribute]? = nil) throws(TableError) {
         for (place, index) in schema.indexes.enumerated() {
             guard !schema.indexes[..<place].contains(where: { $0.name == index.name }) else {
                 throw .parameter("Duplicate index name: \(index.name)")
@@ -85,9 +86,10 @@ struct SchemaReader: Sendable {
         guard schema.indexes.reduce(0, { $0 + ($1.projected?.count ?? 0) }) <= 100 else {
             throw .parameter("The number of NonKeyAttributes of all indexes exceeds the limit of 100")
         }
-        let used: [KeyAttribute] = former + schema.keyAttributes
+        let used: [KeyAttribute] = (former ?? []) + schema.keyAttributes
         for definition in definitions {
             guard let known = used.first(where: { $0.name.isSpelled(as: definition.name) }) else {
+                guard former == nil else { continue }
                 throw .parameter(
                     "Number of attributes in KeySchema does not exactly match number of attributes defined in "
                         + "AttributeDefinitions: \(definition.name) is not used")

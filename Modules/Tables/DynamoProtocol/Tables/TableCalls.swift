@@ -87,15 +87,22 @@ enum TableCalls {
             throw .validation(
                 "UpdateTable needs at least one of GlobalSecondaryIndexUpdates, \(updatable.joined(separator: ", "))")
         }
-        return Translation(editing: name) { table, settings throws(TableError) in
+        var translation = Translation(editing: name) { table, settings throws(TableError) in
+            let before = settings
             let former: [KeyAttribute] = table.schema.keyAttributes
             try settings.update(given)
             for update in updates { try apply(update, to: &table.schema.indexes, &settings) }
             try reader.check(table.schema, former: former)
             try settings.checkBilling()
+            guard given["ProvisionedThroughput"] != nil, settings == before else { return }
+            throw .validation(
+                "The provisioned throughput for the table will not change. The requested value equals the current value."
+            )
         } reply: { table, sizes, json in
             try TableDescription(table, sizes: sizes, region: origin.region).write(as: "TableDescription", to: &json)
         }
+        translation.needsSizes = true
+        return translation
     }
 
     private static func indexUpdates(_ list: Parameter?, _ reader: SchemaReader) throws(TableError) -> [IndexUpdate] {

@@ -48,10 +48,10 @@ struct Throughput: Equatable, Sendable {
                 json.write("MaxWriteRequestUnits", literal: maximum.writes ?? -1)
             }
         }
-        // DynamoDB always gives this status, so a tool may wait for it.
+        // DynamoDB always gives these, so a tool may wait for the status. The defaults are those of its new tables.
         json.object("WarmThroughput") { json in
-            json.write("ReadUnitsPerSecond", literal: warm?.reads)
-            json.write("WriteUnitsPerSecond", literal: warm?.writes)
+            json.write("ReadUnitsPerSecond", literal: warm?.reads ?? provisioned?.reads ?? 12_000)
+            json.write("WriteUnitsPerSecond", literal: warm?.writes ?? provisioned?.writes ?? 4000)
             json.write("Status", "ACTIVE")
         }
     }

@@ -14,6 +14,8 @@ package enum TableRequest: Sendable {
     case perform(tables: [String], Plan)
     /// Answered by `table`, with sizes if they are asked for and all shards answer.
     case describe(String, withSizes: Bool)
+    /// Adds the sizes to the `table` that answers another request, if all shards answer.
+    indirect case measuring(TableRequest)
     /// Creates, changes or deletes a table. Answered by `table`, with what the edit has returned, its IDs and its time.
     case edit(String, request: RequestName? = nil, Edit)
     /// Answered by `names`, which are all, in their order.

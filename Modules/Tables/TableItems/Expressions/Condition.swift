@@ -11,9 +11,11 @@ package struct Condition: Equatable, Sendable {
     let steps: [Step]
 
     /// The attributes that it reads.
-    package var attributes: [ByteBuffer] {
-        steps.flatMap { step -> [ByteBuffer] in
-            if case .test(let comparison) = step { comparison.operands.flatMap(\.paths).map(\.attribute) } else { [] }
+    package var attributes: [ByteBuffer] { paths.map(\.attribute) }
+
+    package var paths: [Path] {
+        steps.flatMap { step -> [Path] in
+            if case .test(let comparison) = step { comparison.operands.flatMap(\.paths) } else { [] }
         }
     }
 

@@ -28,6 +28,17 @@ package struct Path: Equatable, Sendable {
 
     var steps: [Step] { [.name(attribute)] + rest }
 
+    /// Throws if it leads into an attribute of a key, which cannot be a map or a list.
+    package func check(in schema: TableSchema) throws(TableError) {
+        func isPart(of key: KeySchema) -> Bool { key.attributes.contains { $0.isNamed(attribute) } }
+        guard !rest.isEmpty, isPart(of: schema.key) || schema.indexes.contains(where: { isPart(of: $0.key) }) else {
+            return
+        }
+        throw .validation(
+            "Key attributes must be scalars; list random access '[]' and map lookup '.' are not allowed: "
+                + "\(isPart(of: schema.key) ? "Key" : "IndexKey"): \(String(buffer: attribute))")
+    }
+
     func value(in item: Item) -> Value? { rest.reduce(item[attribute]) { $0?[$1] } }
 
     /// Returns whether an item has the map or the list in which the path ends.
