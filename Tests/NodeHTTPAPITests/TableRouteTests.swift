@@ -4,9 +4,10 @@ import Testing
 
 @Suite struct TableRouteTests {
     private static func head(
-        target: String = "DynamoDB_20120810.DescribeLimits", host: String = "localhost", _ fields: String
+        target: String = "DynamoDB_20120810.DescribeLimits", host: String = "localhost", path: String = "/",
+        _ fields: String
     ) -> String {
-        "POST / HTTP/1.1\r\nHost: \(host)\r\nX-Amz-Target: \(target)\r\n\(fields)\r\n\r\n"
+        "POST \(path) HTTP/1.1\r\nHost: \(host)\r\nX-Amz-Target: \(target)\r\n\(fields)\r\n\r\n"
     }
 
     private func response(to request: String) throws -> String {
@@ -37,7 +38,10 @@ import Testing
             "does not support DynamoDB Streams"
         ),
         (head(target: "AmazonSQS.SendMessage", "Content-Length: 2"), 400, "#UnknownOperationException"),
-        (head(host: "other.example", "Content-Length: 2"), 403, "--allow-host"),
+        (head(path: "/dynamodb/", "Content-Length: 2"), 400, "has a path"),
+        (head(host: "other.example", "Content-Length: 2\r\nOrigin: http://other.example"), 403, "--allow-host"),
+        (head(host: "other.example", "Content-Length: 2\r\nOrigin: null"), 403, "--allow-host"),
+        (head(host: "other.example", "Content-Length: 2\r\nUser-Agent: Mozilla/5.0"), 403, "--allow-host"),
         (head("Content-Length: 2\r\nOrigin: https://other.example"), 403, "--allow-origin"),
     ]
 
@@ -47,6 +51,12 @@ import Testing
         #expect(
             answer.hasPrefix("HTTP/1.1 \(status) ") && answer.contains(words) && answer.contains("__type"), "\(answer)")
         #expect(!answer.contains("Access-Control-Allow-Origin"))
+    }
+
+    @Test(arguments: [("/", 200), ("/v1/kv:batch", 403), ("/healthz", 405)])
+    func `an SDK may use any host name, but only for tables`(path: String, status: Int) throws {
+        let answer = try response(to: Self.head(host: "dynamodb:8000", path: path, "Content-Length: 2") + "{}")
+        #expect(answer.hasPrefix("HTTP/1.1 \(status) "), "\(answer)")
     }
 
     @Test func `a node without room for answers throttles`() throws {

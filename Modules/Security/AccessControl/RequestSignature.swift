@@ -9,7 +9,7 @@ package struct RequestSignature: Sendable {
     /// The day, the region, the service and `aws4_request`.
     package let scope: [String]
     /// The canonical request, up to the hash of the body.
-    package let canonicalHead: String
+    package private(set) var canonicalHead: String
     /// The HMAC; empty if the request has something else.
     package let code: [UInt8]
 
@@ -17,6 +17,19 @@ package struct RequestSignature: Sendable {
         signer = AccessTokenID(accessKeyID: accessKeyID)
         (self.time, self.scope, self.canonicalHead) = (time, scope, canonicalHead)
         self.code = [UInt8](hash: code) ?? []
+    }
+
+    /// The same claim for the host without its port, if it has one. Some clients, such as aiodynamo, sign only that.
+    package var withoutPort: RequestSignature? {
+        var lines = canonicalHead.split(separator: "\n", omittingEmptySubsequences: false)
+        guard let place = lines.firstIndex(where: { $0.hasPrefix("host:") }),
+            let colon = lines[place].dropFirst("host:".count).lastIndex(of: ":"),
+            UInt16(lines[place][colon...].dropFirst()) != nil
+        else { return nil }
+        lines[place] = lines[place][..<colon]
+        var claim = self
+        claim.canonicalHead = lines.joined(separator: "\n")
+        return claim
     }
 }
 

@@ -21,7 +21,8 @@ struct Signatures: Sendable {
     /// Returns the token that has signed a request.
     func signer(of body: ByteBuffer, by signature: RequestSignature) throws(SignatureRefusal) -> ActiveToken {
         let (token, text): (ActiveToken, ByteBuffer) = try claimant(of: signature)
-        guard cryptography.isValid(signature, of: body, by: text) else {
+        func isValid(_ claim: RequestSignature) -> Bool { cryptography.isValid(claim, of: body, by: text) }
+        guard isValid(signature) || signature.withoutPort.map(isValid) == true else {
             throw .invalid(
                 "The request signature does not match the key \(token.record.name): check AWS_SECRET_ACCESS_KEY, and that "
                     + "no proxy changes Host")

@@ -86,8 +86,8 @@ def check_logins():
     context = ssl.create_default_context(cafile="ca.pem")
     connection = http.client.HTTPSConnection(urlsplit(URL).netloc, context=context)
 
-    def send(fields, body="{}"):
-        connection.request("POST", "/", body, fields)
+    def send(fields, body="{}", path="/"):
+        connection.request("POST", path, body, fields)
         response = connection.getresponse()
         answer = response.read()
         assert response.headers["x-amz-crc32"] == str(zlib.crc32(answer))
@@ -95,9 +95,17 @@ def check_logins():
         return json.loads(answer).get("__type", "ok").rpartition("#")[2]
 
     unsigned = {"X-Amz-Target": "DynamoDB_20120810.ListTables"}
-    request = AWSRequest("POST", URL, unsigned, "{}")
-    SigV4Auth(Credentials(*keys("shop")), "dynamodb", "anywhere").add_auth(request)
-    signed = dict(request.headers)
+
+    def sign(url):
+        request = AWSRequest("POST", url, unsigned, "{}")
+        SigV4Auth(Credentials(*keys("shop")), "dynamodb", "anywhere").add_auth(request)
+        return dict(request.headers)
+
+    # The signature may leave out the port, but it cannot have another port or host.
+    hosts = ["127.0.0.1", "127.0.0.1:1", "localhost"]
+    assert [send(sign(f"https://{host}")) for host in hosts] == ["ok"] + 2 * ["InvalidSignatureException"]
+    assert send(sign(URL + "/?a=1"), path="/?a=1") == "ValidationException"
+    signed = sign(URL)
     # A signature is for one request, and not for its connection.
     assert [send(signed), send(unsigned)] == ["ok", "MissingAuthenticationTokenException"]
     assert [send(signed), send(signed, '{"Limit":1}')] == ["ok", "InvalidSignatureException"]

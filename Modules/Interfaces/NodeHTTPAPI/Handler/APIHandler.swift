@@ -53,7 +53,9 @@ final class APIHandler: HTTPHandler {
         if head.amazonTarget != nil { tableCall = TableCall(head, fields: fields, at: api.gate, by: visitor) }
         do throws(Problem) {
             let isOpen: Bool = head.target.path == "/healthz" || head.target.path == "/readyz"
-            origin = try api.access.check(head, isOpen: isOpen)
+            // A browser adds Origin to each POST, even for a page of the same origin, and the page cannot remove it.
+            let isFromSDK: Bool = tableCall != nil && head.origin == nil && !head.isFromBrowser
+            origin = try api.access.check(head, isOpen: isOpen || isFromSDK)
             guard head.method != .OPTIONS else { return .respond(try Reply(optionsFor: head)) }
             if let tableCall {
                 let hasRoom: Bool = !isRestricted && api.answers.haveRoom

@@ -24,7 +24,7 @@ struct HTTPAccess: Sendable {
     /// Checks whether a request is allowed. Returns the foreign origin whose page may read the response, or `nil` if
     /// the request does not come from a page, or comes from a page of this node.
     ///
-    /// `isOpen` is set for health checks, which may use any host name.
+    /// `isOpen` is set for health checks and for the calls of AWS's SDKs, which may use any host name.
     func check(_ head: RequestHead, isOpen: Bool) throws(Problem) -> String? {
         // The authority in the target takes precedence over Host (RFC 9112, section 3.2.2).
         let authority = (head.target.authority ?? head.host?[...]) ?? ""

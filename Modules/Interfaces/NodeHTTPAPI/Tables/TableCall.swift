@@ -21,7 +21,9 @@ final class TableCall {
 
     /// Returns `nil` for a request to another route.
     init?(_ head: RequestHead, fields: HTTPHeaders, at gate: Gate, by visitor: (any Visitor)?) {
-        guard let target = head.amazonTarget, head.method == .POST, head.target.path == "/" else { return nil }
+        guard let target = head.amazonTarget, head.method == .POST,
+            head.target.path == "/" || (try? Route(path: head.target.path)) == nil
+        else { return nil }
         (self.gate, self.visitor, field) = (gate, visitor, head.authorization.flatMap(SignatureField.init))
         operation =
             target.hasPrefix(Self.targetPrefix) ? String(target.dropFirst(Self.targetPrefix.utf8.count).prefix(64)) : ""
@@ -42,7 +44,10 @@ final class TableCall {
     > {
         let byteLimit: Int = min(DynamoCall.bodyByteLimit, limits.bodyByteLimit)
         do throws(DynamoReply) {
+            // Another path is not served, because a proxy may grant access by paths.
+            guard head.target.path == "/" else { throw Self.endpointHas("a path") }
             if let visitor, visitor.isEncrypted, let field, let signing = visitor as? any SigningVisitor {
+                guard head.target.query?.isEmpty ?? true else { throw Self.endpointHas("a query") }
                 try expect(field, of: fields, from: signing, byteLimit: byteLimit, at: limits.wallClock())
             } else if let visitor {
                 try logIn(visitor, with: head.authorization)
@@ -84,6 +89,11 @@ final class TableCall {
             gate.tableObserver?(operation, error, 0)
             return Reply(dynamo: error)
         }
+    }
+
+    private static func endpointHas(_ part: String) -> DynamoReply {
+        DynamoReply(
+            error: "ValidationException", "The URL of the endpoint has \(part): give only its scheme, host and port")
     }
 
     private func logIn(_ visitor: any Visitor, with authorization: String?) throws(DynamoReply) {
