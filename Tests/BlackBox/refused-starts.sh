@@ -80,6 +80,12 @@ for flag in --http-port --resp-port --http-port --resp-port; do
     SWIFTNIO_STRICT=1 start late --port "$port" "$flag" "$((seed + 1))" --engine memory \
         --seed "127.0.0.1:$seed"
     late_pid=$pid
+    # Until then, nothing accepts a connection there. These commands are builtins, and so notice even a moment.
+    for ((end = SECONDS + 20; SECONDS < end; )); do
+        { true <"/dev/tcp/127.0.0.1/$((seed + 1))"; } 2>/dev/null && fail "$flag was open before the node served it"
+        read -rd '' log <"$folder/late.log"
+        [[ $log == *'waiting for a seed'* ]] && break
+    done
     says late 'waiting for a seed' 20
     start squatter --port "$((seed + 1))" --http-port 0 --resp-port 0 --engine memory --partitions 8
     squatter_pid=$pid

@@ -1,5 +1,6 @@
 import ConnectionAdmission
 import Coordinator
+import Glibc
 import Logging
 import NIOCore
 import NIOPosix
@@ -42,9 +43,9 @@ struct NodeLaunch {
             of: node, at: bindHost, ring: contents.ring, security: security, environment)
         var nameWatch: Task<Void, Never>?
         do throws(StartFailure) {
-            try await checkIsFree(configuration.httpPort, for: .http, at: bindHost)
-            try await checkIsFree(configuration.respPort, for: .redis, at: bindHost)
-            try await checkIsFree(configuration.atomicRedisPort, for: .redis, at: bindHost, isAtomic: true)
+            try checkIsFree(configuration.httpPort, for: .http, at: bindHost)
+            try checkIsFree(configuration.respPort, for: .redis, at: bindHost)
+            try checkIsFree(configuration.atomicRedisPort, for: .redis, at: bindHost, isAtomic: true)
             let address: OwnAddress = try await OwnAddress(
                 bound: bindHost, advertising: configuration.reachableHost, observers: environment.observers)
             nameWatch = Task { [observers = environment.observers] in await address.watch(reportingTo: observers) }
@@ -108,18 +109,27 @@ struct NodeLaunch {
     /// Checks that the port of a listener is free, if it has one. These listeners start last.
     private func checkIsFree(
         _ port: Int?, for kind: ListenFailure.Listener, at host: String, isAtomic: Bool = false
-    ) async throws(StartFailure) {
+    ) throws(StartFailure) {
         guard let port, port != 0 else { return }
         let endpoint: Endpoint = Endpoint(host: host, port: port)
         do {
-            try await Listener(for: kind, at: endpoint, on: environment.group) { _, _ in
-            } serve: { _ in
-            }
-            .bind().close(grace: .zero)
+            try bindOnce(to: SocketAddress.makeAddressResolvingHost(host, port: port))
         } catch {
+            let error = ListenFailure(error, of: kind, at: endpoint)
             throw .port(
                 isAtomic
                     ? error.description(of: "serve the atomic Redis port", flag: "--redis-atomic-port") : "\(error)")
         }
+    }
+
+    /// Binds a socket, and closes it. It does not listen, or a client that waits for the port would get a reset.
+    private func bindOnce(to address: SocketAddress) throws {
+        let descriptor = socket(address.protocol.rawValue, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        guard descriptor >= 0 else { throw IOError(errnoCode: errno, reason: "socket") }
+        defer { close(descriptor) }
+        var isOn: Int32 = 1
+        guard setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &isOn, socklen_t(MemoryLayout<Int32>.size)) == 0,
+            address.withSockAddr({ bind(descriptor, $0, socklen_t($1)) }) == 0
+        else { throw IOError(errnoCode: errno, reason: "bind") }
     }
 }
