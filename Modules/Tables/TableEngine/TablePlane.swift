@@ -1,5 +1,6 @@
 import RowGroups
 import StateMachines
+import TableItems
 
 /// What happens to a ``TablePlane``.
 package enum TableEvent: Sendable {
@@ -41,6 +42,12 @@ package final class TablePlane: StateMachine {
 
     package var nextDeadline: Instant? { calls.nextDeadline }
 
+    /// Sets whether all members read steps with a limit on their output.
+    package func limitOutputs(_ isSupported: Bool) { calls.outputs.isEnforced = isSupported }
+
+    /// Notes the size of the replies that the node's clients have not read, which leaves less room for outputs.
+    package func note(unreadBytes: Int) { calls.outputs.unreadBytes = unreadBytes }
+
     package func receive(_ event: consuming TableEvent, at now: Instant, into effects: inout Effects<TableEffect>) {
         calls.now = now
         switch event {
@@ -63,6 +70,16 @@ package final class TablePlane: StateMachine {
         switch request {
         case .perform(let names, let plan):
             PlanRun(plan, on: names, in: catalogue, then: reply).run()
+        case .measuring(let request):
+            serve(request) { [catalogue] outcome in
+                guard case .success(.table(let table, _)) = outcome else { return reply(outcome) }
+                catalogue.describe(table.schema.name, withSizes: true) { result in
+                    guard case .success(.table(let current, let sizes)) = result, current.schema == table.schema else {
+                        return reply(outcome)
+                    }
+                    reply(.success(.table(table, sizes: sizes)))
+                }
+            }
         case .describe(let name, let withSizes):
             catalogue.describe(name, withSizes: withSizes) { reply($0.mapError(\.failure)) }
         case .edit(let name, let request, let change):

@@ -1,3 +1,4 @@
+import ConnectionAdmission
 import NIOCore
 import NodeCore
 import NodeGate
@@ -22,7 +23,8 @@ final class TableDriver: TableService, @unchecked Sendable {
     private let inbox: Mutex<[(TableRequest, Completion)]?> = Mutex([])
     private let eventLoop: any EventLoop
     private let observers: NodeObservers
-    private let plane: TablePlane = TablePlane(seed: .random(in: 0 ... .max))
+    private let plane: TablePlane
+    private let replies: TableReplies
     private var groups: GroupDriver?
     /// Why the cluster cannot have tables yet.
     private var refusal: GroupFailure?
@@ -34,13 +36,21 @@ final class TableDriver: TableService, @unchecked Sendable {
     private var timer: DeadlineTimer = DeadlineTimer()
     private var nextWarning: Instant = Clock.now()
 
-    init(on eventLoop: any EventLoop, observers: NodeObservers) {
-        self.eventLoop = eventLoop
+    init(on eventLoop: any EventLoop, observers: NodeObservers, unread: UnreadAnswers) {
         self.observers = observers
+        self.eventLoop = eventLoop
+        var limits = TableLimits()
+        limits.replyBytes = unread.limit
+        plane = TablePlane(limits: limits, seed: .random(in: 0 ... .max))
+        replies = TableReplies(unread: unread, smallBytes: limits.smallOutputBytes)
+    }
+
+    func perform(_ request: TableRequest, on eventLoop: any EventLoop, completion: @escaping Completion) {
+        perform(request) { [replies] in replies.pass($0, on: eventLoop, to: completion) }
     }
 
     /// Serves a request from any thread. Calls `completion` once, on any thread.
-    func perform(_ request: TableRequest, completion: @escaping Completion) {
+    private func perform(_ request: TableRequest, completion: @escaping Completion) {
         let isTaken: Bool = inbox.withLock { inbox in
             if inbox?.isEmpty == true { eventLoop.execute { self.takeTurn() } }
             return inbox?.append((request, completion)) != nil
@@ -56,6 +66,7 @@ final class TableDriver: TableService, @unchecked Sendable {
     }
 
     func adopt(_ view: ClusterView) {
+        plane.limitOutputs(Capabilities.countedAttempts.refusal(by: view.ring.members) == nil)
         refusal = Capabilities.tables.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
         draftRefusal = Capabilities.tableDrafts.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
         let areCounted = Capabilities.countedAttempts.refusal(by: view.ring.members) == nil
@@ -74,6 +85,7 @@ final class TableDriver: TableService, @unchecked Sendable {
     private func takeTurn() {
         guard let groups else { return }
         let now: Instant = Clock.now()
+        plane.note(unreadBytes: replies.unread.byteCount)
         for (request, completion) in inbox.withLock({ exchange(&$0, with: []) }) ?? [] {
             let refusal: GroupFailure? = if case .draft = request { draftRefusal } else { self.refusal }
             if let refusal {
@@ -92,6 +104,7 @@ final class TableDriver: TableService, @unchecked Sendable {
     private func receive(_ outcome: GroupOutcome, of call: UInt64) {
         guard let groups else { return }
         let now: Instant = Clock.now()
+        plane.note(unreadBytes: replies.unread.byteCount)
         plane.receive(.answered(outcome, call: call), at: now, into: &effects)
         carryOutEffects(through: groups, at: now)
     }

@@ -50,6 +50,12 @@ final class TableNodes {
             limits.smallReplyBytes = 0
             limits.keptReplyBytes = 64 << generator.below(5)
         }
+        // The items are tiny, so only such limits make steps wait for room, and be sent again.
+        if seed.isMultiple(of: 4) {
+            limits.smallOutputBytes = 16
+            limits.largeOutputBytes = 128
+            limits.replyBytes = 1024 << generator.below(5)
+        }
     }
 
     /// Whether a request has no outcome, although its node is still running.
@@ -90,6 +96,7 @@ final class TableNodes {
         guard cluster.life(of: node) == life else { return }
         if planes[node]?.life != life { planes[node] = (life, TablePlane(limits: limits, seed: generator.next()), nil) }
         guard let (_, plane, timer) = planes[node] else { return }
+        plane.limitOutputs(true)
         var effects: Effects<TableEffect> = Effects()
         let now: Instant = Instant(nanoseconds: cluster.now)
         if let event { plane.receive(event, at: now, into: &effects) } else { plane.expire(at: now, into: &effects) }
