@@ -36,6 +36,15 @@ private func records(in all: ByteBuffer) throws -> [String] {
     private static let ziplist = "11 11000000 0d000000 0200 000161 03fefb ff"
     private static let listpack = "0d 0d000000 0200 816102 dffb02 ff"
     private static let pair: [RDBItem] = [.element(a), .element(text("-5"))]
+    /// A stream with a group and a pending entry, up to its consumers.
+    private static let pending = "00 00 0502 0000 0000 01 01 0161 0502 01 01 \(rawID) 0000000000000000 03"
+    private static let rawID = "0000000000000005 0000000000000002"
+    private static let nameless = "00 0000000000000000 ffffffffffffffff"
+    private static let released: [RDBItem] = [
+        .state(last: .init(5, 2), added: 1, lastDeleted: .init(0, 0)), .group(a, last: .init(5, 2), read: 1),
+        .delivery(.init(5, 2), group: a, time: 0, count: 3), .consumer(text(""), group: a, seen: 0),
+        .owner(.init(5, 2), group: a, consumer: text("")),
+    ]
     private static let encodings: [(String, [RDBItem])] = [
         ("00 c1 d4fe", [.element(text("-300"))]),
         ("00 c3 06 0c 016162 e00101", [.element(text("abababababab"))]),
@@ -59,6 +68,9 @@ private func records(in all: ByteBuffer) throws -> [String] {
             "0f 00 00 0502 01 0161 0501 00 00",
             [.state(last: .init(5, 2), added: 0, lastDeleted: .init(0, 0)), .group(a, last: .init(5, 1), read: -1)]
         ),
+        ("1a \(pending) 01 \(nameless) 01 \(rawID)  4064 4064 01 0170 01 0169 0502 01 00", released),
+        ("1b \(pending) 00  01 \(rawID)  4064 4064 00 00 00", released),
+        ("1b \(pending) 01 \(nameless) 00  01 \(rawID)  4064 4064 00 00 00", released),
     ]
     private static let stream: [RDBItem] = [
         .entry(.init(1, 9), fields: [a, b]),
@@ -123,6 +135,21 @@ private func records(in all: ByteBuffer) throws -> [String] {
             try records(in: Self.file) == [
                 "#!", "ReJSON-RL", "3 a 1000 ", "3 b 0 it has the type ReJSON-RL of a module", "3 7 2000 ", "then 4",
             ])
+    }
+
+    @Test func `an array is skipped, and the next key is read`() throws {
+        var file = text("REDIS0014")
+        let array = "04 0106 03030178 04010500000000000000 0502000000000000f83f 06000179"
+        file.writeImmutableBuffer(bytes("1c 0161 \(array)  00 0162 00  ff 0000000000000000"))
+        #expect(try records(in: file) == ["0 a 0 it has the type array of Redis 8.8", "0 b 0 ", "then 0"])
+    }
+
+    @Test(arguments: [("VALKEY080", RDBFailure.Kind.unfinished), ("REDIS0014", .unknown)])
+    func `only Valkey's opcode 243 is a migration`(header: String, kind: RDBFailure.Kind) {
+        let failure = #expect(throws: RDBFailure.self) {
+            try records(in: ByteBuffer(bytes: Array(header.utf8) + [243]))
+        }
+        #expect(failure?.kind == kind)
     }
 
     @Test func `each cut names its offset, and each changed byte is found`() {

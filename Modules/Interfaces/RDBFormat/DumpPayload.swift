@@ -41,7 +41,7 @@ package enum DumpPayload {
             case .hash: 4
             case .sortedSet: 5
             case .stream: 19
-            case .module: preconditionFailure("the value of a module has no items")
+            case .array, .module: preconditionFailure("a value of the kind \(kind) has no items")
             }
         var bytes: ByteBuffer = ByteBuffer(integer: type)
         if kind == .stream {

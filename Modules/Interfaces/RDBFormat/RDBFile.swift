@@ -26,7 +26,7 @@ package final class RDBFile {
     }
 
     enum Opcode: UInt8 {
-        case slotSizes = 244, functions
+        case slotImport = 243, slotSizes, functions
         case moduleData = 247, idleTime, frequency, property, sizes, expiry, expiryInSeconds, database, end
     }
 
@@ -36,6 +36,8 @@ package final class RDBFile {
     package let input: RDBInput
     /// The database that is selected for the commands which follow the snapshot in a replication.
     package private(set) var streamDatabase: Int = 0
+    /// Whether the file begins an append-only file, whose later changes are in other files.
+    package private(set) var isAppendOnlyBase: Bool = false
     private let version: Int
     private var database: Int = 0
     private var current: RDBValue?
@@ -71,12 +73,16 @@ package final class RDBFile {
                 if name == ByteBuffer(string: "repl-stream-db"), let number = Int(value?.numeral ?? "") {
                     streamDatabase = max(number, 0)
                 }
+                if name == ByteBuffer(string: "aof-base") { isAppendOnlyBase = value?.numeral == "1" }
             case .end:
                 // A server with `rdbchecksum no` writes 0.
                 let accepted: [UInt64] = [input.checksum, 0]
                 guard version >= 5, try !accepted.contains(input.integer(UInt64.self)) else { return nil }
                 throw input.failure("the checksum does not match the bytes before it")
-            case nil:
+            case .slotImport where version >= ValueLayout.valkeyVersion:
+                throw input.failure("a migration of slots to the server has not ended", as: .unfinished)
+            // Redis has another meaning for that opcode.
+            case nil, .slotImport:
                 let form: (RDBKind, ValueLayout) = try RDBValue.form(type, version: version, in: input)
                 let (name, value): (ByteBuffer?, RDBValue) = try (input.string(), RDBValue(form, from: input))
                 current = value

@@ -2,7 +2,7 @@ import StateMachines
 
 /// The type of a value. The raw value is the reply to `TYPE`, except for that of a module.
 package enum RDBKind: String, Sendable {
-    case string, list, set, hash, stream, module
+    case string, list, set, hash, stream, array, module
     case sortedSet = "zset"
 }
 
@@ -42,6 +42,8 @@ package struct RDBFailure: Error, Equatable, CustomStringConvertible {
         case cut, damaged
         /// A type that a later server may have introduced. Its length is unknown, so it cannot be skipped.
         case unknown
+        /// The server has saved keys that another one was still sending to it.
+        case unfinished
     }
 
     package let kind: Kind

@@ -9,7 +9,8 @@ package final class RDBValue {
     private let input: RDBInput
     private let layout: ValueLayout
     private let skippedBefore: Int
-    private var moduleType: String?
+    /// The type of a value that was skipped as a whole.
+    private var skippedType: String?
     /// The items or nodes that have not been begun.
     private var left: Int = 1
     private var node: PackedNode?
@@ -25,8 +26,12 @@ package final class RDBValue {
         case .string, .packed: break
         case .counted, .quicklist: left = try input.count()
         case .stream(let version): stream = try StreamReader(input, version: version)
-        case .module: (moduleType, left) = (try input.skipModuleData(), 0)
+        case .module: skippedType = "\(try input.skipModuleData()) of a module"
+        case .array:
+            try skipArray()
+            skippedType = "array of Redis 8.8"
         }
+        if skippedType != nil { left = 0 }
     }
 
     /// Begins to read a payload of `DUMP` whose footer has a version.
@@ -41,7 +46,7 @@ package final class RDBValue {
 
     /// Why the items are not the whole value. Ask after the last one, and before the next key.
     package var flaw: String? {
-        moduleType.map { "it has the type \($0) of a module" }
+        skippedType.map { "it has the type \($0)" }
             ?? (input.skippedCount > skippedBefore ? "it has a string or an entry that is too large" : nil)
     }
 
@@ -98,6 +103,22 @@ package final class RDBValue {
         let value: ByteBuffer = try node.string()
         if case .packed(_, hasExpiries: true) = layout, try node.integer() != 0 { hasFieldExpiry = true }
         return .field(first, value: value)
+    }
+
+    private func skipArray() throws {
+        let count = try input.count()
+        // The index of the last insertion is optional.
+        if try input.number() != 0 { _ = try input.number() }
+        for _ in 0..<count {
+            try input.willWork(0)
+            // An element has an index, a tag, and a string or a number.
+            _ = try input.number()
+            switch try input.number() {
+            case 0, 3: _ = try input.string()
+            case 1, 2: try input.skip(8)
+            default: throw input.failure("an element of an array is malformed")
+            }
+        }
     }
 
     private func scoreAsText() throws -> Double? {

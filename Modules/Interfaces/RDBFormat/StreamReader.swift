@@ -17,9 +17,14 @@ final class StreamReader {
     private var (groups, consumers): (Int?, Int?) = (nil, 0)
     /// The group's pending entries that no consumer has named so far.
     private var unowned: Int = 0
+    private var hasNamelessConsumer: Bool = false
+    /// Whether these sections of the later versions have yet to be read.
+    private var expectsReleased: Bool = false
+    private var expectsProducers: Bool
 
     init(_ input: RDBInput, version: Int) throws {
         (self.input, self.version) = (input, version)
+        expectsProducers = version > 3
         nodes = try input.count()
     }
 
@@ -27,7 +32,12 @@ final class StreamReader {
         guard let groupsLeft = groups else { return try nextEntry() ?? state() }
         if let item = try nextOfGroup() { return item }
         guard unowned == 0 else { throw input.failure("the pending entries of a group and of its consumers differ") }
-        guard groupsLeft > 0 else { return nil }
+        guard groupsLeft > 0 else {
+            if exchange(&expectsProducers, with: false) { try skipProducers() }
+            return nil
+        }
+        expectsReleased = version > 4
+        hasNamelessConsumer = false
         group = try input.string() ?? ByteBuffer()
         let (last, read): (RDBStreamID, Int) = try (id(), version > 1 ? Int(truncatingIfNeeded: input.number()) : -1)
         deliveries = try input.count()
@@ -46,13 +56,36 @@ final class StreamReader {
         }
         let left: Int = try consumers ?? input.count()
         consumers = max(left - 1, 0)
-        guard left > 0 else { return nil }
+        guard left > 0 else { return try exchange(&expectsReleased, with: false) ? beginReleased() : nil }
         consumer = try input.string() ?? ByteBuffer()
+        if consumer.readableBytes == 0 { hasNamelessConsumer = true }
         let seen: Int = try time()
         // When it has last got an entry.
         if version > 2 { try input.skip(8) }
         owned = try input.count()
         return .consumer(consumer, group: group, seen: seen)
+    }
+
+    /// Begins the pending entries that `XNACK` has taken from their consumers. They go to the consumer with the empty
+    /// name, under which Redis's `XPENDING` lists them.
+    private func beginReleased() throws -> RDBItem? {
+        consumer = ByteBuffer()
+        owned = try input.count()
+        return try owned == 0 || hasNamelessConsumer ? nextOfGroup() : .consumer(consumer, group: group, seen: 0)
+    }
+
+    /// Skips what only `XADD … IDMP` reads: two limits, the recent messages of each producer, and two counters.
+    private func skipProducers() throws {
+        _ = try (input.number(), input.number())
+        for _ in 0..<(try input.count()) {
+            try input.willWork(0)
+            _ = try input.string()
+            for _ in 0..<(try input.count()) {
+                try input.willWork(0)
+                _ = try (input.string(), id())
+            }
+        }
+        _ = try (input.number(), input.number())
     }
 
     private func state() throws -> RDBItem {

@@ -8,6 +8,7 @@ enum ValueLayout: Equatable {
     case quicklist(PackedNode.Encoding)
     case stream(version: Int)
     case module
+    case array
 
     /// What distinguishes the counted layouts of one kind.
     enum Extra {
@@ -42,6 +43,9 @@ enum ValueLayout: Equatable {
         case _ where version >= valkeyVersion: type == 22 ? (.hash, .counted(.expiryAfterField)) : nil
         case 24: (.hash, .counted(.expiryBeforeField))
         case 25: (.hash, .packed(.listpack, hasExpiries: true))
+        case 26: (.stream, .stream(version: 4))
+        case 27: (.stream, .stream(version: 5))
+        case 28: (.array, .array)
         default: nil
         }
     }
