@@ -11,6 +11,8 @@ struct DatabaseExplanation: Encodable {
     let runner: String?
     /// Absent if they cannot be counted.
     private(set) var keys: Int?
+    /// Whether `import --follow` keeps clients from writing. Absent if the runner does not tell.
+    private(set) var followsRedis: Bool?
     /// Why not all of it can be read. Absent if it can.
     private(set) var problem: String?
 
@@ -23,7 +25,9 @@ struct DatabaseExplanation: Encodable {
         while rest.readableBytes > 0 { names.append(links.cluster.name(of: try rest.decodeNodeID("replica"))) }
         (database, replicas, runner) = (number, names, first == .zero ? nil : links.cluster.name(of: first))
         do {
-            keys = try await source.survey().keyCount
+            let survey = try await source.survey()
+            keys = survey.keyCount
+            followsRedis = survey.bytes.readableBytesView.first.map { $0 == 1 }
             try await source.read(.checkRows) { _ in true }
         } catch let failure as CommandFailure {
             problem = failure.message
@@ -37,7 +41,7 @@ struct DatabaseExplanation: Encodable {
         runner    \(runner ?? "none can be reached")
         keys      \(keys.map { "\($0)" } ?? "unknown")
         pages     \(problem == nil ? "all" : "not all") can be read
-
+        \(followsRedis == true ? "follows   a Redis: clients cannot write until toystore import --follow ends\n" : "")
         """
     }
 }

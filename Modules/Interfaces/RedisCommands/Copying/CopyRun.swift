@@ -36,7 +36,10 @@ struct CopyRun {
 
     private func answer() throws -> CopyAnswer {
         switch request.action {
-        case .survey, .locate: return try survey()
+        case .survey, .locate:
+            var answer: CopyAnswer = try survey()
+            answer.bytes.writeInteger(try Following.current(in: database) == nil ? 0 : 1, as: UInt8.self)
+            return answer
         case .pin:
             try rows.pin(as: request.copy)
             try checkRoomForOthers()
