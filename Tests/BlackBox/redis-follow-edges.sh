@@ -47,6 +47,30 @@ equal "$source" "$shared" large
 succeeds resp "$source" 'SWAPDB 0 1'
 says shared 'has run SWAPDB' 60
 
+# Under another number, a database takes only its own commands, and changes no other.
+start_redis second --databases 20 --repl-diskless-sync no --dbfilename second.rdb
+url=redis://127.0.0.1:$port
+succeeds resp "$atomic" FLUSHALL 'SET first 1'
+succeeds resp "$port" 'SELECT 17' 'SET old 1'
+follow renumbered "$url/17" --atomic-db 7
+prints '^follows +a Redis' "$toystore" explain --atomic-db 7
+succeeds resp "$port" FLUSHALL 'SET far 1' 'SELECT 17' 'SET a 1' 'COPY a b DB 17' 'COPY a c DB 7' 'MOVE a 7'
+stops renumbered "$pid" 0
+prints '"followsRedis" : false' "$toystore" explain --atomic-db 7 --json
+prints '^first .OK b$' resp "$atomic" 'KEYS *' 'SELECT 7' 'KEYS *'
+succeeds resp "$port" FLUSHALL 'SELECT 3' 'SET a 1'
+follow unnamed "$url" --atomic-db 8
+succeeds resp "$port" 'SET far 1' 'SELECT 3' 'COPY a c DB 8'
+stops unnamed "$pid" 1
+for text in 'takes only database 3' '2 left out'; do says unnamed "$text" 0; done
+prints '^.OK a$' resp "$atomic" 'SELECT 8' 'KEYS *'
+
+# The server cannot save a snapshot.
+rm second.rdb && mkdir second.rdb
+prints OK resp "$port" 'CONFIG SET save "9000 1"'
+refused 0 'reading key by key' "$toystore" import "$url/0" --atomic-db 9
+prints '^.OK far$' resp "$atomic" 'SELECT 9' 'KEYS *'
+
 for slip in "x redis://:hidden@127.0.0.1:$source" "redis:/:hidden@127.0.0.1:$source" "reddis://:hidden@127.0.0.1"; do
     read -ra words <<<"$slip"
     refused 2 . "$toystore" import "${words[@]}"

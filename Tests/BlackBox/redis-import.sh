@@ -24,6 +24,18 @@ refused 1 'is cut: at offset 5000' "$toystore" import cut.rdb
 LC_ALL=C sed s/visitors/visitorz/ dump.rdb >damaged.rdb
 refused 1 'is damaged: at offset [0-9]+, the checksum' "$toystore" import damaged.rdb
 refused 1 'more data follows' "$toystore" import - < <(cat dump.rdb dump.rdb)
+mkdir logged
+start_redis logged --dir logged --appendonly yes --repl-diskless-sync no
+prints OK resp "$port" 'SET late 1'
+for part in logged/appendonlydir{,/*}; do refused 1 'append-only.*start Redis' "$toystore" import "$part"; done
+
+gzip -k dump.rdb
+refused 2 'keys in 0, 15.*--redis-db 0' "$toystore" import dump.rdb.gz --atomic-db 7
+refused 0 '^imported 1 key$' "$toystore" import dump.rdb.gz --atomic-db 7 --redis-db 15
+refused 2 'database 7 has keys' "$toystore" import "redis://127.0.0.1:$port" --atomic-db 7
+succeeds "$toystore" export --atomic-db 7 seven
+refused 2 'without --atomic-port, and with --atomic-db 7' "$toystore" import seven --atomic-port
+prints '^:0 .OK database' resp "$atomic" DBSIZE 'SELECT 7' 'GET last' FLUSHDB
 prints '^:0$' resp "$shared" DBSIZE
 
 for target in "$shared" "$atomic"; do
@@ -35,6 +47,9 @@ succeeds "${client[@]}" restore "$source" "$atomic"
 equal "$source" "$atomic"
 
 prints OK resp "$atomic" FLUSHALL
+prints OK resp "$back" 'ACL SETUSER default -info -select'
+refused 3 '/0 at the end of the URL' "$toystore" import "redis://127.0.0.1:$back"
+prints OK resp "$back" 'ACL SETUSER default +select'
 refused 0 'reading key by key' "$toystore" import "redis://127.0.0.1:$back" --atomic-port
 equal "$source" "$atomic"
 refused 3 'refused a command.*PSYNC' "$toystore" import "redis://127.0.0.1:$back" --follow

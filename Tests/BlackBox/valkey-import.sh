@@ -28,6 +28,7 @@ stops fields "$pid" 1
 for text in 'expiry of fields in “hash:short”' '2 left out'; do says fields "$text" 0; done
 equal "$source" "$atomic"
 prints 'REFUSED.*expiries' resp "$source" "MIGRATE 127.0.0.1 $atomic hash:short 1 60000"
+commands_arrive "$source" "$valkey"
 
 kill_now "${pids[1]}"
 rm -r n1
@@ -55,4 +56,17 @@ follow secure "$url" "${login[@]}" --token-file mover
 succeeds resp "$port" 'INCR n'
 stops secure "$pid" 0
 REDISCLI_AUTH=$(<mover) prints '^2$' redis-cli --tls --cacert ca.pem -p "$atomic" get n
+
+for kind in ed25519 'ec -pkeyopt ec_paramgen_curve:P-521'; do
+    read -ra words <<<"$kind"
+    succeeds openssl req -x509 -newkey "${words[@]}" -nodes -keyout key.pem -out cert.pem -subj /CN=Generic-cert
+    new_port
+    url=rediss://127.0.0.1:$port
+    start_redis nameless --tls-port "$port" --tls-cert-file cert.pem --tls-key-file key.pem --tls-auth-clients no \
+        --repl-diskless-sync-delay 0
+    refused 3 'does not name this host.*--redis-verify ca' admin import "$url" --redis-ca cert.pem
+    refused 3 'with --redis-ca' admin import "$url" --redis-verify ca
+    SSL_CERT_FILE=cert.pem succeeds admin import "$url" --redis-verify ca
+    succeeds admin import "$url" --redis-verify none
+done
 echo "the keys of Valkey are imported, and imports work over TLS"

@@ -160,7 +160,7 @@ extension ConnectionOptions {
 extension ClientFailure {
     /// Whether the same request may succeed a moment later. A precondition is that of an earlier read, which the next
     /// attempt repeats.
-    fileprivate var isTransient: Bool {
+    var isTransient: Bool {
         switch self {
         case .failed(.unavailable), .failed(.timeout), .failed(.busy), .failed(.preconditionFailed), .noAnswer, .busy:
             true

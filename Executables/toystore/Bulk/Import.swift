@@ -29,7 +29,8 @@ struct Import: Verb {
             for TLS. The keys keep their types, expiry and database numbers. What the port cannot store is named, and \
             the exit status is then 1. With --atomic-port, each database must be empty, unless you give --replace, \
             which then discards ALL of its keys. With --follow, stop the application once the lag is small, and then \
-            press Ctrl-C: the exit status 0 says that every change has arrived.
+            press Ctrl-C: the exit status 0 says that every change has arrived. --atomic-db puts one database of the \
+            source into the atomic database with that number.
             """)
 
     @Argument(
@@ -78,12 +79,13 @@ struct Import: Verb {
             return try await RedisImport(self, on: console).run(
                 server: RedisServer(url: file, options: redis, on: console))
         }
+        try AppendOnlyFile.refuse(at: file)
         try ExpectedPath.export.check(file)
         if let table { return try await importTable(table, on: console) }
-        let lines: LineFile = try LineFile(file, flags: O_RDONLY)
+        let lines: LineFile = try LineFile(file, flags: O_RDONLY, gunzip: Gunzip())
         console.ifInterrupted(say: "You can repeat the import.")
         let isNamedRDB: Bool = try lines.peek().first != UInt8(ascii: "{") && file.hasSuffix(".rdb")
-        if try Snapshot.begins(lines) || redis.atomicPort || isNamedRDB {
+        if try RedisImport.takes(lines, redis) || isNamedRDB {
             return try await RedisImport(self, on: console).run(file: lines)
         }
         if let atomicDb { return try await importDatabase(atomicDb, from: lines, on: console) }

@@ -14,7 +14,7 @@ final class LineFile {
     private(set) var readByteCount: Int = 0
 
     private let descriptor: Int32
-    private let gunzip: Gunzip?
+    private var gunzip: Gunzip?
     private var chunk = [UInt8](repeating: 0, count: 1 << 16)
     /// The part of the chunk that was read and not yet returned.
     private var unread = 0..<0
@@ -72,6 +72,7 @@ final class LineFile {
     func rewind() {
         lseek(descriptor, -readByteCount, SEEK_CUR)
         (readByteCount, unread) = (0, 0..<0)
+        if gunzip != nil { gunzip = Gunzip() }
     }
 
     /// Locks the file until it is closed, so that a second export cannot write to it.

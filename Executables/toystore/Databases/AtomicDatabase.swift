@@ -63,21 +63,33 @@ struct AtomicDatabase: Sendable {
     /// Sends a request, and makes it anew a few times if it is interrupted early.
     @discardableResult
     func send(_ request: @autoclosure () -> CopyRequest) async throws -> CopyAnswer {
-        var pauses: ArraySlice<Duration> = BulkClient.pauses[...]
-        let end: ContinuousClock.Instant = .now + timeout / 2
+        try await offer(request(), patience: .zero).mapError(\.failure).get()
+    }
+
+    /// Does the same, but returns the refusal of an invalid request. It also keeps trying for some time, by default so
+    /// long that an import outlasts the restart of a node.
+    func offer(_ request: @autoclosure () -> CopyRequest, patience: Duration = .seconds(30)) async throws
+        -> Result<CopyAnswer, CopyRefusal>
+    {
+        var pauses = BulkClient.pauses[...]
+        let began = ContinuousClock.now
         while true {
-            let output: ByteBuffer = try await BulkClient(client: client).attempt(to: "use \(name)") {
-                (client) async throws(ClientFailure) in
-                try await client.copy(request().encoded, timeout: timeout)
+            let refusal: CopyRefusal
+            do {
+                let answer = try CopyAnswer(decoding: try await client.copy(request().encoded, timeout: timeout))
+                guard answer.status != .done else { return .success(answer) }
+                refusal = CopyRefusal(answer, of: name, isLate: began + timeout / 2 < .now)
+            } catch let failure as ClientFailure {
+                refusal = CopyRefusal(failure, of: name)
             }
-            let answer: CopyAnswer = try CopyAnswer(decoding: output)
-            guard answer.status != .done else { return answer }
-            guard answer.status == .interrupted, .now < end, let pause = pauses.popFirst() else {
-                let reason: String = String(decoding: answer.bytes.readableBytesView, as: UTF8.self)
-                throw CommandFailure(answer.status == .invalid ? .usage : .cannotServe, "\(name): \(reason).")
+            switch refusal.kind {
+            case .invalid: return .failure(refusal)
+            case .transient where !pauses.isEmpty: try await Task.sleep(for: pauses.removeFirst())
+            case .transient, .outage:
+                guard .now < began + patience else { throw refusal.failure }
+                try await Task.sleep(for: .milliseconds(500))
+            case .permanent: throw refusal.failure
             }
-            // The database needs a moment to get another runner, or its majority back.
-            try await Task.sleep(for: pause)
         }
     }
 

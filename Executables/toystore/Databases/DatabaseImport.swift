@@ -6,14 +6,13 @@ final class DatabaseImport {
     private let file: LineFile
     private let database: AtomicDatabase
     private var progress: BulkProgress
-    /// The next request, the number of its items, and the line in which they begin.
-    private var request: CopyRequest
-    private var (itemCount, firstLine): (Int, Int) = (0, 1)
+    /// The line in which the next request begins.
+    private var firstLine: Int = 1
     private var keyCount: Int = 0
 
     init(of file: LineFile, into database: AtomicDatabase, on console: Console) {
         (self.file, self.database) = (file, database)
-        (progress, request) = (BulkProgress(on: console, from: 0), CopyRequest(.writeKeys, in: database.number))
+        progress = BulkProgress(on: console, from: 0)
     }
 
     /// Returns the number of keys.
@@ -29,7 +28,7 @@ final class DatabaseImport {
     }
 
     private func fill(draft: UInt64) async throws {
-        request.copy = draft
+        var writer = DraftWriter(CopyRequest(.writeKeys, in: database.number, copy: draft), send: send)
         let incomplete: CommandFailure = CommandFailure(
             .no, "\(file.name) does not have the lines that were exported. Export it again.")
         var (lines, needsEnd, isEmpty): (Int, Bool, Bool) = (0, false, true)
@@ -41,7 +40,10 @@ final class DatabaseImport {
                 (lines, needsEnd) = (0, true)
             case .part(let part):
                 lines += 1
-                try await add(part)
+                if !part.continues { keyCount += 1 }
+                if writer.isEmpty { firstLine = file.lineCount }
+                var items = part.items[...]
+                try await writer.write(part) { items.popFirst() }
             case .end(let end):
                 guard end.lines == lines else { throw incomplete }
                 needsEnd = false
@@ -49,7 +51,7 @@ final class DatabaseImport {
         }
         guard !isEmpty else { throw CommandFailure(.no, "\(file.name) is empty.") }
         guard !needsEnd else { throw incomplete }
-        try await send()
+        try await writer.flush()
     }
 
     private func nextLine(isFirst: Bool) throws(CommandFailure) -> DatabaseExportLine? {
@@ -67,36 +69,13 @@ final class DatabaseImport {
         return nil
     }
 
-    /// Adds the items of a line, to several requests if they are many.
-    private func add(_ whole: KeyPart) async throws {
-        if !whole.continues { keyCount += 1 }
-        var (part, rest): (KeyPart, ArraySlice<[ByteBuffer]>) = (whole, whole.items[...])
-        repeat {
-            if request.bytes.readableBytes == 0 { firstLine = file.lineCount }
-            var byteCount: Int = request.bytes.readableBytes
-            part.items = []
-            while itemCount < CopyRequest.itemTarget, byteCount < CopyRequest.byteTarget, let item = rest.popFirst() {
-                part.items.append(item)
-                (itemCount, byteCount) = (itemCount + 1, item.reduce(byteCount) { $0 + $1.readableBytes })
-            }
-            part.encode(into: &request.bytes)
-            (part.continues, itemCount) = (true, itemCount + 1)
-            if itemCount >= CopyRequest.itemTarget || request.bytes.readableBytes >= CopyRequest.byteTarget {
-                try await send()
-            }
-        } while !rest.isEmpty
-    }
-
-    private func send() async throws {
-        request.number += 1
-        do {
-            try await database.send(request)
-        } catch let failure as CommandFailure where failure.status == .usage {
+    private func send(_ request: CopyRequest) async throws {
+        if case .failure(let refusal) = try await database.offer(request) {
             let lines: String =
                 firstLine == file.lineCount ? "line \(firstLine)" : "lines \(firstLine) to \(file.lineCount)"
-            throw failure.adding("See \(lines) of \(file.name).")
+            throw refusal.failure.adding("See \(lines) of \(file.name).")
         }
-        (request.bytes, itemCount) = (ByteBuffer(), 0)
+        firstLine = file.lineCount
         progress.show("\(file.lineCount) lines read", part: file.size.map { Double(file.offset) / Double(max($0, 1)) })
     }
 }

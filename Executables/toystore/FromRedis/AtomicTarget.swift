@@ -1,4 +1,5 @@
 import Backup
+import Coordinator
 import NIOCore
 import RDBFormat
 import RedisCommands
@@ -11,6 +12,8 @@ final class AtomicTarget: RedisTarget {
     private static let renewalInterval: Duration = .seconds(20)
 
     private let links: MemberLinks
+    /// The number that the only imported database gets. All other numbers in this class are those of the source.
+    private let destination: Int?
     private let replaces: Bool
     private let follows: Bool
     private let report: RedisImportReport
@@ -18,15 +21,17 @@ final class AtomicTarget: RedisTarget {
     private var replays: [Int: CopyRequest] = [:]
     private var renewed: ContinuousClock.Instant = .now
 
-    init(links: MemberLinks, replaces: Bool, follows: Bool, report: RedisImportReport) {
+    init(links: MemberLinks, destination: Int?, replaces: Bool, follows: Bool, report: RedisImportReport) {
         (self.links, self.replaces, self.follows, self.report) = (links, replaces, follows, report)
+        self.destination = destination
     }
 
-    func load(_ keys: SnapshotKeys, of databases: [Int]) async throws {
-        for number in replaces ? [] : databases where try await links.database(number).survey().keyCount > 0 {
-            throw Self.hasKeys(number).adding("Nothing was imported.")
+    func load(_ keys: SnapshotKeys) async throws {
+        let databases = keys.choice.databases
+        for number in replaces ? [] : databases where try await target(of: number).survey().keyCount > 0 {
+            throw hasKeys(number).adding("Nothing was imported.")
         }
-        if replaces || follows, keys.only == nil { await nameOthers(than: databases) }
+        if replaces || follows, keys.choice.only == nil, destination == nil { await nameOthers(than: databases) }
         try keys.advance()
         while let number = keys.current?.database {
             guard replays[number] == nil else {
@@ -41,11 +46,11 @@ final class AtomicTarget: RedisTarget {
     func apply(_ commands: [[ByteBuffer]], in database: Int) async throws {
         if replays[database] == nil { try await fill(database, from: nil) }
         var known: [[ByteBuffer]] = []
-        for command in commands {
-            if DatabaseCommand.named(command[0].keyword) == nil {
+        for command in commands.map({ ReplicatedCommand.forClient($0, in: database) }) {
+            if DatabaseCommand.named(command[0].keyword) == nil || ReplicatedCommand.destination(of: command) != nil {
                 report.omit(command: command, in: database, because: "it is not a command for one atomic database")
             } else {
-                known.append(Self.withoutTrimmingLimit(command))
+                known.append(command)
             }
         }
         try await replay(known[...], in: database)
@@ -64,36 +69,48 @@ final class AtomicTarget: RedisTarget {
     func finish() async throws {
         guard follows else { return }
         for (number, request) in replays {
-            try await links.database(number).send(CopyRequest(.unfollow, in: number, copy: request.copy))
+            try await target(of: number).send(CopyRequest(.unfollow, in: request.database, copy: request.copy))
         }
     }
 
-    private static func hasKeys(_ number: Int) -> CommandFailure {
-        CommandFailure(.usage, "atomic database \(number) has keys. --replace discards all of them.")
+    private func target(of number: Int) throws -> AtomicDatabase { try links.database(destination ?? number) }
+
+    private func hasKeys(_ number: Int) -> CommandFailure {
+        CommandFailure(
+            .usage,
+            "atomic database \(destination ?? number) has keys. --replace discards all of them. To keep them, name an "
+                + "empty database with --atomic-db.")
     }
 
     /// They may be another application's, or be left from an earlier import. A token may not see them all.
     private func nameOthers(than databases: [Int]) async {
         for number in AtomicDatabase.numbers where !databases.contains(number) {
-            if (try? await links.database(number).survey().keyCount) ?? 0 > 0 { report.keep(database: number) }
+            if (try? await target(of: number).survey().keyCount) ?? 0 > 0 { report.keep(database: number) }
         }
     }
 
     /// Without keys, it is for a database that the snapshot has lacked, and discards nothing.
     private func fill(_ number: Int, from keys: SnapshotKeys?) async throws {
-        let database: AtomicDatabase = try links.database(number)
+        let database: AtomicDatabase = try target(of: number)
         let isInstalled: Bool = try await database.install(replacing: replaces && keys != nil) { draft in
-            let writer: DraftWriter = try await DraftWriter(to: draft, of: database) { [self] in
+            let empty = CopyRequest(.mergeKeys, in: database.number, copy: draft)
+            var limits = try await database.offer(empty).mapError {
+                $0.failure.adding("An import from Redis needs members of the same release as toystore.")
+            }.get()
+            let valueBytes: Int = limits.bytes.readInteger() ?? 0
+            func send(_ request: CopyRequest) async throws {
+                if case .failure(let refusal) = try await database.offer(request) { throw refusal.failure }
                 keys?.showProgress()
-                try await keepAlive()
+                try await self.keepAlive()
             }
+            var writer = DraftWriter(empty, send: send)
             while let key = keys?.current, key.database == number {
-                try await write(key, with: writer)
+                try await write(key, with: &writer, valueBytes: valueBytes)
                 try keys?.advance()
             }
-            try await writer.send()
-            if follows { try await database.sendPatiently(CopyRequest(.follow, in: number, copy: draft)) }
-            replays[number] = CopyRequest(.replay, in: number, copy: draft)
+            try await writer.flush()
+            if follows { try await send(CopyRequest(.follow, in: database.number, copy: draft)) }
+            replays[number] = CopyRequest(.replay, in: database.number, copy: draft)
         }
         guard isInstalled || keys != nil else {
             throw CommandFailure(
@@ -101,13 +118,28 @@ final class AtomicTarget: RedisTarget {
                 "the server has begun to use database \(number), and \(database.name) has other keys. Flush it, or "
                     + "name one database in the URL.")
         }
-        guard isInstalled else { throw Self.hasKeys(number) }
+        guard isInstalled else { throw hasKeys(number) }
     }
 
-    private func write(_ key: RDBKey, with writer: DraftWriter) async throws {
+    private func write(_ key: RDBKey, with writer: inout DraftWriter, valueBytes: Int) async throws {
         // A command that follows the snapshot may have renewed the key.
         guard follows || key.expiry == 0 || key.expiry > links.cluster.time else { return report.summary.expired += 1 }
-        if let flaw = try await writer.add(key) { return report.omit(key: key.name, in: key.database, because: flaw) }
+        guard key.name.readableBytes <= RequestLimits.keyBytes else {
+            return report.omit(
+                key: key.name, in: key.database, because: "a key has at most \(RequestLimits.keyBytes) bytes")
+        }
+        let part = KeyPart(name: key.name, kind: ValueKind(key.value.kind), expiry: key.expiry, continues: false)
+        var flaw: String?
+        try await writer.write(part) {
+            let item = try key.value.next()
+            flaw = key.value.flaw ?? item?.flaw(valueBytes: valueBytes)
+            return flaw == nil ? item?.strings : nil
+        }
+        if let flaw {
+            // A key without items removes what has been written of it.
+            try await writer.write(part) { nil }
+            return report.omit(key: key.name, in: key.database, because: flaw)
+        }
         report.summary.imported += 1
         if key.value.hasFieldExpiry { report.omitFieldExpiry(of: key.name, in: key.database) }
     }
@@ -115,39 +147,25 @@ final class AtomicTarget: RedisTarget {
     /// Runs commands in one step. If that is refused, it finds those that are the reason by bisection.
     private func replay(_ commands: ArraySlice<[ByteBuffer]>, in number: Int) async throws {
         guard var request = replays[number] else { return }
-        let database: AtomicDatabase = try links.database(number)
+        let database: AtomicDatabase = try target(of: number)
         for command in commands { request.bytes.writeStrings(command) }
         func halve() async throws {
             try await replay(commands.prefix(commands.count / 2), in: number)
             try await replay(commands.dropFirst(commands.count / 2), in: number)
         }
         if commands.count > 1, request.bytes.readableBytes > CopyRequest.itemByteLimit { return try await halve() }
-        do {
-            guard try await database.sendPatiently(request).installed == request.copy else {
+        switch try await database.offer(request) {
+        case .success(let answer):
+            guard answer.installed == request.copy else {
                 throw CommandFailure(
                     .cannotServe,
                     "\(database.name) has stopped following: it was replaced, or the import has paused for minutes.")
             }
-        } catch let failure as CommandFailure where failure.status == .usage && !commands.isEmpty {
+        case .failure(let refusal):
+            guard let command = commands.first else { throw refusal.failure }
             guard commands.count == 1 else { return try await halve() }
-            let reason: Substring = failure.message.trimmingPrefix("\(database.name): ").dropLast()
-            report.omit(command: commands[commands.startIndex], in: number, because: String(reason))
+            report.omit(command: command, in: number, because: refusal.reason)
         }
         replays[number]?.number += UInt64(commands.count)
-    }
-
-    /// Redis makes the trimming of a stream exact for its replicas, but leaves a `LIMIT` that only they accept.
-    private static func withoutTrimmingLimit(_ command: [ByteBuffer]) -> [ByteBuffer] {
-        guard ["xadd", "xtrim"].contains(command[0].keyword) else { return command }
-        var index: Int = 2
-        while index + 1 < command.count {
-            switch command[index].keyword {
-            case "limit": return Array(command[..<index] + command[(index + 2)...])
-            case "maxlen", "minid": index += command[index + 1].keyword == "=" ? 3 : 2
-            case "nomkstream": index += 1
-            default: return command
-            }
-        }
-        return command
     }
 }

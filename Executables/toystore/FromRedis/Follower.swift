@@ -9,15 +9,19 @@ final class Follower {
 
     private let replica: Replica
     private let target: any RedisTarget
-    private let only: Int?
+    private let choice: DatabaseChoice
     private let report: RedisImportReport
     private var database: Int
     private var batch: [[ByteBuffer]] = []
     private var byteCount: Int = 0
     private var isInTransaction: Bool = false
 
-    init(of replica: Replica, in database: Int, only: Int?, into target: any RedisTarget, report: RedisImportReport) {
-        (self.replica, self.database, self.only, self.target, self.report) = (replica, database, only, target, report)
+    init(
+        of replica: Replica, in database: Int, choice: DatabaseChoice, into target: any RedisTarget,
+        report: RedisImportReport
+    ) {
+        (self.replica, self.database, self.target, self.report) = (replica, database, target, report)
+        self.choice = choice
     }
 
     /// Returns after a signal, once it has applied all that the server had done by then.
@@ -53,6 +57,7 @@ final class Follower {
     }
 
     private func handle(_ command: [ByteBuffer], isWhole: Bool) async throws {
+        let wantsDestination: Bool? = ReplicatedCommand.destination(of: command).map(choice.wants)
         switch command[0].keyword {
         // These change no key.
         case "ping", "replconf", "publish", "spublish", "script":
@@ -67,17 +72,21 @@ final class Follower {
             try await target.flushAll()
             report.summary.followed? += 1
         case "swapdb":
-            guard only == nil || command.contains(where: { $0.decimal == only }) else { break }
+            guard command.compactMap(\.decimal).contains(where: choice.wants) else { break }
             throw CommandFailure(.no, "the server has run SWAPDB, which an import cannot follow.")
-        case let name where only ?? database != database:
-            let numbers: ArraySlice<ByteBuffer> = command.dropFirst(["move": 2, "copy": 3][name] ?? .max)
-            guard numbers.contains(where: { $0.decimal == only }) else { break }
+        case _ where !choice.wants(database):
+            guard wantsDestination == true else { break }
             report.omit(command: command, in: database, because: "it takes keys from a database that is not imported")
-        case _ where !AtomicDatabase.numbers.contains(database):
-            report.omit(command: command, in: database, because: SnapshotKeys.lackingDatabase)
+        case "copy" where wantsDestination == false:
+            break
+        case "move" where wantsDestination == false:
+            try await handle([ByteBuffer(string: "DEL"), command[1]], isWhole: true)
         case _ where !isWhole:
             report.omit(command: command, in: database, because: "it has more than \(CopyRequest.itemByteLimit) bytes")
         default:
+            if let obstacle = choice.obstacle(to: database) {
+                return report.omit(command: command, in: database, because: obstacle)
+            }
             batch.append(command)
             byteCount += command.encodedByteLimit
             if byteCount > CopyRequest.itemByteLimit { try await send() }

@@ -25,6 +25,9 @@ final class KeyFetcher {
         }
     }
 
+    /// A proxy may accept `SELECT` with any number.
+    private static let databaseLimit: Int = 1024
+
     private let server: RedisServer
     private let console: Console
     private var link: RedisLink
@@ -57,9 +60,7 @@ final class KeyFetcher {
     func scan(report: RedisImportReport) throws -> Snapshot {
         let spool: Spool = Spool(on: console)
         var progress: BulkProgress = BulkProgress(on: console)
-        let listed: [Int] =
-            try server.database.map { [$0] } ?? link.info("keyspace").keys.compactMap { Int($0.dropFirst(2)) }
-        for database in listed.sorted() {
+        for database in try databases() {
             var cursor: ByteBuffer = ByteBuffer(string: "0")
             repeat {
                 let names: [ByteBuffer]
@@ -76,6 +77,26 @@ final class KeyFetcher {
         if spool.count == 0 { try spool.append(RDBFraming.header(for: 0)) }
         try spool.append(RDBFraming.end)
         return try Snapshot(in: spool, on: console)
+    }
+
+    /// Returns the databases that may have keys. Unless `INFO` names some, these are all that can be selected.
+    private func databases() throws -> [Int] {
+        if let only = server.database { return [only] }
+        let listed = try link.ifAllowed { try $0.info("keyspace") }?.keys.compactMap { Int($0.dropFirst(2)) }
+        if let listed, !listed.isEmpty { return listed.sorted() }
+        for number in 0...Self.databaseLimit {
+            do {
+                try link.call("SELECT \(number)")
+                selected = number
+            } catch let refusal as RedisLink.Refusal {
+                guard number > 0, refusal.code == "ERR" else { break }
+                return Array(0..<number)
+            }
+        }
+        throw CommandFailure(
+            .cannotServe,
+            "nothing was imported: neither INFO nor SELECT tells which databases \(server.name) has. Name one, as with "
+                + "/0 at the end of the URL.")
     }
 
     private func page(at cursor: ByteBuffer, in database: Int) throws -> (ByteBuffer, [ByteBuffer]) {

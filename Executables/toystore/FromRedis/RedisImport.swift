@@ -4,28 +4,36 @@ import RDBFormat
 /// Imports the keys of Redis or Valkey, from a file or from a server.
 struct RedisImport {
     private static let advice: String =
-        "Repeat the import with --replace. If the source has deleted keys meanwhile, first run FLUSHDB in the cluster."
+        "Repeat the import with --replace. If the source has deleted keys meanwhile, first run FLUSHDB in the "
+        + "databases that it fills."
 
     private let verb: Import
     private let console: Console
     private let report: RedisImportReport
 
     init(_ verb: Import, on console: Console) throws(CommandFailure) {
-        guard verb.atomicDb == nil, verb.table == nil, verb.prefix.isEmpty, verb.skip == 0 else {
-            throw CommandFailure(
-                .usage,
-                "an import from Redis takes no --atomic-db, --table, --prefix or --skip. --atomic-port chooses that port."
-            )
+        guard verb.table == nil, verb.prefix.isEmpty, verb.skip == 0 else {
+            throw CommandFailure(.usage, "an import from Redis takes no --table, --prefix or --skip.")
         }
         (self.verb, self.console, report) = (verb, console, RedisImportReport(on: console))
     }
 
+    /// Returns whether a file is from Redis, or the options say so.
+    static func takes(_ file: LineFile, _ options: RedisOptions) throws(CommandFailure) -> Bool {
+        if try Snapshot.begins(file) || options.atomicPort || options.redisDb != nil { return true }
+        return try AppendOnlyFile.begins(file)
+    }
+
     func run(file: LineFile) async throws(CommandFailure) {
+        if try AppendOnlyFile.begins(file) { throw AppendOnlyFile.refusal(of: file.name) }
+        try refuseExport(file)
         if try !Snapshot.begins(file), let flaw = LineFlaw(ofFileBeginningWith: Array(try file.peek())) {
             throw CommandFailure(.usage, "\(file.name) \(flaw.predicate)")
         }
         try await run(from: file.name) { links in
-            try await load(Snapshot(of: file, on: console), only: nil, into: target(through: links, following: nil))
+            try await load(
+                Snapshot(of: file, on: console), only: verb.redis.database, into: target(through: links, following: nil)
+            )
         }
     }
 
@@ -39,7 +47,8 @@ struct RedisImport {
             }
             let target: any RedisTarget = try target(through: links, following: verb.redis.follow ? server : nil)
             guard verb.redis.follow else {
-                return try await load(snapshot(of: server), only: server.database, into: target)
+                try await load(snapshot(of: server), only: server.database, into: target)
+                return
             }
             do {
                 try await follow(server, into: target)
@@ -49,6 +58,20 @@ struct RedisImport {
             }
             try await target.finish()
         }
+    }
+
+    /// Throws for a file of JSON, and names the options that it needs.
+    private func refuseExport(_ file: LineFile) throws(CommandFailure) {
+        guard ExportLine.text(of: Array(try file.peek())).first == UInt8(ascii: "{") else { return }
+        let needed: String =
+            switch try? DatabaseExportLine(file.nextLine() ?? []) {
+            case .header(let header): ", and with --atomic-db \(verb.atomicDb ?? header.database)"
+            case .part: ", and name its database with --atomic-db N"
+            case .end, nil: ""
+            }
+        let surplus = verb.redis.atomicPort ? "--atomic-port" : "--redis-db"
+        throw CommandFailure(
+            .usage, "\(file.name) is JSON, and not an RDB file. Import it without \(surplus)\(needed).")
     }
 
     private func run(from source: String, _ body: (MemberLinks) async throws -> Void) async throws(CommandFailure) {
@@ -78,11 +101,14 @@ struct RedisImport {
                 .no,
                 "the data of \(source) is damaged, or has a newer format: \(flaw). An import from the running server, "
                     + "without --follow, leaves out only the keys of newer types.")
+        case let flaw as RDBFailure where flaw.kind == .unfinished:
+            CommandFailure(
+                .no, "\(source) has only some keys of a slot: \(flaw.reason). Take a snapshot after its end.")
         case let flaw as RDBFailure:
             CommandFailure(.no, "the data of \(source) is \(flaw.kind): \(flaw). Save or copy it again.")
         case let loss as RedisLink.Lost:
             CommandFailure(
-                .cannotServe, "cannot read from \(source): \(loss.reason). Check its address, its log, and its TLS.")
+                .cannotServe, "cannot read from \(source): \(loss.reason). \(loss.advice)")
         case let refusal as RedisLink.Refusal:
             CommandFailure(.cannotServe, "\(source) has refused a command: \(refusal.text).")
         default:
@@ -91,21 +117,26 @@ struct RedisImport {
     }
 
     private func target(through links: MemberLinks, following server: RedisServer?) throws -> any RedisTarget {
-        if verb.redis.atomicPort {
-            return AtomicTarget(links: links, replaces: verb.replace, follows: server != nil, report: report)
+        if verb.redis.atomicPort || verb.atomicDb != nil {
+            return AtomicTarget(
+                links: links, destination: verb.atomicDb, replaces: verb.replace, follows: server != nil, report: report
+            )
         }
         return SharedTarget(
             bulk: BulkClient(client: links.contact), replaces: verb.replace, options: RequestOptions(write: verb.write),
             fetcher: try server.map { try KeyFetcher(of: $0, on: console) }, report: report)
     }
 
-    /// Hosted servers often refuse replicas. A scan can also leave out a value that a snapshot cannot skip.
+    /// Hosted servers often refuse replicas, and a server that cannot save closes their connections. A scan can also
+    /// leave out a value that a snapshot cannot skip.
     private func snapshot(of server: RedisServer) throws -> Snapshot {
         let reason: String
         do {
             return try Replica(of: server, on: console).receiveSnapshot()
         } catch let refusal as RedisLink.Refusal {
             reason = refusal.text
+        } catch let loss as RedisLink.Lost {
+            reason = loss.reason
         } catch let failure as RDBFailure where failure.kind == .unknown {
             reason = failure.reason
         }
@@ -116,18 +147,21 @@ struct RedisImport {
     private func follow(_ server: RedisServer, into target: any RedisTarget) async throws {
         let replica: Replica = try Replica(of: server, on: console)
         let snapshot: Snapshot = try replica.receiveSnapshot()
-        try await load(snapshot, only: server.database, into: target)
+        let choice = try await load(snapshot, only: server.database, into: target)
         try await Follower(
-            of: replica, in: snapshot.streamDatabase, only: server.database, into: target, report: report
+            of: replica, in: snapshot.streamDatabase, choice: choice, into: target, report: report
         )
         .run(on: console)
     }
 
-    private func load(_ snapshot: Snapshot, only database: Int?, into target: any RedisTarget) async throws {
+    @discardableResult
+    private func load(_ snapshot: Snapshot, only database: Int?, into target: any RedisTarget) async throws
+        -> DatabaseChoice
+    {
         report.restartProgress()
-        let databases: [Int] = (database.map { [$0] } ?? snapshot.databases.sorted()).filter(
-            AtomicDatabase.numbers.contains)
-        try await target.load(SnapshotKeys(of: snapshot, only: database, report: report), of: databases)
+        let choice = try DatabaseChoice(among: snapshot.databases, only: database, isRenumbered: verb.atomicDb != nil)
+        try await target.load(SnapshotKeys(of: snapshot, choice: choice, report: report))
         report.restartProgress()
+        return choice
     }
 }

@@ -4,16 +4,23 @@ import NIOPosix
 import RedisCommands
 import StateMachines
 
+#if TLS
+import NIOSSL
+#endif
+
 /// A connection to a Redis, in RESP2. Its functions block, and all that arrives goes through a ``Spool``.
 final class RedisLink {
     /// The connection could not be made, or has ended.
     struct Lost: Error {
         let reason: String
+        var advice: String = "Check its address, its log, and its TLS."
     }
 
     /// An error that the server has sent as a reply.
     struct Refusal: Error {
         let text: String
+
+        var code: Substring { text.prefix(while: \.isUppercase) }
     }
 
     private static let loop: MultiThreadedEventLoopGroup = MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -45,12 +52,14 @@ final class RedisLink {
         send([[ByteBuffer(string: isAnonymous ? "PING" : "AUTH")] + server.credentials])
         do {
             _ = try header("+")
-        } catch let refusal as Refusal where !isAnonymous || refusal.text.hasPrefix("NOAUTH") {
+        } catch let refusal as Refusal where !isAnonymous || refusal.code == "NOAUTH" {
             // The rest of the text may quote the password.
             throw CommandFailure(
                 .denied,
-                "\(name) has refused the login (\(refusal.text.prefix(while: \.isUppercase))). Give its user in the URL, "
+                "\(name) has refused the login (\(refusal.code)). Give its user in the URL, "
                     + "and its password in REDISCLI_AUTH or --redis-password-file.")
+        } catch let refusal as Refusal where refusal.code == "MISCONF" {
+            // A server that cannot save refuses PING, but still serves reads.
         }
     }
 
@@ -163,6 +172,14 @@ extension RedisLink.Lost {
         case let cause as IOError: reason = String(cString: strerror(cause.errnoCode))
         case is NIOConnectionError: reason = "its name cannot be resolved"
         case ChannelError.connectTimeout: reason = "it does not respond"
+        #if TLS
+        case let cause as NIOSSLExtraError where cause == .failedToValidateHostname:
+            reason = "its certificate does not name this host"
+            advice = "Put a name of the certificate into the URL, or give --redis-verify ca."
+        case NIOSSLError.handshakeFailed(let cause):
+            reason = "the handshake of TLS has failed: \(cause)"
+            advice = "Check that the port has TLS, and give the CA of its certificate with --redis-ca."
+        #endif
         case let cause: reason = "\(cause)"
         }
     }

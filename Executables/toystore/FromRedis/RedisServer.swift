@@ -3,6 +3,7 @@ import NIOCore
 import StateMachines
 
 #if TLS
+import ClusterSecrets
 import NIOSSL
 #endif
 
@@ -15,7 +16,7 @@ struct RedisServer: Sendable {
     private static let schemes: [String: Bool] = ["redis": false, "rediss": true, "valkey": false, "valkeys": true]
 
     let endpoint: Endpoint
-    /// The only database to import, if the URL names one.
+    /// The only database to import, if one is named.
     let database: Int?
     /// The arguments of `AUTH`.
     let credentials: [ByteBuffer]
@@ -46,9 +47,13 @@ struct RedisServer: Sendable {
                     + "Percent-encode the password, or pass it in REDISCLI_AUTH.")
         }
         guard usesTLS || !options.needsTLS else {
-            throw CommandFailure(.usage, "--redis-ca, --redis-cert and --redis-key need a URL that begins with rediss.")
+            throw CommandFailure(
+                .usage, "--redis-ca, --redis-verify, --redis-cert and --redis-key need a URL that begins with rediss.")
         }
-        (self.endpoint, database) = (endpoint, Int(url.path.dropFirst()))
+        (self.endpoint, database) = (endpoint, Int(url.path.dropFirst()) ?? options.database)
+        guard options.database ?? database == database else {
+            throw CommandFailure(.usage, "the URL and --redis-db name different databases. Give only one.")
+        }
         let user: [ByteBuffer] = url.user.flatMap { $0.isEmpty ? nil : [ByteBuffer(string: $0)] } ?? []
         let given: String? = url.password ?? console.environment["REDISCLI_AUTH"]
         let password: ByteBuffer? =
@@ -56,7 +61,7 @@ struct RedisServer: Sendable {
             ?? given.flatMap { $0.isEmpty ? nil : ByteBuffer(string: $0) }
         // As for redis-cli, a single word before the host is the password.
         credentials = user + (password.map { [$0] } ?? [])
-        encryption = usesTLS ? try Self.encryption(to: endpoint.host, options) : nil
+        encryption = usesTLS ? try Self.encryption(to: endpoint.host, options, on: console) : nil
     }
 
     private static func password(in path: String?, on console: Console) throws(CommandFailure) -> ByteBuffer? {
@@ -67,13 +72,24 @@ struct RedisServer: Sendable {
         return ByteBuffer(bytes: bytes.readableBytesView.prefix { !"\r\n".utf8.contains($0) })
     }
 
-    private static func encryption(to host: String, _ options: RedisOptions) throws(CommandFailure) -> Encryption {
+    private static func encryption(to host: String, _ options: RedisOptions, on console: Console) throws(CommandFailure)
+        -> Encryption
+    {
         #if TLS
         do {
             var settings: TLSConfiguration = .makeClientConfiguration()
             settings.minimumTLSVersion = .tlsv12
+            settings.verifySignatureAlgorithms = TLSConfiguration.acceptedSignatures
+            settings.certificateVerification =
+                switch options.redisVerify {
+                case .full: .fullVerification
+                case .ca: .noHostnameVerification
+                case .none: .none
+                }
             if let path = options.redisCa {
                 settings.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(path))
+            } else if let path = console.environment["SSL_CERT_FILE"], FileManager.default.fileExists(atPath: path) {
+                settings.additionalTrustRoots = [.file(path)]
             }
             if let path = options.redisCert ?? options.redisKey {
                 settings.certificateChain = try NIOSSLCertificate.fromPEMFile(path).map { .certificate($0) }
@@ -87,7 +103,7 @@ struct RedisServer: Sendable {
             }
         } catch {
             throw CommandFailure(
-                .usage, "cannot use the PEM files of --redis-ca, --redis-cert or --redis-key: \(error).")
+                .usage, "cannot use the PEM files of SSL_CERT_FILE, --redis-ca, --redis-cert or --redis-key: \(error).")
         }
         #else
         throw CommandFailure(.usage, "this build of toystore has no TLS. Build it with --traits TLS.")

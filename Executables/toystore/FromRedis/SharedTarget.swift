@@ -46,7 +46,7 @@ final class SharedTarget: RedisTarget {
         (self.bulk, self.replaces, self.options, self.fetcher, self.report) = (bulk, replaces, options, fetcher, report)
     }
 
-    func load(_ keys: SnapshotKeys, of databases: [Int]) async throws {
+    func load(_ keys: SnapshotKeys) async throws {
         try keys.advance()
         while let key = keys.current {
             try await add(key.name, in: key.database) { key }
@@ -68,7 +68,9 @@ final class SharedTarget: RedisTarget {
                 abandoned.subtract(names.compactMap { try? Self.key($0, in: database) })
             }
             changed[database, default: []].formUnion(names)
-            if let other = Self.destination(of: command) { changed[other, default: []].formUnion(names.suffix(1)) }
+            if let other = ReplicatedCommand.destination(of: command) {
+                changed[other, default: []].formUnion(names.suffix(1))
+            }
         }
         for (number, all) in changed {
             let names: [ByteBuffer] = all.filter { (try? Self.key($0, in: number)).map(abandoned.contains) != true }
@@ -98,17 +100,8 @@ final class SharedTarget: RedisTarget {
         return stride(from: 1, to: known.keyStep > 0 ? command.count : 2, by: max(known.keyStep, 1)).map { command[$0] }
     }
 
-    /// Returns the other database that a command writes.
-    private static func destination(of command: [ByteBuffer]) -> Int? {
-        switch command[0].keyword {
-        case "move": command.dropFirst(2).first?.decimal
-        case "copy": command.dropFirst(3).compactMap(\.decimal).last
-        default: nil
-        }
-    }
-
     private static func key(_ name: ByteBuffer, in database: Int) throws(CommandError) -> ByteBuffer {
-        guard (0..<Database.count).contains(database) else { throw .refused(SnapshotKeys.lackingDatabase) }
+        guard (0..<Database.count).contains(database) else { throw .refused(DatabaseChoice.lackingDatabase) }
         return try Database(number: database).key(named: name.detached)
     }
 

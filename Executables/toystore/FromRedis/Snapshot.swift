@@ -11,9 +11,11 @@ struct Snapshot {
     /// The database of the first commands that follow it.
     let streamDatabase: Int
 
-    /// Checks a file. Unless it `isFollowed` by commands, its input has to end with it.
+    /// Checks a file. Unless it `isFollowed` by commands, its input has to end with it. A compressed file tells
+    /// its `position`, in the bytes that its size counts.
     init(
-        size expected: Int?, isFollowed: Bool = false, on console: Console, open: @escaping () throws -> RDBInput.Source
+        size expected: Int?, position: (() -> Int)? = nil, isFollowed: Bool = false, on console: Console,
+        open: @escaping () throws -> RDBInput.Source
     )
         throws
     {
@@ -26,7 +28,8 @@ struct Snapshot {
                 let piece: ByteBuffer = try source()
                 count += piece.readableBytes
                 progress.show(
-                    "\(Quantity.bytes(UInt64(count))) checked", part: expected.map { Double(count) / Double($0) })
+                    "\(Quantity.bytes(UInt64(count))) checked",
+                    part: expected.map { Double(position?() ?? count) / Double($0) })
                 return piece
             })
         while let record = try file.next() {
@@ -39,7 +42,13 @@ struct Snapshot {
             throw CommandFailure(
                 .no,
                 "nothing was imported: more data follows the snapshot at offset \(size). If this is an append-only "
-                    + "file, start Redis with it, and import from that server.")
+                    + "file, \(AppendOnlyFile.advice)")
+        }
+        guard isFollowed || !file.isAppendOnlyBase else {
+            throw CommandFailure(
+                .no,
+                "nothing was imported: this is only the base of an append-only file, and lacks the later changes. To "
+                    + "get all of the folder, \(AppendOnlyFile.advice)")
         }
     }
 
@@ -47,10 +56,11 @@ struct Snapshot {
     init(of file: LineFile, on console: Console) throws {
         let pieces: RDBInput.Source = { ByteBuffer(bytes: try file.nextBytes()) }
         if let size = file.size {
-            try self.init(size: size, on: console) {
+            let open: () -> RDBInput.Source = {
                 file.rewind()
                 return pieces
             }
+            try self.init(size: size, position: { file.readByteCount }, on: console, open: open)
         } else {
             let spool: Spool = Spool(on: console)
             try spool.append(all: pieces)

@@ -41,3 +41,16 @@ stops() {
     kill "$2" && ends "$2" 60
     [[ ${status-} == "$3" ]] || fail "the import $1 has not ended with $3" "$1.log"
 }
+
+# commands_arrive PORT PROGRAM: follows random commands, and compares the result with that of a replica of the server.
+commands_arrive() {
+    succeeds resp "$1" FLUSHALL
+    succeeds resp "$atomic" FLUSHALL
+    redis_server=$2 start_redis twin --replicaof 127.0.0.1 "$1" --dbfilename "twin-$1.rdb"
+    says twin 'Finished with success' 60
+    follow random "redis://127.0.0.1:$1" --atomic-port
+    succeeds "${client[@]}" play "$1" "${SEED:-1}"
+    prints '^1.5 :2$' resp "$1" 'HINCRBYFLOAT worker time 1.5' 'WAIT 2 120000'
+    stops random "$pid" 0
+    equal "$port" "$atomic"
+}

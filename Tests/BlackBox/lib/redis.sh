@@ -10,10 +10,10 @@ require_libraries() {
         "$venv/bin/pip" install --quiet --no-compile --no-deps --requirement "$clients/requirements.txt"
 }
 
-# start_redis NAME [OPTION…]: starts Debian's Redis; its port is in `port`.
+# start_redis NAME [OPTION…]: starts Debian's Redis, or the program in `redis_server`; its port is in `port`.
 start_redis() {
     # In Debian, the server is this program under another name. Its own package would start a service.
-    ln -sf "$(command -v redis-check-rdb)" "$folder/redis-server"
+    ln -sf "${redis_server:-$(command -v redis-check-rdb)}" "$folder/redis-server"
     : >"$folder/$1.log"
     new_port
     "$folder/redis-server" --bind 127.0.0.1 --port "$port" --save '' --dir "$folder" "${@:2}" >"$folder/$1.log" 2>&1 &

@@ -105,6 +105,23 @@ def change(place):
             r("CLIENT", "KILL", "TYPE", "replica")
 
 
+def play(place, seed):
+    """Sends random commands of Redis 7.0. Each round has its own keys, so that the next one hides no difference."""
+    sys.path.append(str(Path(__file__).parent.parent / "redis-differential"))
+    from atomic_generator import ANYWHERE, AtomicGenerator, Key
+
+    r, chance = connect(place), random.Random(seed)
+    # The bytes of a HyperLogLog differ between servers.
+    lines = [line for line in ANYWHERE if "hll" not in line and "PF" not in line]
+    for number in range(20):
+        generator = AtomicGenerator(chance, 10, False)
+        opening = [command for episode in generator.opening() for _, command in episode.steps]
+        for command in opening + generator.several(lines, 500):
+            words = [b"%d:" % number + word if isinstance(word, Key) else word for word in command.arguments]
+            # No command blocks in a script.
+            r("EVAL", "redis.pcall(unpack(ARGV))", 0, *words)
+
+
 def lose_replies(port, node_port):
     """Forwards connections to a node. Every third request with APPEND is applied, but loses its reply."""
     turns = iter(range(10**6))
@@ -124,4 +141,4 @@ def lose_replies(port, node_port):
             threading.Thread(target=forward, args=[server.accept()[0]]).start()
 
 
-{f.__name__: f for f in (fill, equal, restore, change, lose_replies)}[sys.argv[1]](*sys.argv[2:])
+{f.__name__: f for f in (fill, equal, restore, change, play, lose_replies)}[sys.argv[1]](*sys.argv[2:])

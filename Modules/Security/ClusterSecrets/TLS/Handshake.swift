@@ -89,17 +89,19 @@ final class Handshake: ChannelInboundHandler {
 }
 
 extension TLSConfiguration {
+    /// BoringSSL signs with Ed25519 and P-521, but by default does not accept them.
+    package static let acceptedSignatures: [SignatureAlgorithm] = [
+        .ecdsaSecp256R1Sha256, .ecdsaSecp384R1Sha384, .ecdsaSecp521R1Sha512, .ed25519,
+        .rsaPssRsaeSha256, .rsaPssRsaeSha384, .rsaPssRsaeSha512, .rsaPkcs1Sha256, .rsaPkcs1Sha384, .rsaPkcs1Sha512,
+    ]
+
     /// Returns the context of this configuration, with what all connections have in common.
     func context(from oldest: OldestTLSVersion = .tls13) throws -> NIOSSLContext {
         var configuration = self
         configuration.minimumTLSVersion = oldest == .tls12 ? .tlsv12 : .tlsv13
         // For TLS 1.2: only suites with forward secrecy and AEAD, as all of TLS 1.3 are (RFC 9325, section 4.2).
         configuration.cipherSuites = "ECDHE+AESGCM:ECDHE+CHACHA20"
-        // BoringSSL signs with Ed25519 and P-521, but by default does not accept them.
-        configuration.verifySignatureAlgorithms = [
-            .ecdsaSecp256R1Sha256, .ecdsaSecp384R1Sha384, .ecdsaSecp521R1Sha512, .ed25519,
-            .rsaPssRsaeSha256, .rsaPssRsaeSha384, .rsaPssRsaeSha512, .rsaPkcs1Sha256, .rsaPkcs1Sha384, .rsaPkcs1Sha512,
-        ]
+        configuration.verifySignatureAlgorithms = Self.acceptedSignatures
         // Otherwise a client that does not answer the notice would keep a revoked connection open for five seconds.
         configuration.shutdownTimeout = .milliseconds(250)
         return try NIOSSLContext(configuration: configuration)
