@@ -7,22 +7,31 @@ import StateMachines
 struct Wait: Verb {
     static let configuration = CommandConfiguration(
         abstract: "Wait until all members are up, and have their data.",
-        usage: "toystore wait [--at-most <duration>] [<options>]",
+        usage: "toystore wait [--members <count>] [--at-most <duration>] [<options>]",
         discussion: """
             If a member is down, this waits until it is removed, or is back and has fetched what it has missed. The \
             standard error shows the progress, and for whom it waits. With --at-most, it also waits for a node that \
             has yet to start, and ends with 3 if it takes too long.
+
+            A node that was just started is not a member yet. To wait for it, give the number of members to expect.
             """)
 
     @Option(
         help: ArgumentHelp("How long to wait at most: 30s, 15m, 2h. (default: unlimited)", valueName: "duration"),
         transform: Parse.waitingTime)
     var atMost: Duration?
+    @Option(help: ArgumentHelp("Also wait until the cluster has at least this many members.", valueName: "count"))
+    var members: Int?
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
+    func validate() throws {
+        guard members ?? 1 > 0 else { throw ValidationError("--members must be at least 1.") }
+    }
+
     func run(on console: Console) async throws(CommandFailure) {
-        let json = try await cluster.waitForTransfers(on: console, atMost: atMost, needsAllMembers: true)
+        let json = try await cluster.waitForTransfers(
+            on: console, atMost: atMost, needsAllMembers: true, members: members ?? 0)
         if cluster.json { try console.write(json: json) }
     }
 }
@@ -36,7 +45,8 @@ extension ConnectionOptions {
     /// With `needsAllMembers`, it also waits for absent members that no transfer needs. Otherwise it names them.
     @discardableResult
     func waitForTransfers(
-        on console: Console, atMost limit: Duration? = nil, needsAllMembers: Bool = false, planned: ChangePlan? = nil
+        on console: Console, atMost limit: Duration? = nil, needsAllMembers: Bool = false, members: Int = 0,
+        planned: ChangePlan? = nil
     ) async throws(CommandFailure) -> ByteBuffer {
         let start = ContinuousClock.now
         var watch = TransferWatch()
@@ -53,7 +63,9 @@ extension ConnectionOptions {
                 if let unfinished = watch.unfinishedWork {
                     work = unfinished
                     display.show(watch.table, line: watch.line, at: .now)
-                } else if needsAllMembers, let absent = status.absentMembers ?? status.unreadyMember {
+                } else if needsAllMembers,
+                    let absent = status.absentMembers ?? status.unreadyMember ?? status.lack(ofMembers: members)
+                {
                     work = absent
                     display.show("waiting: \(absent)", line: "waiting: \(absent)", at: .now)
                 } else {
@@ -77,6 +89,14 @@ extension ConnectionOptions {
                 throw CommandFailure(.cannotServe, "the wait was cancelled: \(work ?? "")")
             }
         }
+    }
+}
+
+extension ClusterStatus {
+    /// Says that fewer members than expected have joined; `nil` if enough have.
+    fileprivate func lack(ofMembers expected: Int) -> String? {
+        let count = members.count { $0.isPresent && $0.state != "waiting" }
+        return count < expected ? "the cluster has \(count) of \(Wording.count(expected, "member"))" : nil
     }
 }
 

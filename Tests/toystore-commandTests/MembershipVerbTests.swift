@@ -200,6 +200,15 @@ import WireFormat
         }
     }
 
+    @Test(arguments: [("up", 3), ("waiting", 2), ("removed", 2)])
+    func `wait waits for a number of members`(state: String, count: Int) async throws {
+        try await StoringNode.run(json: Canned.status(state: state)) { node in
+            #expect(await node.toystore("wait", "--members", "\(count)").status == .success)
+            let late = await node.toystore("wait", "--members", "\(count + 1)", "--at-most", "1ms")
+            #expect(late.status == .cannotServe && late.complaint.hasSuffix("has \(count) of \(count + 1) members\n"))
+        }
+    }
+
     @Test func `with a limit, wait waits for a node that has yet to start`() async {
         let late = await toystoreProgram(["wait", "--at-most", "1ms", "--node", "127.0.0.1:1"])
         #expect(late.status == .cannotServe && late.complaint.contains("toystore: still waiting: cannot get"))
