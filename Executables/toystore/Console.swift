@@ -26,6 +26,8 @@ struct Console: Sendable {
     var outputSize: @Sendable () -> Screen.Size? = { nil }
     /// Whether a program reads the standard error, and expects nothing there but a failure as JSON.
     var isErrorOutputJSON = false
+    /// The arguments of the program, as the system has passed them.
+    var arguments: [[UInt8]] = []
     /// What a signal does to the command.
     let interruption = Interruption()
     /// The login of the command, once its files have been read.

@@ -30,6 +30,8 @@ enum ExitStatus: Int32 {
 struct CommandFailure: Error, Equatable {
     let status: ExitStatus
     let message: String
+    /// A last sentence that ends with a command. Nothing follows it, so that it can be copied.
+    var remedy: String?
     /// Whether the message needs no prefix: those of the argument parser begin with “Error:”.
     private let isWhole: Bool
 
@@ -39,8 +41,10 @@ struct CommandFailure: Error, Equatable {
         self.isWhole = isWhole
     }
 
+    var text: String { remedy.map { "\(message) \($0)" } ?? message }
+
     /// The message as it is printed.
-    var line: String { (isWhole ? "" : "toystore: ") + message + "\n" }
+    var line: String { (isWhole ? "" : "toystore: ") + text + "\n" }
 }
 
 /// A command that works on a cluster.
@@ -50,36 +54,38 @@ protocol Verb: ParsableCommand {
 
 /// Runs the program: takes arguments, returns an exit status.
 enum Program {
-    /// Runs the program with the arguments as the system passes them. One that is not valid UTF-8 is rejected:
-    /// repaired, it would name another key or change a value.
-    static func run(bytes arguments: [[UInt8]], on console: Console) async -> ExitStatus {
-        var texts: [String] = []
-        for argument in arguments {
-            guard let text = String(validating: argument, as: UTF8.self) else {
-                let message = """
-                    argument \(texts.count + 1) is not UTF-8. Pass such a key with --key-encoding percent or base64, \
-                    and such a value with --file or on the standard input.
-                    """
-                let isJSON = wantsJSON(arguments.map { String(decoding: $0, as: UTF8.self) })
-                return report(CommandFailure(.usage, message), asJSON: isJSON, on: console)
-            }
-            texts.append(text)
-        }
-        return await run(texts, on: console)
-    }
-
-    /// Parses the arguments and runs the command. Errors are printed, with --json as JSON.
-    static func run(_ arguments: [String], on console: Console) async -> ExitStatus {
+    /// Parses the arguments as the system passes them, and runs the command. Errors are printed, with --json as JSON.
+    static func run(bytes: [[UInt8]], on console: Console) async -> ExitStatus {
+        let arguments = bytes.map { String(decoding: $0, as: UTF8.self) }
         let isJSON = wantsJSON(arguments)
         var console = console
+        console.arguments = bytes
         console.login = NIOLockedValueBox(nil)
         console.isErrorOutputJSON = isJSON && console.errorWidth() == nil
         do throws(CommandFailure) {
+            try checkEncoding(of: bytes)
             try await perform(arguments, on: console)
             return .success
         } catch {
             return report(error, asJSON: isJSON, on: console)
         }
+    }
+
+    static func run(_ arguments: [String], on console: Console) async -> ExitStatus {
+        await run(bytes: arguments.map { Array($0.utf8) }, on: console)
+    }
+
+    /// Rejects an argument that is not valid UTF-8: repaired, it would name another key or change a value. The command
+    /// of `lock` is passed on as bytes.
+    private static func checkEncoding(of arguments: [[UInt8]]) throws(CommandFailure) {
+        let isLock = arguments.first == Array("lock".utf8)
+        let own = arguments.prefix { !isLock || $0 != Array("--".utf8) }
+        guard let index = own.firstIndex(where: { String(validating: $0, as: UTF8.self) == nil }) else { return }
+        let advice =
+            isLock
+            ? "Only the command after -- may have other bytes."
+            : "Pass such a key with --key-encoding percent or base64, and such a value with --file or on the standard input."
+        throw CommandFailure(.usage, "argument \(index + 1) is not UTF-8. \(advice)")
     }
 
     /// Looks for --json without the parser, whose own failures are printed as JSON too.
@@ -99,6 +105,7 @@ enum Program {
         do {
             var command = try Toystore.parseAsRoot(arguments)
             if let verb = command as? any Verb {
+                try RepeatedOptions.check(arguments, of: type(of: verb))
                 try await verb.run(on: console)
             } else {
                 // `help`, and the program without arguments, throw the text to print.
@@ -151,7 +158,7 @@ private struct FailureReport: Encodable {
     let exitStatus: Int32
 
     init(_ failure: CommandFailure) {
-        self.failure = failure.message
+        self.failure = failure.text
         exitStatus = failure.status.rawValue
     }
 }

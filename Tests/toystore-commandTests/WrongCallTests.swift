@@ -22,6 +22,13 @@ import Testing
         (["serve"], "toystore-node"),
         (["export", "/"], "is a directory"),
         (["export", "/dev/full", "--resume"], "--resume needs a file"),
+        (["export", "-", "--table", "one", "--table=two"], "--table takes one value, but has “one” and “two”"),
+        (["import", "f", "--atomic-db", "1", "--atomic-db", "2"], "--atomic-db takes one value"),
+        (["keys", "--prefix", "\u{E9}", "--prefix", "e\u{301}"], "--prefix takes one value"),
+        (["backup", "", "--member", "a", "--member", "b"], "--member takes one value"),
+        (["token", "create", "t", "--read", "", "--redis-db", "1", "--redis-db", "2"], "--redis-db takes one value"),
+        (["ca", "--secret-file", "a", "--secret-file", "b"], "--secret-file takes one value"),
+        (["wait", "--members", "0"], "at least 1"),
         (["help", "gte"], "there is no command “gte”"),
         (["put", "k", "-5"], "toystore put … -- -5"),
         (["incr", "k"], "Use toystore increment KEY AMOUNT."),
@@ -49,9 +56,21 @@ import Testing
 
     @Test(arguments: calls)
     func `the message about a wrong call says what to do`(_ arguments: [String], _ words: String) async {
-        let output = await toystoreProgram(arguments)
+        let output = await toystoreProgram(arguments, environment: ["TOYSTORE_NODE": "127.0.0.1:1"])
         #expect(output.status == .usage && output.text.isEmpty)
         #expect(output.complaint.contains(words), "\(output.complaint)")
+    }
+
+    @Test(arguments: [
+        "keys --prefix a --prefix=a --timeout 1s --timeout 2s --r 1 --r 2 --json --strict --json",
+        "plan --leave a --leave b", "put -- --file=a --file=b",
+    ])
+    func `an option may repeat its value, override a setting, or collect values`(call: String) async throws {
+        let arguments = call.split(separator: " ").map(String.init)
+        try await StoringNode.run { node in
+            let output = await toystoreProgram(arguments, environment: ["TOYSTORE_NODE": node.address])
+            #expect(output.status != .usage, "\(output.complaint)")
+        }
     }
 
     @Test func `a value that begins with a dash is accepted after two dashes`() async throws {

@@ -160,7 +160,7 @@ extension ConnectionOptions {
 extension ClientFailure {
     /// Whether the same request may succeed a moment later. A precondition is that of an earlier read, which the next
     /// attempt repeats.
-    fileprivate var isTransient: Bool {
+    var isTransient: Bool {
         switch self {
         case .failed(.unavailable), .failed(.timeout), .failed(.busy), .failed(.preconditionFailed), .noAnswer, .busy:
             true
@@ -173,6 +173,8 @@ extension ClientFailure {
 extension CommandFailure {
     /// Returns the failure with a further sentence, such as one about what has been done so far.
     func adding(_ sentence: String) -> CommandFailure {
-        message.isEmpty ? self : CommandFailure(status, "\(message) \(sentence)")
+        var longer = CommandFailure(status, "\(message) \(sentence)")
+        longer.remedy = remedy
+        return message.isEmpty ? self : longer
     }
 }
