@@ -3,7 +3,7 @@
 # `toystore lock` runs one command at a time, as if a shell had started it, and no process of it outlives the lock.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-require_packages curl python3 || exit 1
+require_packages curl procps python3 || exit 1
 start_cluster 3 0
 PATH=$(cd "$(dirname "$toystore")" && pwd):$PATH
 cd "$folder" || exit 1

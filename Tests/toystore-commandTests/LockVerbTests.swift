@@ -1,3 +1,4 @@
+import Coordinator
 import Testing
 
 @testable import toystore
@@ -16,6 +17,16 @@ import Testing
 
     @Test func `it does not wait for a cluster that it has never reached`() async {
         #expect(await toystoreProgram(["lock", "a", "--node", "127.0.0.1:1", "--", "false"]).status == .cannotServe)
+    }
+
+    @Test func `it waits for a majority that is missing from the start`() async throws {
+        try await StoringNode.run { node in
+            node.refuse(with: .unavailable(required: 2, available: 1, missing: [], outcome: .notApplied))
+            let waiter = Task { await node.toystore("lock", "a", "-w", "10m", "--", "false") }
+            while node.requests.count <= BulkClient.pauses.count + 2 { try await Task.sleep(for: .milliseconds(20)) }
+            waiter.cancel()
+            #expect(await waiter.value.complaint.contains("which members are missing. The wait goes on."))
+        }
     }
 
     @Test(arguments: [5, 30, 3600])

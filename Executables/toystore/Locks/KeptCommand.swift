@@ -15,10 +15,10 @@ struct KeptCommand: Sendable {
     /// The clock of the deadlines.
     static var now: Duration { .milliseconds(toystore_keeper_now()) }
 
-    private let arguments: [String]
+    private let arguments: [[UInt8]]
 
     /// The command inherits the descriptors that are open now, so create it before any connection.
-    init(_ arguments: [String]) throws(CommandFailure) {
+    init(_ arguments: [[UInt8]]) throws(CommandFailure) {
         guard toystore_keeper_prepare() else {
             throw CommandFailure(.cannotRun, "cannot follow the processes of a command without /proc. Mount it.")
         }
@@ -28,7 +28,8 @@ struct KeptCommand: Sendable {
     /// Runs the command until it and its descendants have ended. `meanwhile` is cancelled then.
     func run(fence: Int64, until deadlines: LeaseSchedule.Deadlines, meanwhile: @Sendable () async -> Void) async -> End
     {
-        let words: [UnsafeMutablePointer<CChar>?] = arguments.map { strdup($0) } + [nil]
+        let words: [UnsafeMutablePointer<CChar>?] =
+            arguments.map { strdup($0.map(CChar.init(truncatingIfNeeded:)) + [0]) } + [nil]
         let error: Int32 = toystore_keeper_start(words, "TOYSTORE_FENCE", String(fence), Self.converted(deadlines))
         for word in words { free(word) }
         guard error == 0 else { return notStarted(error) }
@@ -46,7 +47,7 @@ struct KeptCommand: Sendable {
     }
 
     private func notStarted(_ error: Int32) -> End {
-        let program: String = Key(bytes: ByteBuffer(string: arguments[0])).quoted
+        let program: String = Key(bytes: ByteBuffer(bytes: arguments[0])).quoted
         let message: String = "cannot run \(program): \(String(cString: strerror(error)))."
         return .notStarted(CommandFailure(error == ENOENT ? .noSuchProgram : .cannotRun, message))
     }

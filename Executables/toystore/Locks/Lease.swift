@@ -1,4 +1,6 @@
 import ClusterClient
+import FoundationEssentials
+import Glibc
 import StateMachines
 
 /// One holder's claim to a lock. Its keys and steps are those of the lock in the application guide, so that programs in
@@ -7,9 +9,16 @@ struct Lease: Sendable {
     let name: String
     let timeToLive: Duration
     let client: ToystoreClient
-    private let holder: String = String(UInt128.random(in: 0 ... .max), radix: 16)
+    /// The random number tells the holders apart, and the rest lets an operator find this one.
+    private let holder: String =
+        "\(ProcessInfo.processInfo.hostName) pid \(getpid()) \(String(UInt128.random(in: 0 ... .max), radix: 16))"
 
     private var key: String { "lock/\(name)" }
+
+    /// Returns what the present holder has written about itself, if that can be read.
+    func presentHolder() async -> ByteBuffer? {
+        try? await client.get(ByteBuffer(string: key)).latest?.bytes
+    }
 
     /// Takes the lock, and returns its fencing number and a time before its last renewal.
     func take() async throws(AtomicFailure) -> (fence: Int64, renewed: Duration) {

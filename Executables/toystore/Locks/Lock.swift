@@ -9,7 +9,8 @@ struct Lock: Verb {
         abstract: "Run a command while holding a lock.", usage: "toystore lock [<options>] <name> -- <command> ...",
         discussion: """
             Waits for the lock, renews it while the command runs, and then releases it. The command gets the fencing \
-            number in TOYSTORE_FENCE. The keys are lock/NAME and fence/NAME.
+            number in TOYSTORE_FENCE. The keys are lock/NAME, which names the host and the process of the holder, and \
+            fence/NAME. Unlike that of flock, --timeout limits each answer of the cluster; --wait limits the wait.
 
             If the lock cannot be renewed, the command and all processes that it has started get SIGTERM, and SIGKILL \
             before the lock can expire. They are also ended if toystore is killed, or if the command leaves them behind.
@@ -50,13 +51,17 @@ struct Lock: Verb {
     func run(on console: Console) async throws(CommandFailure) {
         let schedule: LeaseSchedule = LeaseSchedule(timeToLive: ttl ?? .seconds(30))
         if let mistake: String = mistake(with: schedule) { throw CommandFailure(.usage, mistake) }
-        let kept: KeptCommand = try KeptCommand(command)
+        let kept: KeptCommand = try KeptCommand(console.arguments.suffix(command.count))
         var end: KeptCommand.End?
+        var holder = ""
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
             // A client that runs knows the other members.
             async let _ = bulk.client.run()
-            end = try await LockRun(name: name, schedule: schedule, bulk: bulk, console: console)
-                .run(kept, patience: nonblock ? .zero : wait)
+            let mayMeanWait = cluster.timeout != nil && wait == nil
+            let run = LockRun(
+                name: name, schedule: schedule, bulk: bulk, console: console, explainsTimeout: mayMeanWait)
+            end = try await run.run(kept, patience: nonblock ? .zero : wait)
+            if end == nil, conflictExitCode == nil { holder = await run.holder() }
         }
         switch end {
         case .exited(let code): ProgramEnd.exit(code, of: "toystore")
@@ -67,7 +72,7 @@ struct Lock: Verb {
         case .overdue: preconditionFailure("a lost lock is a failure of the run")
         case nil:
             if let conflictExitCode { ProgramEnd.exit(Int32(conflictExitCode), of: "toystore") }
-            throw CommandFailure(.no, "the lock is held, so the command was not run.")
+            throw CommandFailure(.no, "the lock is held, so the command was not run.\(holder)")
         }
     }
 

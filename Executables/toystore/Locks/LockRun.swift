@@ -1,4 +1,5 @@
 import ClusterClient
+import Coordinator
 import NIOConcurrencyHelpers
 import StateMachines
 
@@ -10,6 +11,8 @@ struct LockRun: Sendable {
     let schedule: LeaseSchedule
     let bulk: BulkClient
     let console: Console
+    /// Whether `--timeout` may have been meant as in flock(1), where it limits the wait.
+    let explainsTimeout: Bool
 
     private var title: String { "the lock \(Key(bytes: ByteBuffer(string: name)).quoted)" }
 
@@ -31,6 +34,13 @@ struct LockRun: Sendable {
         throw CommandFailure(.lockLost, "\(title) is lost, so the command was ended: \(reason).")
     }
 
+    /// Returns a further sentence that names the lock's holder; an empty text if that is not known.
+    func holder() async -> String {
+        let value = await Lease(name: name, timeToLive: schedule.timeToLive, client: bulk.client).presentHolder()
+        let shown = value.map { Key(bytes: ByteBuffer(bytes: $0.readableBytesView.prefix(200))) }
+        return shown.map { " Its holder is \($0.quoted)." } ?? ""
+    }
+
     private func take(patience: Duration?) async throws(CommandFailure) -> Grant? {
         let start: Duration = KeptCommand.now
         var timeLeft: Duration { patience.map { $0 - (KeptCommand.now - start) } ?? .seconds(1) }
@@ -38,19 +48,32 @@ struct LockRun: Sendable {
         var pause: Duration = .milliseconds(50)
         var doubtful: Lease?
         while true {
+            var cause: ClientFailure?
             do throws(CommandFailure) {
                 let grant: Grant? = try await bulk.attempt(to: "take \(title)") { (_) async throws(ClientFailure) in
-                    try await attempt(after: &doubtful)
+                    do throws(ClientFailure) {
+                        return try await attempt(after: &doubtful)
+                    } catch {
+                        cause = error
+                        throw error
+                    }
                 }
                 guard grant == nil, timeLeft > .zero else { return grant }
-            } catch {
-                // A wait outlasts failures of the cluster, but a wrong address must not look like a lock that is held.
-                guard hasWaited, error.status == .cannotServe, timeLeft > .zero else {
-                    _ = try? await doubtful?.release()
-                    throw error
+                if !hasWaited, console.errorWidth() != nil {
+                    console.remark("toystore: waiting for \(title).\(await holder())\n")
                 }
+            } catch {
+                let failure = cause.flatMap(lackOfMajority) ?? error
+                // A wait outlasts failures of the cluster, but a wrong address must not look like a lock that is held.
+                guard hasWaited || cause?.isTransient == true, error.status == .cannotServe, timeLeft > .zero else {
+                    _ = try? await doubtful?.release()
+                    throw failure
+                }
+                if !hasWaited { console.remark(failure.adding("The wait goes on.").line) }
             }
-            if !hasWaited, console.errorWidth() != nil { console.remark("toystore: waiting for \(title)\n") }
+            if !hasWaited, explainsTimeout {
+                console.remark("toystore: --timeout does not end the wait for \(title). For that, give --wait.\n")
+            }
             hasWaited = true
             // Nothing tells of a lock that expires, so waiters poll, each at its own times.
             guard (try? await Task.sleep(for: min(pause * Double.random(in: 0.5...1), timeLeft))) != nil else {
@@ -58,6 +81,13 @@ struct LockRun: Sendable {
             }
             pause = min(pause * 2, .seconds(1))
         }
+    }
+
+    /// Replaces the usual advice to require fewer replicas, which a lock cannot.
+    private func lackOfMajority(_ cause: ClientFailure) -> CommandFailure? {
+        guard case .failed(.unavailable) = cause else { return nil }
+        return CommandFailure(
+            cause.status, "cannot take \(title): \(cause). Run toystore status to see which members are missing.")
     }
 
     /// Tries once. An attempt that has failed may have the lock nevertheless, so the next one releases that first.

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -62,25 +63,58 @@ static _Noreturn void become_command(char *const *arguments, int errors) {
     _exit(write(errors, &error, sizeof error) < 0 ? 126 : 127);
 }
 
+// Takes a blocked signal if it is pending, or arrives within some milliseconds. Returns whether it did.
+static bool take_signal(int number, int patience, siginfo_t *information) {
+    sigset_t only;
+    sigemptyset(&only);
+    sigaddset(&only, number);
+    struct timespec limit = {patience / 1000, patience % 1000 * 1000000};
+    return sigtimedwait(&only, information, &limit) == number;
+}
+
+// A signal does not tell whether it was sent to a process or to its group. So the witness stays in the group. The keeper
+// sends it the number of each signal in a SIGRTMIN, and gets the number back: negated if the witness has had it too.
+static _Noreturn void become_witness(pid_t parent) {
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    while (getppid() == parent) {
+        siginfo_t question;
+        if (!take_signal(SIGRTMIN, INT_MAX, &question) || question.si_pid != parent) continue;
+        int number = question.si_int;
+        sigqueue(parent, SIGRTMIN, (union sigval){.sival_int = take_signal(number, tick, NULL) ? -number : number});
+    }
+    _exit(0);
+}
+
+// If the keeper has had the signal too, the sender has picked processes, as pkill does, and perhaps not the command.
+static void deliver_unless_received(int answer, pid_t command, pid_t witness) {
+    bool was_for_group = !take_signal(abs(answer), 0, NULL) && answer < 0;
+    if (!was_for_group || getpgid(command) != getpgid(witness)) kill(command, abs(answer));
+}
+
 static void shorten(toystore_keeper_deadlines *deadlines, int64_t terminate, int64_t kill) {
     *deadlines = (toystore_keeper_deadlines){MIN(deadlines->terminate, terminate), MIN(deadlines->kill, kill)};
 }
 
 // Returns once the keeper has no children. Orphans become its children, so it has no descendants then.
-static toystore_keeper_result supervise(pid_t command, int deaths, toystore_keeper_deadlines deadlines) {
+static toystore_keeper_result supervise(pid_t command, pid_t witness, int signals, toystore_keeper_deadlines deadlines) {
     toystore_keeper_result result = {0};
     bool is_running = true, has_terminated = false;
-    struct pollfd sources[] = {{.fd = channel, .events = POLLIN}, {.fd = deaths, .events = POLLIN}};
+    struct pollfd sources[] = {{.fd = channel, .events = POLLIN}, {.fd = signals, .events = POLLIN}};
     while (true) {
         poll(sources, 2, tick);
-        struct signalfd_siginfo death;
-        while (read(deaths, &death, sizeof death) > 0) {}
+        struct signalfd_siginfo event;
+        while (read(signals, &event, sizeof event) > 0) {
+            bool is_answer = event.ssi_code == SI_QUEUE && (pid_t)event.ssi_pid == witness;
+            if (is_answer && is_running) deliver_unless_received(event.ssi_int, command, witness);
+        }
 
         order next;
         ssize_t count;
         while ((count = recv(channel, &next, sizeof next, MSG_DONTWAIT)) > 0) {
             if (next.signal) {
-                if (is_running) kill(command, (int)next.signal);
+                union sigval number = {.sival_int = (int)next.signal};
+                bool is_asked = witness > 0 && sigqueue(witness, SIGRTMIN, number) == 0;
+                if (is_running && !is_asked) kill(command, number.sival_int);
             } else if (is_running && !has_terminated) {
                 deadlines = next.deadlines;
             } else {
@@ -97,7 +131,9 @@ static toystore_keeper_result supervise(pid_t command, int deaths, toystore_keep
         int status;
         pid_t child;
         while ((child = waitpid(-1, &status, WNOHANG)) > 0) {
+            if (child == witness) witness = -1;
             if (!is_running || child != command) continue;
+            if (witness > 0) kill(witness, SIGKILL);
             is_running = false;
             result.signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
             result.code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
@@ -109,6 +145,8 @@ static toystore_keeper_result supervise(pid_t command, int deaths, toystore_keep
             toystore_signal_descendants(SIGKILL);
         } else if (now >= deadlines.terminate && !has_terminated) {
             toystore_signal_descendants(SIGTERM);
+            // A stopped process runs no handler.
+            toystore_signal_descendants(SIGCONT);
         }
         has_terminated = now >= deadlines.terminate;
     }
@@ -122,16 +160,19 @@ static _Noreturn void become_keeper(char *const *arguments, toystore_keeper_dead
     sigset_t children;
     sigemptyset(&children);
     sigaddset(&children, SIGCHLD);
-    int errors[2], deaths = signalfd(-1, &children, SFD_CLOEXEC | SFD_NONBLOCK);
+    sigaddset(&children, SIGRTMIN);
+    int errors[2], signals = signalfd(-1, &children, SFD_CLOEXEC | SFD_NONBLOCK);
     pid_t command = -1;
-    if (deaths >= 0 && prctl(PR_SET_CHILD_SUBREAPER, 1) == 0 && pipe2(errors, O_CLOEXEC | O_NONBLOCK) == 0) {
+    if (signals >= 0 && prctl(PR_SET_CHILD_SUBREAPER, 1) == 0 && pipe2(errors, O_CLOEXEC | O_NONBLOCK) == 0) {
         command = fork();
     }
     if (command < 0) report((toystore_keeper_result){.error = errno});
     if (command == 0) become_command(arguments, errors[1]);
+    pid_t self = getpid(), witness = fork();
+    if (witness == 0) become_witness(self);
     // Whatever stops or kills the job must not reach the keeper.
     setsid();
-    toystore_keeper_result result = supervise(command, deaths, deadlines);
+    toystore_keeper_result result = supervise(command, witness, signals, deadlines);
     int error;
     if (read(errors[0], &error, sizeof error) > 0) result.error = error;
     report(result);
@@ -141,9 +182,7 @@ static _Noreturn void become_keeper(char *const *arguments, toystore_keeper_dead
 
 static void give(order next) { send(channel, &next, sizeof next, MSG_NOSIGNAL | MSG_DONTWAIT); }
 
-static void pass_on(int number, siginfo_t *information, void *context) {
-    // The terminal has sent these to the command as well.
-    if (information->si_code == SI_KERNEL && (number == SIGINT || number == SIGQUIT)) return;
+static void pass_on(int number) {
     int error = errno;
     give((order){.signal = number});
     errno = error;
@@ -157,7 +196,7 @@ int toystore_keeper_start(char *const *arguments, const char *variable, const ch
     // If the keeper is killed, its orphans come here.
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     signal(SIGCHLD, SIG_DFL);
-    handle_passed_signals((struct sigaction){.sa_sigaction = pass_on, .sa_flags = SA_SIGINFO | SA_RESTART});
+    handle_passed_signals((struct sigaction){.sa_handler = pass_on, .sa_flags = SA_RESTART});
     sigset_t all, before;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);

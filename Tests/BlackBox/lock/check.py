@@ -18,6 +18,14 @@ STUBBORN = """
 exec 3<&0; orphan=$(trap '' TERM; setsid cat <&3 >/dev/null 2>&1 & echo $!)
 trap 'echo term' TERM; echo $$ $orphan $PPID; read line; read line
 """
+# Prints the number of each signal, up to a SIGUSR2.
+COUNTING = """python3 -uc '
+import os, signal
+signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
+print(os.getpid(), os.getppid())
+while (number := signal.sigwait(signal.valid_signals())) != signal.SIGUSR2:
+    print(int(number))
+'"""
 
 
 def toystore(*arguments, **options):
@@ -25,6 +33,14 @@ def toystore(*arguments, **options):
         ["toystore", *arguments], capture_output=True, text=True, timeout=PATIENCE, check=False, **options
     )
     return done.returncode, done.stdout, done.stderr
+
+
+def first_remark(*options):
+    """Returns the first line of a `toystore lock` that waits."""
+    with subprocess.Popen(["toystore", "lock", *options, "--", "true"], stderr=subprocess.PIPE, text=True) as waiter:
+        line = waiter.stderr.readline() if select.select([waiter.stderr], [], [], PATIENCE)[0] else ""
+        waiter.kill()
+        return line
 
 
 def until(condition):
@@ -55,6 +71,7 @@ class Holder(subprocess.Popen):
 def the_command_gets_its_arguments_and_descriptors_and_gives_its_status():
     words = ["a b", "", "$(echo x);*", "--", "--help", "-h", "--json", "--version", "-n", "é"]
     assert toystore("lock", "a", "--", "printf", "%s|", *words) == (0, "|".join(words) + "|", "")
+    assert toystore("lock", "l", "--", "printf", b"caf\xe9", encoding="latin-1") == (0, "café", "")
     script = "cat; echo $TOYSTORE_FENCE >&2; toystore-node --print-config >/dev/null && exit 42"
     assert toystore("lock", "-n", "a", "--", "sh", "-c", script, input="in") == (42, "in", "2\n")
     assert toystore("lock", "lost", "--", "toystore", "delete", "--atomic", "lock/lost")[0] == 75
@@ -101,6 +118,27 @@ def signals_reach_the_command_and_the_lock_is_released():
     assert holder.result() == (-signal.SIGTERM, "", "")
 
 
+def a_signal_to_the_job_reaches_the_command_once():
+    for start in "exec ", "exec setsid ":
+        holder = Holder("m", script=start + COUNTING)
+        for number in signal.SIGHUP, signal.SIGINT, signal.SIGTERM:
+            os.killpg(holder.pid, number)
+            assert int(holder.stdout.readline()) == number
+        # As `pkill -f toystore` does: to all but the command.
+        command, keeper = holder.processes
+        children = subprocess.check_output(["pgrep", "-P", keeper], text=True).split()
+        for process in [keeper, *set(children) - {command}, holder.pid]:
+            os.kill(int(process), signal.SIGUSR2)
+        assert holder.result() == (0, "", "")
+
+
+def those_who_wait_learn_who_holds_the_lock_and_what_ends_the_wait():
+    holder = Holder("n", script="echo $$; read line")
+    assert f"{socket.gethostname()} pid {holder.pid} " in toystore("lock", "n", "-n", "--", "true")[2]
+    assert "give --wait" in first_remark("n", "--timeout", "20s")
+    holder.communicate("\n")
+
+
 def the_command_has_the_terminal():
     terminal, device = os.openpty()
     pipes = dict.fromkeys(["stdin", "stdout", "stderr"], device)
@@ -131,7 +169,7 @@ def nothing_outlives_a_killed_toystore_or_job_or_keeper():
 
 def the_command_of_a_stopped_toystore_ends_before_the_next_begins():
     holder = Holder("h", "--ttl", "8s")
-    holder.send_signal(signal.SIGSTOP)
+    os.killpg(holder.pid, signal.SIGSTOP)
     assert toystore("lock", "h", "--", "ls", *(f"/proc/{each}" for each in holder.processes[:2]))[:2] == (2, "")
     holder.send_signal(signal.SIGCONT)
     assert holder.result()[:2] == (75, "term\n")
@@ -166,6 +204,8 @@ with ThreadPoolExecutor(3) as checks:
             a_lock_that_is_taken_away_ends_the_command_and_stays_with_the_other,
             signals_reach_the_command_and_the_lock_is_released,
             a_lock_that_was_taken_without_an_answer_is_taken_again,
+            a_signal_to_the_job_reaches_the_command_once,
+            those_who_wait_learn_who_holds_the_lock_and_what_ends_the_wait,
             the_command_has_the_terminal,
             nothing_outlives_a_killed_toystore_or_job_or_keeper,
         ]

@@ -4,7 +4,8 @@
 // Runs one command under a keeper: a forked process that ends the command and its descendants at a deadline, or when
 // this process dies. It does so even while this process is stopped. It is in C because Swift cannot run after a fork.
 //
-// The command stays in the process group of this process, so terminals and shells treat both as one job.
+// The command stays in the process group of this process, so terminals and shells treat both as one job. A signal
+// to that group reaches the command by itself, so only other signals are passed on.
 
 #include <stdbool.h>
 #include <stdint.h>
