@@ -34,7 +34,7 @@ echo "neither a preloaded library nor the client's clock changes a result"
 
 exits 0 '^exported 1 key$' "$toystore" export >(gzip >keys.gz)
 wait $!
-exits 2 'compressed with gzip' "$toystore" import keys.gz
+exits 0 '1 already there' "$toystore" import keys.gz
 exits 0 '1 already there' "$toystore" import <(gzip -dc keys.gz)
 exits 0 '1 already there' "$toystore" import <("$toystore" export /dev/stdout 2>/dev/null)
 echo "pipes serve as files"

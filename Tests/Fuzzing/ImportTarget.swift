@@ -13,12 +13,16 @@ extension FuzzTarget {
             ExportLine(checkpoint: ExportLine.Checkpoint(keys: 2, next: "7")),
         ]
         let typed: String = #"{"key":"a","values":[{"value":"","expires":"2030-01-31T12:00:00.5+01:00"}],"b":1}"#
+        let items: String = #"{"Item":{"a":{"S":"\""}}} {"Items":[{"a":{"L":[]}}],"Count":1,"NextToken":null}"#
         let seeds: [ByteBuffer] = try exported.map { ByteBuffer(bytes: try JSONEncoder().encode($0)) }
-        return FuzzTarget(seeds: seeds + [ByteBuffer(string: typed)]) { input in
+        return FuzzTarget(seeds: seeds + [ByteBuffer(string: typed), ByteBuffer(string: items)]) { input in
             let line: [UInt8] = Array(input.readableBytesView)
-            _ = LineFlaw(ofFileBeginningWith: line)
+            _ = ItemFormat.flaw(ofFileBeginningWith: line)
             _ = (try? ExportLine.Parsed(line))?.line.keyBytes
             _ = JSONSlice(bytes: line[...]).members?.map { ($0.value.members, $0.value.elements, $0.value.string) }
+            var pieces = [line[(line.count / 2)...], line[..<(line.count / 2)]]
+            var reader = ItemReader(JSONStream { pieces.popLast() ?? [] })
+            while (try? reader.next()) != nil {}
         }
     }
 }

@@ -36,6 +36,24 @@ import Testing
         #expect(text.hasPrefix("\(Self.header)\n\(Self.page)\n{\"key\":\"b\""))
     }
 
+    @Test func `an export that cannot learn what it leaves out says so, and succeeds`() async throws {
+        let (output, _) = try await resume("")
+        #expect(output.status == .success && output.complaint.contains("leaves out any tables and atomic databases"))
+    }
+
+    @Test(arguments: [0, 4, 20])
+    func `a compressed export begins again unless it is finished`(missing: Int) async throws {
+        let whole = Gzip().compress(Array("\(Self.header)\n\(Self.page)\n\(Self.end)\n".utf8), isLast: true)
+        try await withFile(whole.dropLast(missing)) { file in
+            try await StoringNode.run { node in
+                #expect(await node.toystore("export", file, "--resume").status == .success)
+                #expect(FileManager.default.contents(atPath: file)?.first == whole.first)
+                let output = await node.toystore("import", file)
+                #expect(output.status == .success && output.text.hasPrefix(missing == 0 ? "imported 1" : "imported 0"))
+            }
+        }
+    }
+
     @Test(arguments: [0, 20])
     func `an export begins again if its header is not complete`(length: Int) async throws {
         let (output, text) = try await resume(String(Self.header.prefix(length)))

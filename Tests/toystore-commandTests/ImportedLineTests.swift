@@ -28,7 +28,7 @@ import Testing
 
     @Test(
         arguments: [
-            ([0x1F, 0x8B, 8, 0], "gzip -dc"), ([0xFF, 0xFE] + a.utf8.flatMap { [$0, 0] }, "iconv -f UTF-16 "),
+            ([0x28, 0xB5, 0x2F, 0xFD], "zstd -dc"), ([0xFF, 0xFE] + a.utf8.flatMap { [$0, 0] }, "iconv -f UTF-16 "),
             (a.utf8.flatMap { [0, $0] }, "UTF-16BE"), (Array("[\(a),\(b)]".utf8), "JSON array"),
             (Array("\n[\n\(a)\n]".utf8), "JSON array"), (Array("{\r\n\"key\":\"a\"".utf8), "span several lines"),
             (Array("\(a)\r\(b)\r".utf8), "carriage return"),

@@ -18,7 +18,10 @@ struct Export: Verb {
             into any cluster, whatever its replicas, partitions and hash. An export is not a snapshot: it has each key \
             as it was at some time during the export. If a prefix has few keys, the members read no others.
 
-            --table writes one {"Item":…} on each line, in DynamoDB's JSON, and with gzip if the name ends with .gz.
+            It leaves out the tables and the atomic databases, and without --prefix names them. toystore backup copies \
+            everything. --table writes one {"Item":…} on each line, in DynamoDB's JSON, without the table's definition.
+
+            A file whose name ends with .gz is compressed. If it is unfinished, --resume begins it again.
             """)
 
     @Argument(help: "A file that does not exist yet, a pipe, or - for the standard output.", completion: .file())
@@ -46,6 +49,11 @@ struct Export: Verb {
         var clusterIsUnchecked: Bool?
         /// The members that have not listed their keys, which a quorum of others has done. Absent if there are none.
         var missingMembers: [String]?
+        /// What the cluster has beside its keys. Absent if there is nothing, or if only a part was to be exported.
+        var omittedTables: [String]?
+        var omittedAtomicDatabases: [Int]?
+        /// Why these two may lack some. Absent if they do not.
+        var omissionsAreUnknown: String?
 
         var text: String {
             let keys = Quantity.keys(exported)
@@ -74,11 +82,16 @@ struct Export: Verb {
         if atomicDb != nil || table != nil, kind == .file, FileManager.default.fileExists(atPath: file) {
             throw CommandFailure(.usage, "“\(file)” exists. Remove it, or choose another name.")
         }
+        if let suffix = file.lowercased().firstMatch(of: #/\.(rdb|aof|csv|ion|zip|zst|xz|bz2)(?:\.gz)?$/#)?.1 {
+            console.remark(
+                "toystore: in spite of its name, “\(file)” gets lines of JSON, and is not a .\(suffix) file.\n")
+        }
         if let table {
             report.exported = try await cluster.withMembers(on: console, to: "export the table \(table)") {
                 try await TableExport(table: RemoteTable(table, through: $0)).write(to: file, kind, on: console)
             }
-            return try show(report, after: kind, on: console)
+            try show(report, after: kind, on: console)
+            return console.remark("toystore: the export leaves out the table's definition, which a backup has.\n")
         }
         if let atomicDb {
             report.exported = try await cluster.withDatabase(atomicDb, on: console) {
@@ -106,7 +119,14 @@ struct Export: Verb {
                 throw error.adding(advice)
             }
         }
+        guard prefix.readableBytes == 0 else { return try show(report, after: kind, on: console) }
+        console.ifInterrupted(say: "The export has all keys, but neither tables nor atomic databases.")
+        let omissions = await ExportOmissions.find(in: cluster, on: console)
+        if !omissions.tables.isEmpty { report.omittedTables = omissions.tables }
+        if !omissions.databases.isEmpty { report.omittedAtomicDatabases = omissions.databases }
+        report.omissionsAreUnknown = omissions.doubt
         try show(report, after: kind, on: console)
+        console.remark(omissions.text(at: cluster))
     }
 
     private func show(_ report: Report, after kind: ExportTarget.Kind, on console: Console) throws(CommandFailure) {

@@ -40,10 +40,11 @@ extension ExportLine {
         init(from decoder: any Decoder) throws {
             let fields = try JSONFields(from: decoder)
             guard !fields.names.contains("atomicExport") else {
-                throw LineFlaw("begins the export of an atomic database. Import it with --atomic-db.")
+                throw LineFlaw(format: "begins the export of an atomic database. Import it with --atomic-db.")
             }
-            guard !fields.names.contains("Item") || !fields.names.isDisjoint(with: Self.lineFields) else {
-                throw LineFlaw("has an item of DynamoDB. Import it with --table.")
+            guard fields.names.isDisjoint(with: ["Item", "Items"]) || !fields.names.isDisjoint(with: Self.lineFields)
+            else {
+                throw LineFlaw.items
             }
             unknownFields = fields.names.subtracting(Self.lineFields)
             line.export = try fields.value("export", "the header of an export")

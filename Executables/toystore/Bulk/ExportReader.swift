@@ -67,7 +67,9 @@ struct ExportReader {
     private mutating func key(in bytes: [UInt8]) throws(CommandFailure) -> ImportedKey? {
         guard !ExportLine.isBlank(bytes) else { return nil }
         if isEmpty, let flaw = LineFlaw(ofFileBeginningWith: bytes) {
-            throw CommandFailure(.usage, "\(file.name) \(flaw.predicate)")
+            // The output of a scan is indented, but converting it would not help.
+            let hasItems = try file.peek().drop(while: ExportLine.isSpace).starts(with: #""Item"#.utf8)
+            throw file.failure(hasItems ? .items : flaw)
         }
         isEmpty = false
         let isSkipped = file.lineCount <= skippedLines
@@ -77,7 +79,8 @@ struct ExportReader {
         } catch {
             // An export that was interrupted may end within a line.
             guard !isSkipped, keyCount == nil || bytes.last == UInt8(ascii: "\n") else { return nil }
-            throw Self.failure(ofLine: file.lineCount, "line \(file.lineCount) of \(file.name) \(error.predicate)")
+            let cause = "line \(file.lineCount) of \(file.name) \(error.predicate)"
+            throw error.isOfFormat ? CommandFailure(.usage, cause) : Self.failure(ofLine: file.lineCount, cause)
         }
         try follow(parsed.line)
         guard !isSkipped, let key = parsed.line.keyBytes, let values = parsed.line.values,

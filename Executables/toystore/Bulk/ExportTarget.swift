@@ -1,7 +1,8 @@
 import Glibc
+import StateMachines
 
 /// Where an export goes. Only a regular file can be continued, and it is locked meanwhile.
-struct ExportTarget {
+final class ExportTarget {
     enum Kind {
         case standardOutput
         /// A pipe or a device.
@@ -37,15 +38,17 @@ struct ExportTarget {
     private let kind: Kind
     private let file: LineFile?
     private let console: Console
+    private var gzip: Gzip?
 
     init(_ path: String, _ kind: Kind, resuming: Bool, on console: Console) throws(CommandFailure) {
         self.kind = kind
         self.console = console
+        gzip = path.hasSuffix(".gz") ? Gzip() : nil
         switch kind {
         case .standardOutput: file = nil
         case .stream: file = try LineFile(path, flags: O_WRONLY | O_NOCTTY)
         case .file:
-            file = try LineFile(path, flags: O_RDWR | O_CREAT | (resuming ? 0 : O_EXCL))
+            file = try LineFile(path, flags: O_RDWR | O_CREAT | (resuming ? 0 : O_EXCL), gunzip: Gunzip())
             try file?.lock()
         }
     }
@@ -55,28 +58,39 @@ struct ExportTarget {
         let line = ExportLine(export: header).jsonLine
         if kind == .file, let file, let first = try file.nextLine() {
             // An export can be interrupted within its header.
-            guard first.count < line.utf8.count, line.utf8.starts(with: first) else {
-                return try Self.rewind(file, after: first, expecting: header)
+            let isCut = first.count < line.utf8.count && line.utf8.starts(with: first)
+            if !isCut, let start = try Self.rewind(file, after: first, expecting: header) {
+                // The file is finished, or is not compressed in spite of its name.
+                gzip = nil
+                return start
             }
             try file.truncate(at: 0)
+            if file.isCompressed { gzip = Gzip() }
         }
-        try write(line)
+        // As a member of its own, the header is in the file at once, where --resume looks for it.
+        try emit(gzip == nil ? Array(line.utf8) : Gzip().compress(Array(line.utf8), isLast: true))
         return Start()
     }
 
     func write(_ text: String) throws(CommandFailure) {
-        if let file { try file.write(text) } else { try console.write(text) }
+        try emit(gzip?.compress(Array(text.utf8), isLast: false) ?? Array(text.utf8))
     }
 
-    /// Waits until a file is on the disk.
+    /// Writes what is left, and waits until a file is on the disk.
     func finish() throws(CommandFailure) {
+        if let gzip { try emit(gzip.compress([], isLast: true)) }
         if kind == .file { try file?.sync() }
     }
 
-    /// Truncates an unfinished export after its last checkpoint up to which all lines are intact.
+    private func emit(_ bytes: [UInt8]) throws(CommandFailure) {
+        if let file { try file.write(bytes: bytes) } else { try console.write(ByteBuffer(bytes: bytes)) }
+    }
+
+    /// Truncates an unfinished export after its last checkpoint up to which all lines are intact. Returns `nil` if it
+    /// is compressed, and so has to begin again.
     private static func rewind(
         _ file: LineFile, after first: [UInt8], expecting header: ExportLine.Header
-    ) throws(CommandFailure) -> Start {
+    ) throws(CommandFailure) -> Start? {
         if let flaw = LineFlaw(ofFileBeginningWith: first) {
             throw CommandFailure(.usage, "cannot continue \(file.name), because it \(flaw.predicate)")
         }
@@ -97,18 +111,24 @@ struct ExportTarget {
                 continue
             }
             guard checkpoint.keys == keys else { break }
-            guard let next = checkpoint.next else { return Start(checkpoint: checkpoint) }
+            guard let next = checkpoint.next else {
+                // The checksum of gzip follows the last line.
+                guard (try? file.peek()) != nil else { break }
+                return Start(checkpoint: checkpoint)
+            }
             guard UInt64(next) != nil, bytes.last == UInt8(ascii: "\n") else { break }
             (start, end) = (Start(checkpoint: checkpoint, isClusterUnchecked: expected.clusterID == nil), file.offset)
         }
         while try nextLine(of: file) != nil {}
+        guard !file.isCompressed else { return nil }
         try file.truncate(at: end)
         return start
     }
 
     /// Returns the next line, unless another export begins in it. That may be after a line that was cut off.
     private static func nextLine(of file: LineFile) throws(CommandFailure) -> [UInt8]? {
-        guard let bytes = try file.nextLine() else { return nil }
+        // Gzip data that was interrupted ends with an error.
+        guard let bytes = file.isCompressed ? try? file.nextLine() : try file.nextLine() else { return nil }
         // Within a string, the quotes would be escaped.
         guard bytes.firstRange(of: Array(#""export":"#.utf8)) == nil else {
             throw CommandFailure(

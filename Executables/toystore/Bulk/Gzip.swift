@@ -61,7 +61,7 @@ final class Gunzip {
     private let stream: GzipStream = GzipStream { inflateInit2_($0, GzipStream.windowBits, ZLIB_VERSION, $1) }
     private var input: ArraySlice<UInt8> = []
     /// `nil` until the first byte is read.
-    private var isCompressed: Bool?
+    private(set) var isCompressed: Bool?
     private var isWithinMember: Bool = false
 
     deinit {

@@ -10,7 +10,7 @@ struct Import: Verb {
         abstract: "Write the keys of an export, or of Redis, into the cluster.",
         usage: "toystore import [--prefix <prefix>] [--replace] [--skip <lines>] [<options>] <file>",
         discussion: """
-            The file is UTF-8, and has one JSON object on each line, with the values in Base64:
+            The file is UTF-8, also with gzip, and has one JSON object on each line, with the values in Base64:
               {"key":"cart","values":[{"value":"bWlsaw==","contentType":"text/plain"}]}
             toystore get KEY --json | jq -c prints such a line too. The lines of one key take effect in their order.
 
@@ -22,8 +22,9 @@ struct Import: Verb {
             --atomic-db takes a file of toystore export --atomic-db, and imports all of it in one step, or nothing. \
             The database must be empty, unless you give --replace, which then discards ALL of its keys.
 
-            --table takes one {"Item":…} on each line, as in DynamoDB's exports to S3, also with gzip. The table must \
-            exist. Each item replaces the one with its key, and the other items stay.
+            --table takes the folder of DynamoDB's export to S3, files with one {"Item":…} on each line, or the output \
+            of aws dynamodb scan. The table must exist. Each item replaces the one with its key, and the other items \
+            stay. Exits with 1 if the input is incomplete, or if items do not fit a global index.
 
             From Redis or Valkey, give an RDB file, or redis://[USER[:PASSWORD]@]HOST[:PORT][/DATABASE], or rediss://… \
             for TLS. The keys keep their types, expiry and database numbers. What the port cannot store is named, and \
@@ -36,6 +37,8 @@ struct Import: Verb {
         help: "A file of toystore export, an RDB file, the URL of a Redis, or - for the standard input.",
         completion: .file())
     var file: String
+    @Argument(help: "With --table: further files.", completion: .file())
+    var moreFiles: [String] = []
     @Option(help: "Only keys that begin with this.") var prefix = ""
     @Option(help: "How the prefix is written.") var keyEncoding = KeyEncoding.text
     @Flag(help: "Replace the other values of the imported keys.") var replace = false
@@ -58,6 +61,9 @@ struct Import: Verb {
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
     func validate() throws {
+        guard moreFiles.isEmpty || table != nil else {
+            throw ValidationError("only --table takes several files. Import these one after another.")
+        }
         guard RedisServer.isURL(file) || !redis.needsServer else {
             throw ValidationError("--follow and the options --redis-… need the URL of a server, such as redis://HOST.")
         }
@@ -78,9 +84,12 @@ struct Import: Verb {
             return try await RedisImport(self, on: console).run(
                 server: RedisServer(url: file, options: redis, on: console))
         }
-        try ExpectedPath.export.check(file)
         if let table { return try await importTable(table, on: console) }
-        let lines: LineFile = try LineFile(file, flags: O_RDONLY)
+        guard S3Export.all(at: file).isEmpty else {
+            throw CommandFailure(.usage, "“\(file)” \(LineFlaw.items.predicate)")
+        }
+        try ExpectedPath.export.check(file)
+        let lines: LineFile = try open(file)
         console.ifInterrupted(say: "You can repeat the import.")
         let isNamedRDB: Bool = try lines.peek().first != UInt8(ascii: "{") && file.hasSuffix(".rdb")
         if try Snapshot.begins(lines) || redis.atomicPort || isNamedRDB {
@@ -108,6 +117,18 @@ struct Import: Verb {
         }
     }
 
+    private func open(_ path: String) throws(CommandFailure) -> LineFile {
+        let file = try LineFile(path, flags: O_RDONLY, gunzip: Gunzip())
+        let flags = [("--replace", replace), ("--atomic-port", redis.atomicPort), ("--json", cluster.json)]
+        let options: [(String, String?)] = [
+            ("--table", table), ("--atomic-db", atomicDb?.description), ("--w", write.map { "\($0)" }),
+            ("--prefix", prefix.isEmpty ? nil : prefix),
+            ("--key-encoding", keyEncoding == .text ? nil : keyEncoding.rawValue),
+        ]
+        file.pipedImport = PrintedCommand(["import", "-"] + flags.filter(\.1).map(\.0), options: options, at: cluster)
+        return file
+    }
+
     private func importDatabase(_ number: Int, from lines: LineFile, on console: Console) async throws(CommandFailure) {
         console.ifInterrupted(say: "The database has either all of its old keys, or all of the new ones.")
         let count: Int = try await cluster.withDatabase(number, on: console) {
@@ -119,14 +140,24 @@ struct Import: Verb {
     }
 
     private func importTable(_ name: String, on console: Console) async throws(CommandFailure) {
-        let run: TableImport = TableImport(of: try LineFile(file, flags: O_RDONLY, gunzip: Gunzip()), skipping: skip)
-        defer { warn(of: run.unknownFields, on: console) }
-        let count: Int = try await cluster.withMembers(on: console, to: "import into the table \(name)") {
-            try await run.write(into: RemoteTable(name, through: $0), on: console)
+        var files: [ItemFile] = []
+        for path in [file] + moreFiles { files += try ItemFile.all(at: path, on: console) }
+        let isOneFile = files == [ItemFile(path: file)]
+        guard isOneFile || skip == 0 else { throw CommandFailure(.usage, "--skip needs a single file.") }
+        let run: TableImport = try await cluster.withMembers(on: console, to: "import into the table \(name)") {
+            let run = try await TableImport(into: RemoteTable(name, through: $0), isOfOneFile: isOneFile, on: console)
+            for (done, next) in files.enumerated() {
+                do {
+                    try await run.write(open(next.path), expecting: next.itemCount, skipping: skip)
+                } catch let failure as CommandFailure where files.count > 1 {
+                    throw failure.adding("This is file \(done + 1) of \(files.count), and no later one was read.")
+                }
+            }
+            return run
         }
-        try console.write(
-            cluster.json ? ["imported": count].json : "imported \(Quantity.items(count))\n",
-            effect: " The items are imported.")
+        warn(of: run.report.ignoredFields ?? [:], on: console)
+        try console.write(cluster.json ? run.report.json : run.report.text, effect: " The items are imported.")
+        if let shortfall = run.shortfall { throw CommandFailure(.no, shortfall) }
     }
 
     private func importKeys(
@@ -136,7 +167,6 @@ struct Import: Verb {
         var run = ImportRun(bulk: bulk, replaces: replace, options: RequestOptions(write: write))
         var progress: BulkProgress?
         defer { progress?.clear() }
-        func part() -> Double? { file.size.map { Double(file.offset) / Double(max($0, 1)) } }
         while true {
             let doneLines = max(skip, reader.lineCount)
             let advice = doneLines > 0 ? "Continue the import with --skip \(doneLines)." : "You can repeat the import."
@@ -144,8 +174,8 @@ struct Import: Verb {
             guard let keys = try reader.nextKeys() else { return run.report }
             try await run.write(keys, advice: advice)
             // The estimate begins after the first keys, because skipped lines take hardly any time.
-            progress = progress ?? BulkProgress(on: console, from: part() ?? 0)
-            progress?.show("\(reader.lineCount) lines imported", part: part())
+            progress = progress ?? BulkProgress(on: console, from: file.readPart ?? 0)
+            progress?.show("\(reader.lineCount) lines imported", part: file.readPart)
         }
     }
 

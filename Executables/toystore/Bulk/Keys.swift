@@ -13,7 +13,8 @@ struct Keys: Verb {
         discussion: """
             Prints one key on each line, in the order of their hashes, or with --sorted in that of their bytes. \
             --from, --to, --reverse, --values and --latest imply --sorted. If a prefix has few keys, the members \
-            read no others. If too few replicas of a partition answer, the command fails rather than leave out keys.
+            read no others. If too few replicas of a partition answer, the command fails rather than leave out keys. \
+            It lists neither the items of tables nor, without --atomic-db, the keys of the atomic Redis port.
 
             \(KeyLines.discussion)
             """)

@@ -3,6 +3,7 @@ import ProcessOutput
 
 /// A file of lines, which is read and written piece by piece. It is closed when the last reference ends.
 final class LineFile {
+    let path: String
     /// The file as messages name it.
     let name: String
     /// The number of bytes in the lines that were returned, with their newlines.
@@ -12,15 +13,18 @@ final class LineFile {
 
     /// The number of bytes that were read, before any decompression.
     private(set) var readByteCount: Int = 0
+    /// The command that imports the standard input in the way in which this file is imported.
+    var pipedImport: PrintedCommand?
 
     private let descriptor: Int32
-    private let gunzip: Gunzip?
+    private var gunzip: Gunzip?
     private var chunk = [UInt8](repeating: 0, count: 1 << 16)
     /// The part of the chunk that was read and not yet returned.
     private var unread = 0..<0
 
     /// Opens a file with the flags of `open`, or the standard input for `-`. Only its owner can read a new file.
     init(_ path: String, flags: Int32, gunzip: Gunzip? = nil) throws(CommandFailure) {
+        self.path = path
         self.gunzip = gunzip
         name = path == "-" ? "the standard input" : RedisServer.hidingLogins(of: [path], in: "“\(path)”")
         descriptor = path == "-" ? dup(STDIN_FILENO) : open(path, flags | O_CLOEXEC, 0o600)
@@ -41,6 +45,23 @@ final class LineFile {
         return fstat(descriptor, &status) == 0 && status.st_mode & S_IFMT == S_IFREG ? Int(status.st_size) : nil
     }
 
+    /// The part of the file that was read, from 0 to 1; `nil` for a pipe or a terminal.
+    var readPart: Double? { size.map { Double(readByteCount) / Double(max($0, 1)) } }
+
+    /// Whether the bytes that were read came through gzip.
+    var isCompressed: Bool { gunzip?.isCompressed == true }
+
+    /// Returns the failure for a file in another format, with the command that converts and imports it.
+    func failure(_ flaw: LineFlaw) -> CommandFailure {
+        var failure = CommandFailure(.usage, "\(name) \(flaw.predicate)")
+        guard let converter = flaw.converter, let pipedImport else { return failure }
+        var steps = (isCompressed ? ["gzip -dc"] : []) + [converter, pipedImport.description]
+        let canBeReopened = path != "-" && size != nil
+        if canBeReopened { steps[0] += " <\(PrintedCommand.quoted(path))" }
+        failure.remedy = (canBeReopened ? "Convert it: " : "Pipe it into: ") + steps.joined(separator: " | ")
+        return failure
+    }
+
     /// Returns the next line with its newline, which only the last one can lack; `nil` at the end.
     func nextLine() throws(CommandFailure) -> [UInt8]? {
         var line: [UInt8] = []
@@ -49,8 +70,8 @@ final class LineFile {
             line += chunk[unread.lowerBound..<end]
             unread = end..<unread.upperBound
             guard line.count <= ExportLine.byteLimit else {
-                let cause = LineFlaw(ofFileBeginningWith: line).map { " The file \($0.predicate)" } ?? ""
-                throw CommandFailure(.usage, "line \(lineCount + 1) of \(name) is too long for an export.\(cause)")
+                throw LineFlaw(ofFileBeginningWith: line).map(failure)
+                    ?? CommandFailure(.usage, "line \(lineCount + 1) of \(name) is too long for an export.")
             }
         }
         guard !line.isEmpty else { return nil }
@@ -72,6 +93,7 @@ final class LineFile {
     func rewind() {
         lseek(descriptor, -readByteCount, SEEK_CUR)
         (readByteCount, unread) = (0, 0..<0)
+        if gunzip != nil { gunzip = Gunzip() }
     }
 
     /// Locks the file until it is closed, so that a second export cannot write to it.
@@ -86,10 +108,6 @@ final class LineFile {
         guard ftruncate(descriptor, offset) == 0, lseek(descriptor, offset, SEEK_SET) >= 0 else {
             throw notWritten(OutputFailure(code: errno))
         }
-    }
-
-    func write(_ text: String) throws(CommandFailure) {
-        if let failure = OutputDescriptor(number: descriptor).write(text) { throw notWritten(failure) }
     }
 
     func write(bytes: [UInt8]) throws(CommandFailure) {

@@ -4,35 +4,44 @@ struct LineFlaw: Error, Equatable {
     private static let archives: [(start: [UInt8], name: String, command: String)] = [
         ([0x1F, 0x8B], "gzip", "gzip -dc"), ([0x28, 0xB5, 0x2F, 0xFD], "zstd", "zstd -dc"),
         ([0xFD, 0x37, 0x7A, 0x58, 0x5A], "xz", "xz -dc"), (Array("BZh".utf8), "bzip2", "bzip2 -dc"),
-        ([0x50, 0x4B, 3, 4], "zip", "unzip -p"),
+        ([0x50, 0x4B, 3, 4], "zip", "unzip -p /dev/stdin"),
     ]
+
+    static let items: LineFlaw = LineFlaw(format: "has items of DynamoDB. Import it with --table NAME.")
 
     /// Completes a sentence about the line or the file, and may add another one that says what to do.
     let predicate: String
+    /// Whether the whole file has another format, so that it would not help to correct or to skip a line.
+    private(set) var isOfFormat: Bool = false
+    /// A command that converts such a file from its standard input.
+    private(set) var converter: String?
 
     init(_ predicate: String) {
         self.predicate = predicate
     }
 
+    init(format predicate: String, converter: String? = nil) {
+        self.predicate = predicate
+        self.converter = converter
+        isOfFormat = true
+    }
+
     /// Recognizes a file in another format by its first line that is not blank. Returns `nil` if it may be an export.
     init?(ofFileBeginningWith line: [UInt8]) {
-        func converting(_ what: String, with command: String) -> String {
-            "\(what). Convert it: \(command) FILE | toystore import -"
-        }
         let text = ExportLine.text(of: line)
         let second = text.dropFirst().first { !ExportLine.isSpace($0) }
         if let archive = Self.archives.first(where: { line.starts(with: $0.start) }) {
-            predicate = converting("is compressed with \(archive.name)", with: archive.command)
+            self.init(format: "is compressed with \(archive.name).", converter: archive.command)
         } else if let encoding = Self.wideEncoding(of: line) {
-            predicate = converting("is in \(encoding), and not in UTF-8", with: "iconv -f \(encoding) -t UTF-8")
+            self.init(format: "is in \(encoding), and not in UTF-8.", converter: "iconv -f \(encoding) -t UTF-8")
         } else if text.first == UInt8(ascii: "["), [nil, UInt8(ascii: "{"), UInt8(ascii: "]")].contains(second) {
-            predicate = converting("is a JSON array, and not one object on each line", with: "jq -c '.[]'")
+            self.init(format: "is a JSON array, and not one object on each line.", converter: "jq -c '.[]'")
         } else if text.first == UInt8(ascii: "{"), second == nil {
-            predicate = converting("has JSON objects that span several lines", with: "jq -c .")
+            self.init(format: "has JSON objects that span several lines.", converter: "jq -c .")
         } else if zip(text, text.dropFirst()).contains(where: { $0 == 13 && $1 == UInt8(ascii: "{") }),
             text.first == UInt8(ascii: "{"), (try? ExportLine.Parsed(line)) == nil
         {
-            predicate = converting("has lines that end with a carriage return alone", with: #"tr '\r' '\n' <"#)
+            self.init(format: "has lines that end with a carriage return alone.", converter: #"tr '\r' '\n'"#)
         } else {
             return nil
         }

@@ -61,7 +61,7 @@ final class DatabaseImport {
                 guard isFirst, let flaw = LineFlaw(ofFileBeginningWith: bytes) else {
                     throw CommandFailure(.usage, "line \(file.lineCount) of \(file.name) \(error.predicate)")
                 }
-                throw CommandFailure(.usage, "\(file.name) \(flaw.predicate) --atomic-db \(database.number).")
+                throw file.failure(flaw)
             }
         }
         return nil
@@ -97,6 +97,6 @@ final class DatabaseImport {
             throw failure.adding("See \(lines) of \(file.name).")
         }
         (request.bytes, itemCount) = (ByteBuffer(), 0)
-        progress.show("\(file.lineCount) lines read", part: file.size.map { Double(file.offset) / Double(max($0, 1)) })
+        progress.show("\(file.lineCount) lines read", part: file.readPart)
     }
 }

@@ -22,7 +22,7 @@ struct RedisImport {
 
     func run(file: LineFile) async throws(CommandFailure) {
         if try !Snapshot.begins(file), let flaw = LineFlaw(ofFileBeginningWith: Array(try file.peek())) {
-            throw CommandFailure(.usage, "\(file.name) \(flaw.predicate)")
+            throw file.failure(flaw)
         }
         try await run(from: file.name) { links in
             try await load(Snapshot(of: file, on: console), only: nil, into: target(through: links, following: nil))

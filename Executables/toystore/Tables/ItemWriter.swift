@@ -2,14 +2,13 @@
 struct ItemWriter {
     /// The node does not accept the item with a number.
     struct Rejection: Error, CustomStringConvertible {
+        let item: JSONSlice
         let number: Int
         let description: String
     }
 
     private typealias Entry = (item: JSONSlice, number: Int)
 
-    /// With the waiting items, such a one still fits into a frame.
-    static let itemByteLimit: Int = 8 << 20
     private static let batchLimit: Int = 25
     private static let waitingLimit: (count: Int, bytes: Int) = (8 * batchLimit, 2 << 20)
 
@@ -20,10 +19,16 @@ struct ItemWriter {
     private var byteCount: Int = 0
     /// The number of the item up to which all are written.
     private(set) var written: Int = 0
+    /// The number of written items whose key the table had; `nil` if they are not counted, or cannot be read.
+    private(set) var replaced: Int?
 
-    init(into table: RemoteTable, _ definition: TableDefinition) {
+    /// `replaced` is the number from which the count of replaced items goes on.
+    init(into table: RemoteTable, _ definition: TableDefinition, replaced: Int? = nil) {
         (self.table, keyNames) = (table, definition.keyNames)
+        self.replaced = replaced
     }
+
+    var waitingCount: Int { waiting.count }
 
     /// Returns a text that all spellings of a key's value share, as few other values do.
     static func likeness(of value: JSONSlice?) -> String {
@@ -45,17 +50,48 @@ struct ItemWriter {
 
     /// Writes the waiting items. Throws the ``Rejection`` with the lowest number, if there is one.
     mutating func flush() async throws {
-        let rejections: [Rejection?] = try await withThrowingTaskGroup(of: Rejection?.self) { [self] group in
-            for start in stride(from: 0, to: waiting.count, by: Self.batchLimit) {
-                group.addTask { try await write(waiting[start...].prefix(Self.batchLimit)) }
+        if let before = replaced {
+            do {
+                replaced = try await forEachBatch { [self] in try await countStored($0) }.reduce(before, +)
+            } catch let refusal as TableClient.Refusal where refusal.isAboutInput || refusal.status == .denied {
+                // A token may only write. If a key is invalid, the write finds its item.
+                replaced = nil
             }
-            return try await group.reduce(into: []) { $0.append($1) }
         }
+        let rejections: [Rejection?] = try await forEachBatch { [self] in try await write($0) }
         if let first = rejections.compactMap(\.self).min(by: { $0.number < $1.number }) {
             written = first.number - 1
             throw first
         }
         (written, waiting, keys, byteCount) = (waiting.last?.number ?? written, [], [], 0)
+    }
+
+    private func forEachBatch<Output: Sendable>(
+        _ work: @escaping @Sendable (ArraySlice<Entry>) async throws -> Output
+    ) async throws -> [Output] {
+        try await withThrowingTaskGroup(of: Output.self) { group in
+            for start in stride(from: 0, to: waiting.count, by: Self.batchLimit) {
+                group.addTask { try await work(waiting[start...].prefix(Self.batchLimit)) }
+            }
+            return try await group.reduce(into: []) { $0.append($1) }
+        }
+    }
+
+    /// Returns how many of the keys of a batch the table has. A batch of writes does not tell that.
+    private func countStored(_ batch: ArraySlice<Entry>) async throws -> Int {
+        var count = 0
+        var unread: JSONSlice? = JSONSlice(members: [
+            ("Keys", JSONSlice(elements: batch.map { JSONSlice(members: $0.item.picking(keyNames)) })),
+            ("AttributesToGet", JSONSlice(elements: keyNames.map { JSONSlice(string: $0) })),
+        ])
+        // A call that reads no key fails.
+        while unread != nil {
+            let reply = try await table.client.call(
+                "BatchGetItem", [("RequestItems", JSONSlice(members: [(table.name, unread)]))])
+            count += reply["Responses"]?[table.name]?.elements.count ?? 0
+            unread = reply["UnprocessedKeys"]?[table.name]
+        }
+        return count
     }
 
     private func write(_ batch: ArraySlice<Entry>) async throws -> Rejection? {
@@ -72,7 +108,7 @@ struct ItemWriter {
             do { try await table.call("PutItem", [("Item", item)]) } catch let refusal as TableClient.Refusal
                 where refusal.isAboutInput
             {
-                return Rejection(number: number, description: refusal.description)
+                return Rejection(item: item, number: number, description: refusal.description)
             }
         }
         return nil

@@ -47,6 +47,9 @@ struct JSONSlice: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
+    /// The value, if it is a whole number.
+    var wholeNumber: Int? { Double(description).flatMap { Int(exactly: $0) } }
+
     /// Empty unless it is an array.
     var elements: [JSONSlice] { parts(in: "[", "]") { value(from: &$0) } ?? [] }
 

@@ -1,95 +1,147 @@
 import StateMachines
 
-/// Puts the items of a file in the format of DynamoDB's exports into a table.
+/// Puts the items of files in DynamoDB's JSON into a table.
 final class TableImport {
-    private static let unknownFieldLimit: Int = 16
+    private let table: RemoteTable
+    private let definition: TableDefinition
+    private let indexKeys: GlobalIndexKeys
+    private let console: Console
+    /// Whether there is only one file, so that `--skip` can continue the import.
+    private let isOfOneFile: Bool
+    private var progress: BulkProgress
+    private var rejectingIndexes: Set<String> = []
+    /// Sentences about the files that lack items.
+    private var gaps: [String] = []
+    private(set) var report: TableImportReport = TableImportReport()
 
-    private let file: LineFile
-    private let skipped: Int
-    private var count: Int = 0
-    /// The fields beside `Item`, with the number of their lines.
-    private(set) var unknownFields: [String: Int] = [:]
-
-    init(of file: LineFile, skipping lines: Int) {
-        (self.file, skipped) = (file, lines)
+    init(into table: RemoteTable, isOfOneFile: Bool, on console: Console) async throws {
+        self.table = table
+        self.isOfOneFile = isOfOneFile
+        self.console = console
+        definition = try await table.existingDefinition()
+        indexKeys = GlobalIndexKeys(of: definition.table)
+        progress = BulkProgress(on: console)
     }
 
-    /// Returns the number of items.
-    func write(into table: RemoteTable, on console: Console) async throws -> Int {
-        var writer: ItemWriter = ItemWriter(into: table, try await table.existingDefinition())
-        var progress: BulkProgress = BulkProgress(on: console)
+    /// Why the table lacks items although all files were read; `nil` if it does not.
+    var shortfall: String? {
+        var sentences = gaps
+        if report.omitted > 0 {
+            sentences.append(
+                "The table has rejected \(Quantity.items(report.omitted)) with an index key that has another type, is "
+                    + "empty or is too long. Delete \(Self.name(of: rejectingIndexes)), import again, and create "
+                    + "global indexes afterwards: such items then stay in the table, and out of the index.")
+        }
+        return sentences.isEmpty ? nil : "the import is incomplete. " + sentences.joined(separator: " ")
+    }
+
+    /// Writes the items of a file. `expected` is their number by a manifest.
+    func write(_ file: LineFile, expecting expected: Int?, skipping skipped: Int) async throws {
         defer { progress.clear() }
-        func advice(after written: Int) -> String {
-            let lines: Int = max(skipped, written)
+        console.ifInterrupted(say: "You can repeat the import.")
+        let otherFormat = ItemFormat.flaw(ofFileBeginningWith: Array(try file.peek()))
+        while file.lineCount < skipped, try file.nextLine() != nil {}
+        // An empty table has an empty file, but an empty pipe is more likely from a command that has failed.
+        guard file.readByteCount > 0 || file.size != nil else { throw CommandFailure(.no, "\(file.name) is empty.") }
+        if file.size == 0, expected == nil {
+            console.remark("toystore: \(file.name) is empty, as after a scan that has failed, or for an empty table.\n")
+        }
+        guard skipped <= file.lineCount else {
+            let lines = Wording.count(file.lineCount, "line")
+            throw CommandFailure(.usage, "nothing was imported: \(file.name) has only \(lines). Check --skip.")
+        }
+        let count = try await writeRest(of: file, after: file.lineCount, orName: otherFormat)
+        if let expected, count != expected {
+            gaps.append("\(file.name) has \(Quantity.items(count)), but its manifest says \(expected). Copy it again.")
+        }
+    }
+
+    /// Returns the number of items that it has read. If there is not even one, the reason may be `otherFormat`.
+    private func writeRest(of file: LineFile, after skipped: Int, orName otherFormat: LineFlaw?) async throws -> Int {
+        var reader = ItemReader(JSONStream(file.nextBytes))
+        var writer = ItemWriter(into: table, definition, replaced: report.replaced)
+        var count = 0
+        // A run that skips an omitted item would pass for complete.
+        var canSkip: Bool { isOfOneFile && reader.isLineByLine && report.omitted == 0 }
+        var advice: String {
+            let lines = canSkip ? max(skipped, writer.written) : 0
             return lines > 0 ? "Repeat the import, or continue it with --skip \(lines)." : "You can repeat the import."
         }
-        console.ifInterrupted(say: advice(after: 0))
         do {
-            while let item = try await nextItem(for: table.name, orFlush: &writer) {
-                let before: Int = writer.written
-                try await writer.add(item, number: file.lineCount)
-                count += 1
-                guard writer.written > before else { continue }
-                console.ifInterrupted(say: advice(after: writer.written))
-                let part: Double? = file.size.map { Double(file.readByteCount) / Double(max($0, 1)) }
-                progress.show("\(writer.written) lines imported", part: part)
+            do {
+                while let item = try reader.next() {
+                    count += 1
+                    guard admit(item, inLine: skipped + reader.line, of: file) else { continue }
+                    try await writer.add(item, number: skipped + reader.line)
+                    report.imported += 1
+                    guard writer.waitingCount == 1 else { continue }
+                    console.ifInterrupted(say: advice)
+                    let done = canSkip ? "\(max(skipped, writer.written)) lines" : Quantity.items(report.imported - 1)
+                    progress.show("\(done) imported", part: isOfOneFile ? file.readPart : nil)
+                }
+            } catch let flaw as LineFlaw {
+                try await writer.flush()
+                throw flaw
             }
             try await writer.flush()
+        } catch let flaw as LineFlaw {
+            if count == 0, let otherFormat { throw file.failure(otherFormat) }
+            let cause = "line \(skipped + reader.line) of \(file.name) \(flaw.predicate)"
+            throw flaw.isOfFormat
+                ? CommandFailure(.usage, cause) : Self.failure(cause, inLine: skipped + reader.line, canSkip: canSkip)
         } catch let rejection as ItemWriter.Rejection {
-            throw CommandFailure(
-                .usage, "the item in line \(rejection.number) of \(file.name) is invalid: \(rejection)."
-            )
-            .adding(advice(after: writer.written))
+            let reason = ItemFormat.untypedAttribute(of: rejection.item).map {
+                "the value of \(Key(bytes: ByteBuffer(string: $0)).quoted) lacks its type, as in \(ItemFormat.example)"
+            }
+            let item = name(of: rejection.item, inLine: rejection.number, of: file)
+            throw Self.failure(
+                "\(item) is invalid: \(reason ?? rejection.description).", inLine: rejection.number, canSkip: canSkip)
         } catch let failure as CommandFailure where failure.status == .no {
             // Damage shows only at the end of a member of gzip, so the earlier lines must not be skipped.
             throw failure.adding("Some of its items may have been imported.")
         } catch {
-            throw CommandFailure(error, to: "write the table \(table.name)").adding(advice(after: writer.written))
+            throw CommandFailure(error, to: "write the table \(table.name)").adding(advice)
         }
-        // An empty table has an empty file, but an empty pipe is more likely from a command that has failed.
-        guard file.readByteCount > 0 || file.size != nil else { throw CommandFailure(.no, "\(file.name) is empty.") }
-        guard skipped <= file.lineCount else {
-            let lines: String = Wording.count(file.lineCount, "line")
-            throw CommandFailure(.usage, "nothing was imported: \(file.name) has only \(lines). Check --skip.")
+        report.replaced = writer.replaced
+        if !reader.unknownFields.isEmpty {
+            report.ignoredFields = reader.unknownFields.merging(report.ignoredFields ?? [:], uniquingKeysWith: +)
         }
+        if let shortfall = reader.shortfall { gaps.append("What was read from \(file.name) \(shortfall)") }
         return count
     }
 
-    /// Returns the next item. Before it rejects a line, it writes the earlier ones.
-    private func nextItem(for table: String, orFlush writer: inout ItemWriter) async throws -> JSONSlice? {
-        while let line = try file.nextLine() {
-            if file.lineCount <= skipped || ExportLine.isBlank(line) { continue }
-            do throws(LineFlaw) {
-                return try item(in: line)
-            } catch {
-                try await writer.flush()
-                guard count == 0, let flaw = LineFlaw(ofFileBeginningWith: line) else {
-                    throw CommandFailure(.usage, "line \(file.lineCount) of \(file.name) \(error.predicate)")
-                }
-                throw CommandFailure(.usage, "\(file.name) \(flaw.predicate) --table \(table).")
-            }
-        }
-        return nil
+    /// Returns whether an item fits the global indexes, and reports it if not.
+    private func admit(_ item: JSONSlice, inLine line: Int, of file: LineFile) -> Bool {
+        let indexes = indexKeys.indexes(rejecting: item)
+        guard !indexes.isEmpty else { return true }
+        rejectingIndexes.formUnion(indexes)
+        report.add(.init(file: file.path, line: line, key: key(of: item).description, indexes: indexes.sorted()))
+        progress.clear()
+        console.remark("toystore: \(name(of: item, inLine: line, of: file)) does not fit \(Self.name(of: indexes)).\n")
+        return false
     }
 
-    private func item(in line: [UInt8]) throws(LineFlaw) -> JSONSlice {
-        guard line.count <= ItemWriter.itemByteLimit else { throw LineFlaw("is too long for an item of 400 KB.") }
-        guard let members = JSONSlice(bytes: ExportLine.text(of: line)).members else {
-            throw LineFlaw("is not one complete JSON object.")
-        }
-        let items: [JSONSlice] = members.filter { $0.name == "Item" }.map(\.value)
-        guard items.count == 1 else {
-            throw LineFlaw(
-                members.contains { $0.name == "Items" }
-                    ? "is the result of a scan. Convert it with jq -c '{Item: .Items[]}'."
-                    : #"must have one "Item", as in {"Item":{"id":{"S":"a"}}}."#)
-        }
-        for (name, _) in members where name != "Item" {
-            let shown: String = String(name.unicodeScalars.prefix(64))
-            guard unknownFields[shown] != nil || unknownFields.count < Self.unknownFieldLimit else { continue }
-            unknownFields[shown, default: 0] += 1
-        }
-        // A copy, because a slice would keep the whole line in memory.
-        return JSONSlice(bytes: Array(items[0].bytes)[...])
+    /// Returns the key of an item, without the white space of an indented file.
+    private func key(of item: JSONSlice) -> JSONSlice {
+        JSONSlice(
+            members: item.picking(definition.keyNames).map { name, value in
+                (name, ItemFormat.parts(of: value).map { JSONSlice(members: [($0.name, $0.value)]) })
+            })
+    }
+
+    private func name(of item: JSONSlice, inLine line: Int, of file: LineFile) -> String {
+        let key = Key(bytes: ByteBuffer(bytes: key(of: item).bytes.prefix(4096)))
+        return "the item in line \(line) of \(file.name)" + (key.text == "{}" ? "" : " with the key \(key.quoted)")
+    }
+
+    private static func name(of indexes: Set<String>) -> String {
+        "the \(indexes.count == 1 ? "index" : "indexes") \(indexes.sorted().joined(separator: ", "))"
+    }
+
+    /// If the first line is wrong, the others probably are too, so it does not advise to skip that one.
+    private static func failure(_ cause: String, inLine line: Int, canSkip: Bool) -> CommandFailure {
+        canSkip && line > 1
+            ? ExportReader.failure(ofLine: line, cause)
+            : CommandFailure(.usage, "\(cause) The import has stopped there: correct the file first.")
     }
 }
