@@ -173,6 +173,8 @@ extension ClientFailure {
 extension CommandFailure {
     /// Returns the failure with a further sentence, such as one about what has been done so far.
     func adding(_ sentence: String) -> CommandFailure {
-        message.isEmpty ? self : CommandFailure(status, "\(message) \(sentence)")
+        var longer = CommandFailure(status, "\(message) \(sentence)")
+        longer.remedy = remedy
+        return message.isEmpty ? self : longer
     }
 }

@@ -28,7 +28,7 @@ struct RedisImport {
         if try AppendOnlyFile.begins(file) { throw AppendOnlyFile.refusal(of: file.name) }
         try refuseExport(file)
         if try !Snapshot.begins(file), let flaw = LineFlaw(ofFileBeginningWith: Array(try file.peek())) {
-            throw CommandFailure(.usage, "\(file.name) \(flaw.predicate)")
+            throw file.failure(flaw)
         }
         try await run(from: file.name) { links in
             try await load(
