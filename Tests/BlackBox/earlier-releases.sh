@@ -1,6 +1,10 @@
 #!/usr/bin/env bash
 # What tools/record-release has had a release write can be read whole: a data directory after a clean stop and after a
-# kill, a backup and an export. A member delivers the hints in its directory.
+# kill, a backup and an export. A member delivers the hints in its directory. From 0.5 on, there are also a table and
+# an atomic database.
+# shellcheck source=tools/lib/install.sh
+source "$(dirname "${BASH_SOURCE[0]}")/../../tools/lib/install.sh"
+require_packages python3 || exit 1
 # shellcheck source=Tests/BlackBox/lib/namespace.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/namespace.sh"
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
@@ -33,6 +37,7 @@ has_values() {
 }
 # The value that has expired counts as deleted once compaction has dropped its bytes.
 has_deletes() { counts tombstones '3|4' || fail "$subject has lost deletes" "$folder/out"; }
+groups() { python3 "$root/Tests/BlackBox/lib/recorded_groups.py" "$@" || fail "$subject is not read whole"; }
 
 for release in "$root"/Tests/EarlierReleases/*/export.jsonl; do
     release=${release%/*}
@@ -69,6 +74,23 @@ for release in "$root"/Tests/EarlierReleases/*/export.jsonl; do
     stop "$pid"
     stop "$first"
     echo "the data directories, hints, backup and export of ${release##*/} are read whole"
+
+    [[ $release == */0.[34] ]] && continue
+    for directory in groups-{clean,killed,killed,restored,imported}; do
+        subject=${release##*/}/$directory
+        open "$directory" --redis-atomic-port 7403 --partitions 64 --timeout 30s
+        if [[ $directory == *restored ]]; then
+            run backup "$data/groups-backup" --verify
+            run restore "$data/groups-backup"
+        elif [[ $directory == *imported ]]; then
+            groups create
+            run import --table orders "$data/table.jsonl"
+            run import --atomic-db 2 "$data/database.jsonl"
+        fi
+        groups check change check
+        stop "$pid"
+    done
+    echo "so are its table and its atomic database"
 done
 
 # Objects of format 2, the flag in the identity, and a manifest of version 2.

@@ -1,10 +1,15 @@
 """Plants breaks and harmless changes, and checks that tools/lib/promises reports exactly the breaks."""
 
 import copy
+import gzip
 import json
+import select
+import socket
 import subprocess
 import sys
 from pathlib import Path
+from socketserver import BaseRequestHandler, TCPServer
+from threading import Thread
 
 import ports
 import programs
@@ -124,3 +129,27 @@ expect(
     differences(["GET /v1/ring", "DELETE /v1/ring", "GET /v1/gone"], ports.routes(described, base_port + 1)),
     ["DELETE /v1/ring", "GET /v1/gone"],
 )
+
+
+def without(name, port):
+    """Returns the port of a relay to the node that misspells a name in both directions, as if the node lacked it."""
+
+    class Relay(BaseRequestHandler):
+        def handle(self):
+            with socket.create_connection((ports.HOST, port)) as node:
+                other = {node: self.request, self.request: node}
+                while data := (source := select.select(other, [], [])[0][0]).recv(1 << 20):
+                    other[source].sendall(data.replace(name, name[:-1] + b"x"))
+
+    server = TCPServer((ports.HOST, 0), Relay)
+    Thread(target=server.serve_forever, daemon=True).start()
+    return server.server_address[1]
+
+
+with gzip.open(Path(__file__).parents[2] / "EarlierReleases/0.5/promises.txt.gz", "rt") as lines:
+    released = [Promise.parse(line.rstrip("\n")) for line in lines]
+for scope, offered, missing in [
+    ("atomic Redis", ports.commands(without(b"blmove", base_port + 3)), "BLMOVE"),
+    ("DynamoDB", ports.table_operations(without(b"TransactGetItems", base_port + 1)), "TransactGetItems"),
+]:
+    expect(differences([each.text for each in released if each.scope == scope], offered), [missing])

@@ -14,7 +14,7 @@ from toolchain import read_package
 parser = argparse.ArgumentParser(prog="python3 tools/lib/promises", description=__doc__)
 parser.add_argument("package", type=Path, help="the folder of Package.swift")
 parser.add_argument("build", type=Path, help="the folder of its debug build, with all products")
-parser.add_argument("port", type=int, help="the base port of a node of that build, on this host")
+parser.add_argument("port", type=int, help="the base port of a node of that build, with the atomic port at base + 3")
 parser.add_argument("releases", type=Path, nargs="*", help="the compressed lists to compare with")
 arguments = parser.parse_args()
 

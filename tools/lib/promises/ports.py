@@ -1,4 +1,4 @@
-"""The HTTP routes and the Redis commands of a running node."""
+"""The HTTP routes, DynamoDB's operations and the Redis commands of a running node."""
 
 import json
 import re
@@ -6,18 +6,27 @@ import socket
 from collections.abc import Iterator
 from contextlib import closing
 from http.client import HTTPConnection
+from pathlib import Path
 from typing import Any
 
 from promise import REQUIRES, Promise
 
 HOST = "127.0.0.1"
 TIMEOUT = 60
+WITH_SUBCOMMANDS = {
+    "CLIENT", "CLUSTER", "COMMAND", "CONFIG", "LATENCY", "MEMORY", "OBJECT", "PUBSUB", "SCRIPT", "SLOWLOG", "XGROUP",
+    "XINFO",
+}
+# The protocol cannot list its operations, so a node is asked for each name that is quoted in this folder.
+OPERATIONS_SOURCE = Path(__file__).parents[3] / "Modules/Tables/DynamoProtocol"
 
 
 def promises(base_port: int) -> Iterator[Promise]:
     description = json.loads(request(base_port + 1, "GET", "/openapi.json")[1])
     yield from (Promise("HTTP", text) for text in routes(description, base_port + 1))
     yield from (Promise("Redis", text) for text in commands(base_port + 2))
+    yield from (Promise("atomic Redis", text) for text in commands(base_port + 3))
+    yield from (Promise("DynamoDB", text) for text in table_operations(base_port + 1))
 
 
 def request(port: int, method: str, path: str) -> tuple[str, bytes]:
@@ -46,11 +55,23 @@ def routes(description: dict[str, Any], port: int) -> Iterator[str]:
                     yield route + REQUIRES + name
 
 
+def table_operations(port: int) -> Iterator[str]:
+    """Lists the operations of DynamoDB that the node performs, or whose missing parameters it complains of."""
+    source = "".join(file.read_text() for file in OPERATIONS_SOURCE.rglob("*.swift"))
+    with closing(HTTPConnection(HOST, port, timeout=TIMEOUT)) as connection:
+        for name in sorted(set(re.findall(r'"([A-Z][a-z]\w+)"', source))):
+            connection.request("POST", "/", b"{}", {"X-Amz-Target": f"DynamoDB_20120810.{name}"})
+            response = connection.getresponse()
+            error = json.load(response).get("__type", "")
+            if response.status == 200 or error.endswith("#ValidationException"):
+                yield name
+
+
 def commands(port: int) -> Iterator[str]:
     """Lists the commands, and the subcommands of those that have any."""
     names = words(port, "COMMAND LIST")
     yield from names
-    for name in {"CLIENT", "CLUSTER", "COMMAND"}.intersection(names):
+    for name in WITH_SUBCOMMANDS.intersection(names):
         yield from (f"{name} {subcommand}" for subcommand in words(port, f"{name} HELP"))
 
 
