@@ -12,18 +12,8 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 source "$root/tools/lib/install.sh"
 require_packages python3 curl || exit 1
 version=${RELEASE:-0.3}
-release=$(commit_of_release "$version")
-new=$(dirname "$node_program")
-old=${OLD_PROGRAMS:-$root/.build/release-$version/.build/debug}
-
-if [[ -z ${OLD_PROGRAMS-} ]]; then
-    git -C "$root" cat-file -e "$release" ||
-        fail "this clone lacks the commit $release: run git fetch --unshallow, or set OLD_PROGRAMS"
-    (cd "$root" && build_earlier "$version") >"$folder/build.log" 2>&1 ||
-        fail "$release does not build" "$folder/build.log"
-fi
-[[ -x $old/toystore-node && -x $old/toystore ]] || fail "$old lacks toystore-node or toystore"
-cmp -s "$old/toystore-node" "$new/toystore-node" && fail "$old has the programs of this build"
+# shellcheck source=Tests/BlackBox/lib/earlier.sh
+source "$root/Tests/BlackBox/lib/earlier.sh"
 
 # Tombstones are reaped and copies are compared while the releases are mixed.
 export TOYSTORE_REAP_EVERY=2s TOYSTORE_COMPARE_EVERY=10s

@@ -49,7 +49,7 @@ build_simulator() {
 }
 
 # The commit of each release from which nodes are upgraded.
-declare -A earlier_commits=([0.3]=81936e34 [0.4]=5f7d9cbd)
+declare -A earlier_commits=([0.3]=81936e34 [0.4]=5f7d9cbd [0.5]=eccb3f1c)
 commit_of_release() { echo "${earlier_commits[$1]}"; }
 
 # build_earlier VERSION: builds toystore-node and toystore of a release, into .build/release-VERSION/.build/debug.

@@ -1,10 +1,12 @@
 """faults.py NODE…: the clients of tables-faults.sh, and their checks.
 
 The file `progress` has the least number of successes among the kinds of call. Once there is a file `finish`, the
-clients stop, and the tables are checked through the first node.
+clients stop, and the tables are checked through the first node. CLIENTS is the number of clients that use all nodes,
+and LOST_REPLIES the share of their first attempts that they repeat although they have a reply.
 """
 
 import itertools
+import os
 import random
 import sys
 from collections import Counter
@@ -94,13 +96,17 @@ def balanced_client():
     def redirect(request, **_):
         request.url = random.choice(NODES)
 
+    def lose_reply(attempts, **_):
+        return 0.01 if attempts == 1 and random.random() < float(os.getenv("LOST_REPLIES", "0")) else None
+
     dynamodb = client(NODES[0])
+    dynamodb.meta.events.register("needs-retry", lose_reply)
     dynamodb.meta.events.register("before-send", redirect)
     return dynamodb
 
 
 def run_load():
-    clients = [*map(client, NODES), *(balanced_client() for _ in range(23))]
+    clients = [*map(client, NODES), *(balanced_client() for _ in range(int(os.getenv("CLIENTS", "23"))))]
     with ThreadPoolExecutor(len(clients)) as pool:
         runs = [pool.submit(run_client, each) for each in clients]
         while not Path("finish").exists() and not wait(runs, 0.1, FIRST_EXCEPTION).done:

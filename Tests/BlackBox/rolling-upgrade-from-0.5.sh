@@ -1,0 +1,61 @@
+#!/usr/bin/env bash
+# runs: release
+# Three nodes of release 0.5 are upgraded one after another, while clients use tables and queues at all of them. boto3
+# repeats some answered calls at other nodes, as if their replies were lost. Each call counts once, transfers keep their
+# sum, a global index equals its table, and no job is lost or repeated.
+# shellcheck source=Tests/BlackBox/lib/tables.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/tables.sh"
+version=0.5
+# shellcheck source=Tests/BlackBox/lib/earlier.sh
+source "$root/Tests/BlackBox/lib/earlier.sh"
+require_aws_clients
+require_python_package "$venv" redis 'redis>=5' || exit 1
+
+export TOYSTORE_TIMEOUT=30s
+with_atomic_port=1
+node_program=$old/toystore-node start_cluster 3 0
+echo 0 >progress
+: >queues.log
+CLIENTS=4 LOST_REPLIES=0.3 "$venv/bin/python" "$root/Tests/BlackBox/tables/faults.py" "$(url 1)" "$(url 2)" "$(url 3)" \
+    >tables.log 2>&1 &
+declare -A loads=([tables]=$!)
+"$venv/bin/python" "$root/Tests/BlackBox/rolling-upgrade/queues.py" $((ports[1] + 3)) $((ports[2] + 3)) \
+    $((ports[3] + 3)) >queues.log 2>&1 &
+loads[queues]=$!
+started+=("${loads[@]}")
+
+# advances WHEN: waits for further jobs, and for further successes of each kind of call.
+advances() {
+    local name calls=$(($(<progress) + 10)) jobs=$(($(wc -l <queues.log) + 20)) deadline=$((SECONDS + 300))
+    until (($(<progress) >= calls && $(wc -l <queues.log) >= jobs)); do
+        for name in "${!loads[@]}"; do
+            kill -0 "${loads[$name]}" 2>/dev/null || fail "the clients of $name have failed $1" "$name.log"
+        done
+        ((SECONDS <= deadline)) || fail "the clients do not advance $1" n1.log
+        sleep 0.5
+    done
+}
+
+advances "before the upgrade"
+for index in 1 2 3; do
+    stop_node "$index"
+    ((status == 0)) || fail "n$index has ended with $status" "n$index.log"
+    advances "without n$index"
+    restart "$index" "${cluster_options[@]}"
+    says "n$index" '^ready ' 60
+    settle
+    advances "after the upgrade of n$index"
+    for programs in "$old" "$new"; do
+        prints '^accounts +id .* balance$' "$programs/toystore" tables
+        eventually "$programs/toystore" status --check
+    done
+    (($(grep -c " $version\.0" out) == 3 - index)) || fail "the status has wrong releases" out
+done
+
+touch finish
+for name in "${!loads[@]}"; do
+    ends "${loads[$name]}" 300
+    ((status == 0)) || fail "the clients of $name have seen a wrong result" "$name.log"
+done
+cat tables.log
+echo "a rolling upgrade from $release: $(tail -n 1 queues.log)"
