@@ -18,6 +18,12 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      # apt upgrades by the version in the source, whatever the tag says.
+      - name: Compare the tag with the version
+        run: |
+          file=Modules/Foundation/StateMachines/Release.swift
+          grep -F "let version = \"${GITHUB_REF_NAME#v}\"" "$file" ||
+            { echo "the tag $GITHUB_REF_NAME is not the version in $file"; exit 1; }
       - name: Build
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"

@@ -127,7 +127,10 @@ spec:
             - {name: data, mountPath: /var/lib/toystore}
             # Without subPath, with which Kubernetes would never update the file, and a rotation would not arrive.
             - {name: secret, mountPath: /etc/toystore, readOnly: true}
+            # toystore import redis://… keeps the snapshot here.
+            - {name: temporary, mountPath: /var/tmp}
       volumes:
+        - {name: temporary, emptyDir: {}}
         - name: secret
           # The node reads it through fsGroup.
           secret: {secretName: toystore, defaultMode: 0440}
