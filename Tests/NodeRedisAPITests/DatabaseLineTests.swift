@@ -21,6 +21,15 @@ private final class HeldGroups: GroupService {
     }
 }
 
+/// Holds back the closing of a channel, as TLS does until the client answers.
+private final class SlowShutdown: ChannelOutboundHandler {
+    typealias OutboundIn = ByteBuffer
+
+    func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
+        context.eventLoop.assumeIsolated().scheduleTask(in: .seconds(1)) { context.close(mode: mode, promise: promise) }
+    }
+}
+
 /// What a connection of the atomic port sends to its groups, and makes of their outcomes.
 @Suite struct DatabaseLineTests {
     private let groups = HeldGroups()
@@ -98,6 +107,37 @@ private final class HeldGroups: GroupService {
         let (replies, withdrawals) = (client.replies(), groups.withdrawals.load(ordering: .relaxed))
         #expect(replies == "" && withdrawals == 1)
         #expect(reply(7) == ":7|" && !client.channel.isActive)
+    }
+
+    @Test(arguments: [false, true])
+    func `a blocked command is withdrawn when its connection begins to close`(afterError: Bool) throws {
+        try client.channel.pipeline.syncOperations.addHandler(SlowShutdown(), position: .first)
+        client.send("BLPOP q 0", "BLPOP q 0")
+        if afterError {
+            client.channel.pipeline.fireErrorCaught(ChannelError.eof)
+        } else {
+            client.channel.close(promise: nil)
+        }
+        let withdrawals = groups.withdrawals.load(ordering: .relaxed)
+        #expect(withdrawals == 1 && client.channel.isActive)
+        #expect(end(.notApplied(GroupFailure(.expired, "withdrawn"))) == "" && sent.isEmpty)
+        client.wait(.seconds(3))
+    }
+
+    @Test func `a full disk and a large value are called what they are`() throws {
+        let lines = Mutex<[String]>([])
+        var configuration = RedisAPIConfiguration()
+        configuration.isAtomic = true
+        configuration.inputByteLimit = 200_000
+        configuration.warn = { line in lines.withLock { $0.append(line) } }
+        let client = try TestConnection(configuration: configuration, groups: groups)
+        client.send("RPUSH q 1")
+        _ = end(.notApplied(GroupFailure(.full, "the disk is full")))
+        #expect(client.replies() == "-REFUSED not applied: the disk is full|")
+        let logged = lines.withLock { $0.joined() }
+        #expect(logged.hasSuffix("a command at the atomic port was not applied: the disk is full"))
+        let reply = client.send("*3", "$5", "RPUSH", "$1", "q", "$100000", String(repeating: "x", count: 100_000))
+        #expect(reply.hasPrefix("-REFUSED a command of 100033 bytes") && reply.contains("send smaller values"))
     }
 
     @Test func `a transaction does not run after a watch that has failed`() {

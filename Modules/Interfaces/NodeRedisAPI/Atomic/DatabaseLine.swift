@@ -136,9 +136,7 @@ final class DatabaseLine {
             if failure.kind == .damaged || failure.kind == .full, operation.isFlush {
                 first.databaseOperation?.replace(work: .clear)
             } else {
-                connection.api.refusals.note(
-                    Refusal("a command at the atomic port (\(failure.kind))", because: failure.reason),
-                    of: connection.session.client)
+                connection.api.refusals.note(failure, of: connection.session.client)
                 connection.pipeline.finish(
                     first, with: operation.command(after: operation.error(for: failure, isUncertain: false)))
             }

@@ -69,7 +69,9 @@ extension RedisConnection {
         let limit = api.configuration.inputByteLimit
         guard size + byteCount <= limit else {
             return Reply(
-                .refused, "the command would take more than \(limit) bytes of memory: send fewer keys at a time")
+                .refused,
+                "a command of \(size) bytes would take \(size + byteCount) bytes of memory, and the limit is \(limit): "
+                    + "send smaller values, or fewer keys or elements at a time")
         }
         // The budget has the bytes of the command already, unless they have arrived in this turn.
         let total = api.inputBytes.load(ordering: .relaxed) - usage.inputBytes + inputByteCount + size + byteCount

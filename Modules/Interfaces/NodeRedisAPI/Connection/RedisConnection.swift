@@ -252,7 +252,15 @@ final class RedisConnection: ChannelDuplexHandler {
 
     func close() {
         phase = .closing
+        stopWaiting()
         context?.close(promise: nil)
+    }
+
+    /// Withdraws a blocked command before the channel closes. TLS takes time to shut down, and a value that the command
+    /// took meanwhile would reach nobody.
+    private func stopWaiting() {
+        isQuiescing = true
+        databaseLine?.interrupt(.disconnected)
     }
 
     private func flush(_ context: ChannelHandlerContext) {
@@ -357,7 +365,12 @@ extension RedisConnection {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        context.close(promise: nil)
+        close(context: context, mode: .all, promise: nil)
+    }
+
+    func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
+        stopWaiting()
+        context.close(mode: mode, promise: promise)
     }
 
     func read(context: ChannelHandlerContext) {

@@ -1,5 +1,6 @@
 import NIOCore
 import RedisScripts
+import RowGroups
 import Synchronization
 
 /// Counts the commands that a node refuses, and logs them, because some libraries hide every error. Thread-safe.
@@ -30,7 +31,15 @@ final class RefusalLog: Sendable {
     func note(_ refusal: Refusal, of client: Client, script: ByteBuffer? = nil) {
         count()
         let digest = script.flatMap { try? RedisInterpreter.digest(of: $0) }
-        log(refusal, of: client.introduction + (digest.map { ", for the script \($0)," } ?? ""), limit: Self.lineLimit)
+        let sender = client.introduction + (digest.map { ", for the script \($0)," } ?? "")
+        log(refusal.message, about: refusal.subject, of: sender, limit: Self.lineLimit)
+    }
+
+    /// Notes a command that its database has not applied, and that a repetition would not help.
+    func note(_ failure: GroupFailure, of client: Client) {
+        count()
+        let message = "a command at the atomic port was not applied: \(failure.reason)"
+        log(message, about: "\(failure.kind)", of: client.introduction, limit: Self.lineLimit)
     }
 
     /// Notes a command that neither a node nor Redis 7.0 has.
@@ -39,15 +48,15 @@ final class RefusalLog: Sendable {
         let isName = !keyword.isEmpty && keyword.allSatisfy { $0.isASCII && ($0.isLetter || $0 == "." || $0 == "_") }
         guard isName else { return }
         let refusal = Refusal(keyword.uppercased(), because: "the command is unknown")
-        log(refusal, of: client.introduction, limit: Self.unknownLimit)
+        log(refusal.message, about: refusal.subject, of: client.introduction, limit: Self.unknownLimit)
     }
 
-    private func log(_ refusal: Refusal, of client: String, limit: Int) {
+    private func log(_ message: String, about subject: String, of client: String, limit: Int) {
         let now = wallClock()
         let isNew = logged.withLock { logged in
             if now >= logged.since + Self.periodMilliseconds { logged = ([], now) }
-            return logged.lines.count < limit && logged.lines.insert([refusal.subject, client]).inserted
+            return logged.lines.count < limit && logged.lines.insert([subject, client]).inserted
         }
-        if isNew { warn("\(client) got this error, which is logged only once an hour: \(refusal.message)") }
+        if isNew { warn("\(client) got this error, which is logged only once an hour: \(message)") }
     }
 }
