@@ -168,6 +168,8 @@ private struct NodeProcess: Service {
             "name": "\(server.name)", "rpc": "\(server.endpoint)",
             "http": "\(configuration.httpEndpoint?.description ?? "off")",
             "resp": "\(configuration.redisEndpoint?.description ?? "off")", "members": .stringConvertible(members),
+            // Last, because programs may read the others by their positions.
+            "atomic": configuration.atomicRedisEndpoint.map { "\($0)" },
         ])
     }
 }

@@ -26,15 +26,16 @@ public struct NodeLog: Sendable {
         self.output = output
     }
 
-    /// Writes the line `ready name=…`, or the same as a JSON object, to standard output.
-    func announce(_ fields: KeyValuePairs<String, Logger.MetadataValue>) async {
+    /// Writes the line `ready name=…`, or the same as a JSON object, to standard output. It omits what is `nil`.
+    func announce(_ facts: KeyValuePairs<String, Logger.MetadataValue?>) async {
+        let fields = facts.compactMap { name, value in value.map { (name, $0) } }
         let line =
             switch format {
             case .text: Array("ready \(fields.map { "\($0)=\($1)" }.joined(separator: " "))\n".utf8)
             case .json:
                 LogLine(
                     level: .notice, node: node, module: "NodeDaemon", message: "ready",
-                    metadata: Dictionary(fields.map { ($0, $1) }) { $1 }
+                    metadata: Dictionary(fields) { $1 }
                 ).bytes(as: format)
             }
         let output = LineOutput.log(to: .standardOutput, of: node, as: format)
