@@ -68,6 +68,12 @@ import Testing
     private static let key: SealedKey = SealedKey(ByteBuffer(string: "x"), of: signer.id, with: Keyring("s")).resealed(
         with: Keyring("s", "t"))
 
+    private static var worker: AccessToken {
+        var grants = Grants()
+        grants.channels = [ByteBuffer(string: "c")]
+        return AccessToken(1, name: "b", grants: grants)
+    }
+
     private static var answer: SecurityAnswer {
         SecurityAnswer(
             outcome: .unconfirmed, reason: "r", lagging: ["b"], ledger: AccessLedger(.allowed),
@@ -92,6 +98,10 @@ import Testing
         Sample(
             "file with keys", StoredAccess(AccessLedger(plaintext: .forbidden, tokens: [signer], keys: [key])),
             "02 00 06 01 \(signerBytes) 00 01 \(id(1)) 02 0173 00 0178 0174 01 0178", { $1 = $0.encoded },
+            StoredAccess.init(decoding:)),
+        Sample(
+            "file with channels", StoredAccess(AccessLedger(plaintext: .forbidden, tokens: [worker])),
+            "03 00 02 01 \(id(1)) 0162 04 00 00 01 0163 0000000000000000 ffffffffffffffff 00", { $1 = $0.encoded },
             StoredAccess.init(decoding:)),
         sample("create a signer", .createSigner(signer, text: ByteBuffer(string: "x")), "06 \(signerBytes) 0178"),
         sample("report", .report, "01"),

@@ -105,6 +105,7 @@ new_port
 start late --port "$port" --engine memory --seed "127.0.0.1:${ports[1]}" --secret-file secret
 says late '^ready ' 60
 eventually curl -fsS "http://127.0.0.1:$((port + 1))/v1/cluster"
+says late 'warning.*open despite its secret' 10
 succeeds admin leave late --stop
 refused 6 'only managed over TLS' "$toystore" token create early --admin
 [[ -z ${KILLS-} ]] && refused 1 '127.0.0.1 uses redis at n1 in plaintext' admin security require

@@ -45,6 +45,9 @@ import WireFormat
                     return self == .tableWriter ? !access.reads : self == .tableOwner
                 }
             }
+            if case .atomicChannels = operation.keys, self != .administrator {
+                return self == .databaseOwner || self == .databaseReader && operation.kind == .subscribe
+            }
             if case .atomicDatabase(let number) = operation.keys, self != .administrator {
                 guard number != 1, ![.backup, .restore].contains(operation.kind) else { return false }
                 return self == .databaseOwner || self == .databaseReader && [.get, .subscribe].contains(operation.kind)

@@ -41,7 +41,7 @@ import Testing
         // The commands of `toystore` have these.
         let operatorOptions = [
             "--admit", "--commit", "--cancel", "--check", "--node", "--resume", "--latest", "--token-file",
-            "TOYSTORE_TOKEN", "--atomic-db", "--aws", "--read-table", "--write-table",
+            "TOYSTORE_TOKEN", "--atomic-db", "--aws", "--read-table", "--write-table", "--channel",
         ]
         // SwiftPM, redis-cli and groupadd have these.
         let foreignOptions = ["--traits", "--tls", "--system", "--force"]

@@ -169,9 +169,16 @@ groups:
           summary: "{{ $labels.instance }} has values that no other member has confirmed."
           description: "Restore or discard them with toystore quarantine."
 
-  # Only a certificate of --tls-cert has an expiry. Those that the secret derives never expire.
   - name: toystore-security
     rules:
+      - alert: ToystoreIsOpenDespiteSecret
+        expr: count by (job) (toystore_secrets > 0 and toystore_tls_required == 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster has a secret, but still serves anybody in plaintext, without a login."
+          description: "Move the clients to TLS, and run toystore security require."
+      # Only a certificate of --tls-cert has an expiry. Those that the secret derives never expire.
       - alert: ToystoreCertificateExpiresSoon
         expr: 2 * 86400 <= toystore_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 1h

@@ -7,7 +7,7 @@ import StateMachines
 struct TokenReport: Encodable {
     private enum CodingKeys: String, CodingKey {
         case name, id, admin, read, write, redisDb, readAtomicDbs, writeAtomicDbs, created, expires, token
-        case readTables, writeTables, accessKeyId, secretAccessKey, canSign
+        case readTables, writeTables, accessKeyId, secretAccessKey, canSign, channels
     }
 
     private let name: String
@@ -20,6 +20,8 @@ struct TokenReport: Encodable {
     /// The databases of the atomic Redis port. Absent if there are none.
     private let readAtomicDbs: [Int]?
     private let writeAtomicDbs: [Int]?
+    /// The prefixes of that port's channels. Absent without a limit.
+    private let channels: [String]?
     /// The prefixes of the names of tables. Absent if there are none.
     private let readTables: [String]?
     private let writeTables: [String]?
@@ -50,6 +52,7 @@ struct TokenReport: Encodable {
         let databases: Set<Int?> = Set((token.grants.read + token.grants.write).map(\.database))
         redisDb = databases.count == 1 && readAtomicDbs == nil ? databases.first ?? nil : nil
         self.token = text
+        channels = token.grants.namesChannels ? token.grants.channels.map { Key(bytes: $0).percentEncoded } : nil
         readTables = token.grants.readTables.isEmpty ? nil : token.grants.readTables
         writeTables = token.grants.writeTables.isEmpty ? nil : token.grants.writeTables
         (accessKeyId, secretAccessKey, canSign) = signs ? (token.id.accessKeyID, text, !isLost) : (nil, nil, nil)
@@ -79,6 +82,10 @@ struct TokenReport: Encodable {
         guard !grants.isAdministrator else { return "everything" }
         var clauses = [("read", grants.read), ("write", grants.write)].filter { !$1.isEmpty }.map { verb, scopes in
             "\(verb) " + scopes.map(words(for:)).joined(separator: " ")
+        }
+        if grants.namesChannels {
+            clauses.append(
+                "channels " + grants.channels.map { Key(bytes: $0).percentEncoded + "…" }.joined(separator: " "))
         }
         for (verb, prefixes) in [("read", grants.readTables), ("write", grants.writeTables)] where !prefixes.isEmpty {
             let names: String = prefixes.map { $0 + "…" }.joined(separator: " ")

@@ -22,7 +22,8 @@ struct Tokens: ParsableCommand {
                 Redis's do. Every token may see the status and the metrics, even one without a prefix.
 
                 Only --atomic-db and --admin reach the atomic Redis port. --atomic-db allows reading and writing a \
-                whole database, or with --read '' only reading.
+                whole database, or with --read '' only reading. All databases share the channels of that port, \
+                and the token may use all of them unless it has --channel.
 
                 Only --read-table, --write-table and --admin reach tables. An update, or a write with a condition or \
                 return values, needs both grants. With --aws, the secret access key also works as a token.
@@ -45,6 +46,10 @@ struct Tokens: ParsableCommand {
                 "Allow only this database of the atomic Redis port; may be repeated.", valueName: "number"),
             transform: AtomicDatabase.parse)
         var atomicDb: [Int] = []
+        @Option(
+            help: ArgumentHelp(
+                "With --atomic-db: allow only the channels that begin so; may be repeated.", valueName: "prefix"))
+        var channel: [String] = []
         @Flag(help: "Print keys with which AWS's SDKs sign their requests for tables.") var aws: Bool = false
         @Option(
             help: ArgumentHelp("Allow reading the tables whose names begin so; may be repeated.", valueName: "prefix"),
@@ -74,6 +79,10 @@ struct Tokens: ParsableCommand {
             guard !admin || tableCount == 0 else {
                 throw ValidationError("--admin allows all tables, so it takes no --read-table or --write-table.")
             }
+            guard channel.isEmpty || !atomicDb.isEmpty else {
+                throw ValidationError(
+                    "--channel needs --atomic-db. At the shared Redis port, --read and --write cover channels.")
+            }
             guard !atomicDb.isEmpty else { return }
             guard !admin, redisDb == nil else {
                 throw ValidationError("--atomic-db takes no --admin or --redis-db. Create a token for each.")
@@ -91,12 +100,14 @@ struct Tokens: ParsableCommand {
         func run(on console: Console) async throws(CommandFailure) {
             var grants: Grants = try grants()
             (grants.readTables, grants.writeTables) = (readTable, writeTable)
+            if !channel.contains("") { grants.channels = try prefixes(channel) }
             let text = TokenText.random()
             let id = try CommandFailure.converting(BuiltInCryptography.get).identity(ofToken: ByteBuffer(string: text))
             let purpose = "create the token \(name)"
             // The time of the cluster, since that of this host may be wrong.
             let now = try await cluster.withMembers(on: console, to: purpose) { links in
                 if aws || grants.namesTables { try links.require(.tables, to: purpose) }
+                if grants.namesChannels { try links.require(.channelGrants, to: purpose) }
                 return links.cluster.time
             }
             let token = AccessToken(
@@ -110,6 +121,7 @@ struct Tokens: ParsableCommand {
                 cluster.json ? TokenReport(token, signs: aws, text: text).json : lines + "\n",
                 effect: " The token exists: end it with toystore token revoke \(name).")
             if !answer.lagging.isEmpty { console.remark(answer.laggingLine) }
+            if let warning = answer.ledger.plaintext.warning { console.remark(warning + "\n") }
             if aws, !admin, !grants.namesTables {
                 console.remark("these keys do not reach any table: that needs --read-table or --write-table\n")
             }
@@ -137,7 +149,7 @@ struct Tokens: ParsableCommand {
             else {
                 throw CommandFailure(
                     .usage,
-                    "--read and --write each take up to \(Grants.prefixLimit) prefixes of up to "
+                    "--read, --write and --channel each take up to \(Grants.prefixLimit) prefixes of up to "
                         + "\(Grants.prefixByteLimit) bytes.")
             }
             return prefixes
@@ -192,6 +204,7 @@ struct Tokens: ParsableCommand {
             let report = Report(revoked: name, unconfirmedBy: answer.lagging)
             try console.write(
                 cluster.json ? report.json : "revoked \(name)\n" + answer.laggingLine, effect: " The token is revoked.")
+            if let warning = answer.ledger.plaintext.warning { console.remark(warning + "\n") }
         }
     }
 

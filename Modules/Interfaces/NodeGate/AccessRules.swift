@@ -33,13 +33,14 @@ extension ClientOperation {
         switch keys {
         case .key(let bytes), .prefix(let bytes), .databaseZero(let bytes):
             ClosedKeys.contains(bytes) && kind != .publish && kind != .subscribe
-        case .atomicDatabase, .tables, nil: false
+        case .atomicDatabase, .atomicChannels, .tables, nil: false
         }
     }
 
     /// Returns what the grants lack for this operation, or `nil` if they allow it.
     package func lack(in grants: Grants) -> String? {
         if case .tables(let accesses) = keys { return accesses.compactMap { Self.lack(in: grants, for: $0) }.first }
+        if case .atomicChannels(let prefix) = keys { return lack(in: grants, ofChannels: prefix) }
         switch requirement {
         case .nothing, .login:
             return nil
@@ -65,6 +66,13 @@ extension ClientOperation {
         guard !grants.allows(atomicDatabase: number, writing: writing) else { return nil }
         let database: String = number.map { "database \($0)" } ?? "any database"
         return "may not \(writing ? "write" : "read") \(database) of the atomic port: create one with --atomic-db"
+    }
+
+    private func lack(in grants: Grants, ofChannels prefix: ByteBuffer) -> String? {
+        guard !grants.namesChannels || grants.channels.contains(where: { prefix.begins(with: $0) }) else {
+            return "may not use channels outside of its --channel prefixes"
+        }
+        return lack(in: grants, ofAtomicDatabase: nil, writing: kind == .publish)
     }
 
     private func lackOfReading(in grants: Grants) -> String? {
@@ -94,7 +102,7 @@ extension ClientOperation {
             // A pattern needs no grant for other databases: each channel that it matches is checked by itself.
             KeyScope(prefix: prefix, onlyInDatabaseZero: kind == .subscribe)
         case .databaseZero(let prefix): KeyScope(prefix: prefix, onlyInDatabaseZero: true)
-        case .atomicDatabase, .tables, nil: KeyScope(prefix: ByteBuffer())
+        case .atomicDatabase, .atomicChannels, .tables, nil: KeyScope(prefix: ByteBuffer())
         }
     }
 }

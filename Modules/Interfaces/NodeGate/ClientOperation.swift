@@ -92,8 +92,10 @@ package struct ClientOperation: Hashable, Sendable {
         case prefix(ByteBuffer)
         /// The keys of Redis's database 0 that begin with these bytes, as keys of other databases do too.
         case databaseZero(prefix: ByteBuffer)
-        /// A database of the atomic Redis port; with `nil`, what belongs to all of them, such as a channel.
+        /// A database of the atomic Redis port; with `nil`, what belongs to all of them.
         case atomicDatabase(Int?)
+        /// The channels of that port that begin with these bytes. Keyspace notifications belong to their database.
+        case atomicChannels(ByteBuffer)
         /// Tables, each with what it needs. The kind only tells whether any is written.
         case tables([DynamoCall.Access])
 

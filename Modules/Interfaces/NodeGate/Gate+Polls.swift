@@ -1,4 +1,3 @@
-import AccessControl
 import Coordinator
 import KeyQueries
 import StateMachines
@@ -63,8 +62,5 @@ extension Gate {
 
 extension Requester {
     /// Whether its grants allow a listing of all keys. Trying that would count as a denial.
-    package var mayListAllKeys: Bool {
-        guard case .token(let token) = principal else { return true }
-        return ClientOperation(.list, of: .all).lack(in: token.record.grants) == nil
-    }
+    package var mayListAllKeys: Bool { may(ClientOperation(.list, of: .all)) }
 }

@@ -20,6 +20,16 @@ package final class Requester: Sendable {
         return token.record.grants.write.map(\.prefix)
     }
 
+    /// The prefixes to which its token limits the channels of the atomic port; empty without a limit.
+    package var channelPrefixes: [ByteBuffer] {
+        if case .token(let token) = principal { token.record.grants.channels } else { [] }
+    }
+
+    /// Returns whether its grants allow an operation, without counting a denial.
+    package func may(_ operation: ClientOperation) -> Bool {
+        if case .token(let token) = principal { operation.lack(in: token.record.grants) == nil } else { true }
+    }
+
     /// Returns whether its grants hide a key or a channel, which an admitted operation then leaves out of its answer.
     package func isBlind(to key: ByteBuffer) -> Bool {
         if case .token(let token) = principal { !token.record.grants.allowsReading(key) } else { false }

@@ -13,6 +13,13 @@ package struct AccessLedger: Hashable, Sendable {
         /// The cluster was created without a secret, and nobody has required TLS yet.
         case allowed
         case forbidden
+
+        /// What the operator has to know, who may believe that the secret alone has closed the cluster.
+        package var warning: String? {
+            guard self == .allowed else { return nil }
+            return "the cluster is open despite its secret: anybody who reaches a port can read and delete all data in "
+                + "plaintext, until you run toystore security require"
+        }
     }
 
     /// The number of tokens from which no further one is created.
@@ -53,6 +60,9 @@ package struct AccessLedger: Hashable, Sendable {
 
     /// Whether only a member with the capability `tables` can read it.
     package var needsTables: Bool { !keys.isEmpty || tokensByID.values.contains(where: \.grants.namesTables) }
+
+    /// Whether only a member with the capability `channelGrants` can read it.
+    package var needsChannelGrants: Bool { tokensByID.values.contains(where: \.grants.namesChannels) }
 
     package subscript(id: AccessTokenID) -> AccessToken? { tokensByID[id] }
 

@@ -7,6 +7,13 @@ package struct Grants: Hashable, Sendable {
     /// The maximum length of a prefix, in bytes.
     package static let prefixByteLimit: Int = 256
 
+    /// The first byte of the encoding. A release rejects the flags that it does not know.
+    private enum Flag {
+        static let administrator: UInt8 = 1
+        static let tables: UInt8 = 2
+        static let channels: UInt8 = 4
+    }
+
     /// The keys that may be read.
     package let read: [KeyScope]
     /// The keys that may be written and deleted.
@@ -17,6 +24,8 @@ package struct Grants: Hashable, Sendable {
     package var readTables: [String] = []
     /// Those of the tables that may be written, created, changed and deleted.
     package var writeTables: [String] = []
+    /// The prefixes of the channels that come with a database of the atomic Redis port. Without any, all channels do.
+    package var channels: [ByteBuffer] = []
 
     /// Creates grants from prefixes as they are stored (``KeyScope/stored``). The empty one stands for all keys.
     package init(read: [ByteBuffer] = [], write: [ByteBuffer] = [], isAdministrator: Bool = false) {
@@ -45,6 +54,8 @@ package struct Grants: Hashable, Sendable {
         isAdministrator || (writing ? write : read).contains { $0.atomicDatabase.map { $0 == number ?? $0 } == true }
     }
 
+    package var namesChannels: Bool { !channels.isEmpty }
+
     package var namesTables: Bool { !readTables.isEmpty || !writeTables.isEmpty }
 
     /// Returns whether a table may be read or written; with `nil`, whether either is allowed.
@@ -53,29 +64,39 @@ package struct Grants: Hashable, Sendable {
         return isAdministrator || (writing ? writeTables : readTables).contains { name.utf8.starts(with: $0.utf8) }
     }
 
+    private var flags: UInt8 {
+        (isAdministrator ? Flag.administrator : 0) | (namesTables ? Flag.tables : 0)
+            | (namesChannels ? Flag.channels : 0)
+    }
+
     func encode(into buffer: inout ByteBuffer) {
-        buffer.writeFlags(isAdministrator, namesTables)
+        buffer.writeInteger(flags)
         for scopes in [read, write] { buffer.writeList(scopes) { $0.writePrefixed($1.stored) } }
         for prefixes in [readTables, writeTables] where namesTables {
             buffer.writeList(prefixes) { $0.writePrefixed($1) }
         }
+        if namesChannels { buffer.writeList(channels) { $0.writePrefixed($1) } }
     }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        func scope(_ buffer: inout ByteBuffer) throws(DecodingFailure) -> KeyScope {
+        func prefix(_ buffer: inout ByteBuffer) throws(DecodingFailure) -> ByteBuffer {
             // A copy, because a slice would keep the whole message in memory.
-            KeyScope(stored: try buffer.decodePrefixed(limit: Self.prefixByteLimit, "prefix").detached)
+            try buffer.decodePrefixed(limit: Self.prefixByteLimit, "prefix").detached
         }
         func table(_ buffer: inout ByteBuffer) throws(DecodingFailure) -> String {
             try buffer.decodePrefixedString(limit: Self.prefixByteLimit, "prefix")
         }
-        let hasTables: Bool
-        (isAdministrator, hasTables) = try buffer.decodeFlags("administrator")
-        read = try buffer.decodeList(limit: Self.prefixLimit, "prefixes", scope)
-        write = try buffer.decodeList(limit: Self.prefixLimit, "prefixes", scope)
-        guard hasTables else { return }
-        readTables = try buffer.decodeList(limit: Self.prefixLimit, "tables", table)
-        writeTables = try buffer.decodeList(limit: Self.prefixLimit, "tables", table)
-        guard namesTables else { throw .invalid("tables") }
+        let written: UInt8 = try buffer.decodeInteger("grants")
+        isAdministrator = written & Flag.administrator != 0
+        read = try buffer.decodeList(limit: Self.prefixLimit, "prefixes", prefix).map(KeyScope.init(stored:))
+        write = try buffer.decodeList(limit: Self.prefixLimit, "prefixes", prefix).map(KeyScope.init(stored:))
+        if written & Flag.tables != 0 {
+            readTables = try buffer.decodeList(limit: Self.prefixLimit, "tables", table)
+            writeTables = try buffer.decodeList(limit: Self.prefixLimit, "tables", table)
+        }
+        if written & Flag.channels != 0 {
+            channels = try buffer.decodeList(limit: Self.prefixLimit, "channels", prefix)
+        }
+        guard written == flags else { throw .invalid("grants") }
     }
 }

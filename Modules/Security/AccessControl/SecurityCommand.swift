@@ -45,6 +45,15 @@ package enum SecurityCommand: Hashable, Sendable {
         }
     }
 
+    /// Whether all members must have the capability `channelGrants`, for the same reason.
+    package var needsChannelGrants: Bool {
+        if case .restore(let ledger) = self {
+            ledger.needsChannelGrants
+        } else {
+            createdToken?.grants.namesChannels == true
+        }
+    }
+
     /// Returns what the command adds to a ledger, which has the ledgers of the members that have answered a survey.
     func addition(to ledger: AccessLedger, after survey: SecuritySurvey, with keyring: Keyring = .empty) throws(Refusal)
         -> AccessLedger

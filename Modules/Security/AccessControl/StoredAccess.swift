@@ -36,7 +36,7 @@ package struct StoredAccess: Hashable, Sendable {
         return .guarded(stored ?? StoredAccess(AccessLedger(plaintext: .allowed)))
     }
 
-    private var format: UInt8 { ledger.needsTables ? 2 : 1 }
+    private var format: UInt8 { ledger.needsChannelGrants ? 3 : ledger.needsTables ? 2 : 1 }
 
     package var encoded: ByteBuffer {
         var buffer = ByteBuffer()
@@ -48,7 +48,7 @@ package struct StoredAccess: Hashable, Sendable {
 
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         let written: UInt8 = try buffer.decodeInteger("format")
-        guard written == 1 || written == 2 else { throw .invalid("format") }
+        guard (1...3).contains(written) else { throw .invalid("format") }
         hasJoinedWithSecret = try buffer.decodeFlag("joined with a secret")
         ledger = try AccessLedger(decoding: &buffer)
         guard written == format else { throw .invalid("format") }

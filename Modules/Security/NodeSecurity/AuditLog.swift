@@ -94,6 +94,7 @@ final class AuditLog: Sendable {
         case .prefix(let prefix), .databaseZero(let prefix):
             if prefix.readableBytes > 0 { fields["prefix"] = "\(text(of: prefix))" }
         case .atomicDatabase(let number): fields["atomic-db"] = number.map { "\($0)" } ?? "any"
+        case .atomicChannels(let prefix): fields["channel"] = "\(text(of: prefix))"
         // The reason of a denial names the table.
         case .tables, nil: break
         }

@@ -26,9 +26,12 @@ final class Logins: Sendable {
 
     var servesPlaintext: Bool { allowsPlaintext.load(ordering: .relaxed) }
 
-    /// Applies a ledger, or the current one again, at a time in milliseconds since 1970.
-    func update(to ledger: AccessLedger? = nil, at time: UInt64) {
+    /// Applies a ledger, or the current one again, at a time in milliseconds since 1970. Returns whether a token that
+    /// has logged in has ended.
+    @discardableResult
+    func update(to ledger: AccessLedger? = nil, at time: UInt64) -> Bool {
         state.withLock { state in
+            let activeCount = state.active.count
             if let ledger { state.ledger = ledger }
             state.time = time
             allowsPlaintext.store(state.ledger.plaintext == .allowed, ordering: .relaxed)
@@ -36,6 +39,7 @@ final class Logins: Sendable {
                 token.invalidate()
                 (state.active[id], state.texts[id]) = (nil, nil)
             }
+            return state.active.count < activeCount
         }
     }
 

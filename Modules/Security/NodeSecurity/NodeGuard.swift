@@ -60,7 +60,11 @@ package final class NodeGuard: Reception {
         (self.stored, self.file, self.logger) = (stored, file, logger)
         // No token is valid until the node knows the time.
         logins.update(to: stored.ledger, at: .max)
+        if let warning { logger.warning("\(warning)") }
     }
+
+    /// A sentence for the log and the status, while the node serves plaintext.
+    package var warning: String? { logins.servesPlaintext ? AccessLedger.Plaintext.allowed.warning : nil }
 
     /// Begins to watch the files and the connections. It ends with the event loop.
     package func watch(on eventLoop: any EventLoop) {
@@ -168,14 +172,15 @@ package final class NodeGuard: Reception {
                 let hasServedPlaintext = logins.servesPlaintext
                 logins.update(to: ledger, at: time())
                 if hasServedPlaintext, !logins.servesPlaintext { logger.notice("TLS is required from now on") }
+                if !hasServedPlaintext, let warning { logger.warning("\(warning)") }
                 guests.sweep(at: eventLoop.now, secrets: files.credentials.secrets)
             }, describe: { [self] in description }, keyring: { [files] in files.credentials.keyring }, members: members,
             logger: logger)
         let runner = LedgerRunner(LedgerSync(of: own, stored: stored.ledger), on: eventLoop, in: surroundings)
         logins.update(at: time())
         if isFounder { runner.answer(AccessLedger(plaintext: .forbidden)) { _ in } }
-        let ticks = eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: .milliseconds(500)) { [logins] _ in
-            logins.update(at: time())
+        let ticks = eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: .milliseconds(500)) { [self] _ in
+            if logins.update(at: time()) { guests.sweep(at: eventLoop.now, secrets: files.credentials.secrets) }
             runner.tick()
         }
         running.withLock { $0 = (runner, ticks) }

@@ -161,6 +161,22 @@ tests:
             exp_annotations:
               summary: The certificate of n1 expires within two days, or has expired.
               description: Clients refuse an expired certificate. Replace the files of --tls-cert and --tls-key.
+  - name: plaintext raises an alert only beside a secret, and until TLS is required
+    interval: 1m
+    input_series:
+      - {series: 'toystore_secrets{job="j",instance="n1"}', values: 1x30}
+      - {series: 'toystore_tls_required{job="j",instance="n1"}', values: 0x20 1x9}
+      - {series: 'toystore_secrets{job="plain",instance="n1"}', values: 0x30}
+      - {series: 'toystore_tls_required{job="plain",instance="n1"}', values: 0x30}
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: ToystoreIsOpenDespiteSecret
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j}
+            exp_annotations:
+              summary: The cluster has a secret, but still serves anybody in plaintext, without a login.
+              description: Move the clients to TLS, and run toystore security require.
+      - {eval_time: 25m, alertname: ToystoreIsOpenDespiteSecret, exp_alerts: []}
   - name: a file that cannot be reloaded raises an alert if that lasts
     interval: 1m
     input_series:

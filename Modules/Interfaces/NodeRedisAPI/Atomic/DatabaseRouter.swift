@@ -101,6 +101,8 @@ struct DatabaseRouter {
     private func operation(_ work: DatabaseStep.Work, isWrite: Bool) -> DatabaseOperation {
         var options: DatabaseStep.Options = port.isMonitored ? .monitored : []
         if login.caller?.may(write: true, atomicDatabase: database) == false { options.insert(.readOnly) }
-        return DatabaseOperation(DatabaseStep(work, in: database, options: options), isWrite: isWrite)
+        var step = DatabaseStep(work, in: database, options: options)
+        if isWrite, let caller = login.caller { step.channels = caller.channelPrefixes }
+        return DatabaseOperation(step, isWrite: isWrite)
     }
 }

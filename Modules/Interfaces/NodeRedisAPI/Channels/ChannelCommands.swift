@@ -37,7 +37,7 @@ struct ChannelCommands {
         var topics: [Topic] = []
         for name in arguments.dropFirst().lazy.map(\.detached) {
             let topic: Topic = try arePatterns ? .pattern(ChannelPattern(name)) : .channel(Self.channel(name))
-            try admit(api.atomic == nil ? topic.operation : api.audience.operation(.subscribe, on: topic.name))
+            try admit(api.atomic == nil ? topic.operation : api.audience.operation(.subscribe, on: topic.prefix))
             topics.append(topic)
         }
         return topics
@@ -70,7 +70,10 @@ extension ChannelMessage.Audience {
     func operation(_ kind: ClientOperation.Kind, on channel: ByteBuffer) -> ClientOperation {
         switch self {
         case .shared: ClientOperation(kind, of: .key(channel))
-        case .atomic: ClientOperation(kind, of: .atomicDatabase(KeyEvents.database(ofChannel: channel)))
+        case .atomic:
+            ClientOperation(
+                kind, of: KeyEvents.database(ofChannel: channel).map { .atomicDatabase($0) } ?? .atomicChannels(channel)
+            )
         case .atomicPorts: ClientOperation(.connections)
         }
     }

@@ -19,6 +19,9 @@ enum Topic: Sendable {
         }
     }
 
+    /// The bytes with which each of its channels begins.
+    var prefix: ByteBuffer { if case .pattern(let pattern) = self { pattern.prefix } else { name } }
+
     /// Whether it is meant for the keyspace notifications of Redis, so that its subscriber would wait in vain.
     var isOfNotifications: Bool {
         var beginnings = ["__keyspace@", "__keyevent@"]

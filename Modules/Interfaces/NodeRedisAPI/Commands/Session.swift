@@ -120,7 +120,7 @@ struct Session {
             .query(.change(.remove(Array(arguments.dropFirst()), arePatterns: name == .punsubscribe)))
         case .pubsub:
             try SubscriptionQuestions.command(arguments) { [caller = isAtomic ? login.caller : nil] in
-                caller?.may(write: false, atomicDatabase: KeyEvents.database(ofChannel: $0)) != false
+                caller?.may(ChannelMessage.Audience.atomic.operation(.subscribe, on: $0)) != false
             }
 
         case .info: ServerInfo.command(arguments, at: api, port: client.endpoint.port, for: login.caller)
@@ -178,6 +178,9 @@ struct Session {
                 try login.check(
                     writing: DatabaseCommand.named(command.name)?.isWrite == true,
                     atomicDatabase: client.database.number)
+                if case .other(.publish) = command {
+                    try login.check(api.audience.operation(.publish, on: arguments[1]))
+                }
             }
         } catch {
             return reject(error)

@@ -36,10 +36,14 @@ package struct DatabaseStep: Equatable, Sendable {
     package static let databases: Range<Int> = 0..<16
     /// The name of each database's group.
     package static let groups: [ByteBuffer] = databases.map { ByteBuffer(string: "redis/\($0)") }
+    /// Begins the channels, which precede the step. A runner that would not keep to them rejects this tag.
+    private static let channelsTag: UInt8 = 64
 
     package let database: Int
     package var options: Options
     package var work: Work
+    /// The prefixes of the channels to which the client's token may publish; empty without a limit.
+    package var channels: [ByteBuffer] = []
 
     package init(_ work: Work, in database: Int, options: Options = []) {
         (self.work, self.database, self.options) = (work, database, options)
@@ -47,6 +51,10 @@ package struct DatabaseStep: Equatable, Sendable {
 
     package func encode(into bytes: inout ByteBuffer) {
         func begin(_ tag: UInt8) { bytes.writeMultipleIntegers(tag, UInt8(database), options.rawValue) }
+        if !channels.isEmpty {
+            bytes.writeInteger(Self.channelsTag)
+            bytes.writeStrings(channels)
+        }
         switch work {
         case .call(let call):
             begin(1)
@@ -71,7 +79,12 @@ package struct DatabaseStep: Equatable, Sendable {
     }
 
     package init(decoding bytes: inout ByteBuffer) throws(DecodingFailure) {
-        let tag: UInt8 = try bytes.decodeInteger("step")
+        var tag: UInt8 = try bytes.decodeInteger("step")
+        if tag == Self.channelsTag {
+            channels = try bytes.decodeStrings("channels")
+            guard !channels.isEmpty else { throw .invalid("channels") }
+            tag = try bytes.decodeInteger("step")
+        }
         database = try bytes.decodeCount(limit: Self.databases.count - 1, "database")
         options = Options(rawValue: try bytes.decodeInteger("options"))
         switch tag {

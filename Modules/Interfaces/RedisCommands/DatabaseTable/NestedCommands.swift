@@ -34,8 +34,12 @@ enum NestedCommands {
         guard call[1].readableBytes <= RequestLimits.keyBytes else {
             throw CommandError.refused("the name of a channel has at most \(RequestLimits.keyBytes) bytes")
         }
+        let granted = call.database.step.channels
         if let other = KeyEvents.database(ofChannel: call[1]) {
             try check(database: ByteBuffer(string: "\(other)"), of: call)
+        } else if !granted.isEmpty, !granted.contains(where: { call[1].begins(with: $0) }) {
+            // This ends the whole step, so that its writes do not go unannounced.
+            throw CommandError.refused("the token may not use channels outside of its --channel prefixes")
         }
         try call.database.access.check(element: call[2])
         try call.database.publish(call[2], on: call[1], isCounted: !call.database.isInScript)

@@ -3,6 +3,7 @@ import Gossip
 import Hashing
 import NIOCore
 import NodeCore
+import NodeSecurity
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -19,6 +20,7 @@ final class LocalNodeService: NodeService, KeyService {
     let control: ControlRunner
     let backups: BackupService
     let groups: GroupDriver
+    private let security: NodeGuard?
     private let nextShard = Atomic(0)
     let lastQuery: Atomic<UInt64> = Atomic(0)
     /// The state at the time when the node stopped, since the event loop of the control plane no longer runs then.
@@ -33,8 +35,9 @@ final class LocalNodeService: NodeService, KeyService {
 
     init(
         clusterName: String, valueByteLimit: Int, shards: [ShardRunner], control: ControlRunner, backups: BackupService,
-        groups: GroupDriver
+        groups: GroupDriver, security: NodeGuard?
     ) {
+        self.security = security
         self.groups = groups
         self.clusterName = clusterName
         self.valueByteLimit = valueByteLimit
@@ -181,6 +184,9 @@ final class LocalNodeService: NodeService, KeyService {
     }
 
     private func status(_ statistics: [NodeID: NodeStatistics], expectsAnswers: Bool = true) -> ClusterStatus {
-        control.machine.status(from: statistics, expectsAnswers: expectsAnswers, at: Clock.now())
+        var status = control.machine.status(from: statistics, expectsAnswers: expectsAnswers, at: Clock.now())
+        // Not a problem, because the check has to pass between the restarts that switch TLS on.
+        if let warning = security?.warning { status.notes = [warning] + (status.notes ?? []) }
+        return status
     }
 }

@@ -99,12 +99,18 @@ struct RPCService: Sendable {
     ) throws(GateRefusal) {
         try gate.admit(ClientOperation(.security), in: client)
         guard let security else { throw .unsupported(SecurityCommand.withoutSecret) }
-        guard command.needsTables || command.createdToken?.grants.omitsOtherDatabases == true else {
+        guard
+            command.needsTables || command.needsChannelGrants
+                || command.createdToken?.grants.omitsOtherDatabases == true
+        else {
             return security.run(command, in: client) { $0.map(completion) }
         }
         node.readView { view in
             if command.needsTables, let refusal = Capabilities.tables.refusal(by: view.ring.members) {
                 return completion(SecurityAnswer(refusingBecause: "a token is for tables, and \(refusal)"))
+            }
+            if command.needsChannelGrants, let refusal = Capabilities.channelGrants.refusal(by: view.ring.members) {
+                return completion(SecurityAnswer(refusingBecause: "a token is limited to channels, and \(refusal)"))
             }
             // Such a member would deny the token its keys.
             if let refusal = Capabilities.databaseGrants.refusal(by: view.ring.members) {

@@ -77,7 +77,7 @@ struct NodeAssembly {
             memoryLimit: memory?.limit?.byteCount)
         let service: LocalNodeService = LocalNodeService(
             clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, shards: shards,
-            control: control, backups: backups, groups: groups)
+            control: control, backups: backups, groups: groups, security: security)
         let gate: Gate = makeGate(before: service, settings, control: control, traffic: traffic)
         let datagrams: GossipSocket = try await openGossipPort(for: control, orClose: storage)
 
