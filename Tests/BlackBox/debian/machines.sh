@@ -127,7 +127,7 @@ eventually admin 3:7500 get cart
 # The command for other supervisors, with the settings as installed: the single node's data is still there.
 on 3 tee /etc/toystore-node.env </run/next/etc/toystore-node.env >/dev/null
 : >"$folder/own.log"
-on 3 sh -c "$(grep runuser /run/next/usr/share/doc/toystore/README.Debian)" >"$folder/own.log" 2>&1 &
+on 3 sh -c "$(grep setpriv /run/next/usr/share/doc/toystore/README.Debian)" >"$folder/own.log" 2>&1 &
 says own '^ready ' 60
 prints 'hello 3' on 3 toystore get greeting
 echo "the package serves without Swift, keeps its settings and data, and makes a secure cluster of three"
