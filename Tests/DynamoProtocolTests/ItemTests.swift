@@ -141,7 +141,7 @@ import Testing
         client.expect("GetItem", key + ",ReturnConsumedCapacity:'TOTAL',ConsistentRead:true", "…CapacityUnits:2.0}")
         client.expect(
             "DeleteItem", key + ",ReturnItemCollectionMetrics:'SIZE'",
-            "…{ItemCollectionKey:{p:{S:'a'}},SizeEstimateRangeGB:[0.0,1.0]}")
+            "…{ItemCollectionKey:{p:{S:'a'}}}")
     }
 
     @Test func aFailureHasTheTypeAndTheStatusThatClientsBranchOn() {

@@ -47,6 +47,7 @@ private final class SmallNode {
                 switch effect {
                 case .reply(let outcome, let client):
                     if case .success(.performed(_, let own)) = outcome { results[Int(client)] = own }
+                case .reportCollision: Issue.record("no request has a name")
                 case .perform(let request, let group, let call):
                     hasSent = true
                     let outcome = shop.tables.run(request, on: group)

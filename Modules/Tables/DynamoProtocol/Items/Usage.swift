@@ -61,10 +61,9 @@ struct Usage: Sendable {
         namesCollections && table.schema.indexes.contains { !$0.isGlobal }
     }
 
-    /// Gives the lowest range of sizes. Clients watch it for DynamoDB's limit of 10 GB, which does not apply here.
+    /// Leaves out the size of the collection, which nothing counts or limits.
     private func writeCollection(of item: Item, in table: Table, to json: inout JSONWriter) {
         json.write("ItemCollectionKey", item.keeping(table.schema.key.partition.map(\.name)))
-        json.write("SizeEstimateRangeGB", literal: "[0.0,1.0]")
     }
 
     private func write(_ schema: TableSchema, alsoAs name: String?, to json: inout JSONWriter) {
