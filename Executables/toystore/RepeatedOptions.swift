@@ -25,7 +25,7 @@ enum RepeatedOptions {
     private static let overridable: Set<String> = [
         "r", "pr", "w", "pw", "dw", "rate", "at-most", "wait", "conflict-exit-code", "ttl", "expires", "content-type",
         "key-encoding", "every", "sort", "count", "limit", "skip", "redis-password-file", "redis-ca", "redis-cert",
-        "redis-key",
+        "redis-key", "redis-verify",
     ]
 
     /// Checks arguments that the parser has accepted for a verb.
