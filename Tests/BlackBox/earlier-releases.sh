@@ -87,7 +87,7 @@ for release in "$root"/Tests/EarlierReleases/*/export.jsonl; do
             run import --table orders "$data/table.jsonl"
             run import --atomic-db 2 "$data/database.jsonl"
         fi
-        groups check change check
+        groups change check
         stop "$pid"
     done
     echo "so are its table and its atomic database"

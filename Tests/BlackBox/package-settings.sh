@@ -3,7 +3,7 @@
 # The launcher for other supervisors reads those settings as systemd does.
 # shellcheck source=Tests/BlackBox/lib/secure.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/secure.sh"
-require_packages curl || exit 1
+require_packages curl redis-tools || exit 1
 with_settings=$root/tools/lib/debian/with-settings
 
 for end in '\n' '\r\n' '\r'; do
@@ -42,7 +42,7 @@ eventually admin status --check
 
 succeeds eval "${commands[-1]}"
 prints tls-required curl -s "http://127.0.0.1:$((port + 1))/v1/kv/greeting"
-prints 'requires TLS' resp $((port + 3)) 'LRANGE jobs 0 -1'
+prints 'requires TLS' redis-cli -p $((port + 3)) lrange jobs 0 -1
 prints '^hello$' admin get greeting
 succeeds admin status
 systemctl restart

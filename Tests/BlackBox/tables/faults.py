@@ -25,6 +25,7 @@ TEMPORARY = {"ServiceUnavailable", "InternalServerError", "ThrottlingException",
              "TransactionInProgressException", "TransactionConflict", "ThrottlingError", "None"}
 numbers = itertools.count()
 is_over = Event()
+errors = []
 
 
 def addition(table, name, **amounts):
@@ -83,11 +84,13 @@ def run_client(dynamodb):
             if kind(dynamodb, call)["ResponseMetadata"]["RetryAttempts"]:
                 repeated[kind].add(call)
             done[kind].add(call)
-        except (exceptions.ConnectionError, exceptions.HTTPClientError):
+        except (exceptions.ConnectionError, exceptions.HTTPClientError) as error:
+            errors.append(type(error).__name__)
             failed[kind].add(call)
         except exceptions.ClientError as error:
             reasons = error.response.get("CancellationReasons", [error.response["Error"]])
             assert {reason["Code"] for reason in reasons} <= TEMPORARY, error.response
+            errors.append(error.response["Error"]["Code"])
             failed[kind].add(call)
 
 
@@ -147,4 +150,5 @@ create(client(NODES[0]), "plain")
 run_load()
 for kind in KINDS:
     print(f"{kind.__name__}: {len(done[kind])} done ({len(repeated[kind])} by a retry), {len(failed[kind])} failed")
+print(f"the failures: {dict(Counter(errors))}")
 check_tables(client(NODES[0]))
