@@ -11,6 +11,15 @@ import Testing
         numbers.map { "{PutRequest:{Item:\(book($0))}}" }.joined(separator: ",")
     }
 
+    @Test func aRetriedBatchThatFailsInPartDoesNotDenyItsWrites() {
+        client.origin.isRetry = true
+        let batch = "RequestItems:{books:[\(puts([1, 2]))]}"
+        client.expect(
+            "BatchWriteItem", batch, "…may have…", error: "InternalServerError", alter: failing(0, with: busy))
+        client.expect(
+            "BatchWriteItem", batch, "…was not…", error: "ThrottlingException", alter: failing(0, 1, with: busy))
+    }
+
     @Test func eachWriteOfABatchIsAppliedUnlessOneIsInvalid() {
         client.origin.invocation = "1"
         client.refuses(

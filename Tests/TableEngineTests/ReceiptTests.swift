@@ -116,6 +116,53 @@ import Testing
         #expect(try shop.census() == [.item: 1] && shownBytes() == 0)
     }
 
+    @Test func `a write to two tables is not applied again if one is replaced, and the other keeps its replies`() throws
+    {
+        func edit(isDeleting: Bool) {
+            let request = TableRequest.edit("u") { old in
+                var table = old ?? Table(TableSchema(name: "u", key: Shop.key))
+                table.isDeleting = isDeleting
+                return table
+            }
+            _ = shop.tables.perform(request)
+        }
+        let key = ItemKey(partition: bytes("a"))
+        let both = TableOperation.write(
+            [(ItemAddress(table: 0, key: key), put("p=a")), (ItemAddress(table: 1, key: key), put("p=a"))],
+            name: RequestName(digest: bytes("both"), retry))
+        let request = TableRequest.perform(tables: ["u", "t"]) { _ in [both] }
+        edit(isDeleting: false)
+        _ = shop.tables.perform(request)
+        #expect(try shop.get(["a"]) == [item("p=a")])
+        let change = echo(byteCount: 1000)
+        shop.write([change], name: first)
+        edit(isDeleting: true)
+        edit(isDeleting: false)
+        _ = try shop.tables.perform(request).get()
+        #expect(try shop.get(["a"]) == [change.attributes])
+        #expect(shop.write([change], name: retry) == "repeated")
+    }
+
+    @Test func `a collision is reported although its write is blocked and fails`() {
+        shop.write([put("p=a")], name: first)
+        shop.failing = [.decide, .inquire]
+        shop.write([put("p=a"), put("p=b")])
+        #expect(shop.write([put("p=a")], name: first) == "notApplied")
+        #expect(shop.tables.collisions == ["t"])
+    }
+
+    @Test func `a coordinator of the earlier release gets a receipt without details`() throws {
+        shop.write([put("p=a")], name: first)
+        shop.tables.countAttempts(false, at: 0)
+        shop.write([put("p=a")], name: retry)
+        let sent = shop.programs[shop.programs.count - 1]
+        guard case .done(var output) = shop.tables.run(GroupRequest(program: sent.program), on: sent.group),
+            try OutputKind(decoding: &output) == .answer,
+            case .repeated(let receipt) = try Prepare.Answer(packed: output)
+        else { throw Shop.fault }
+        #expect(receipt.details == nil && receipt.results.count == 1)
+    }
+
     @Test func `returned items go with their table`() throws {
         send(echo(byteCount: 100_000), as: 0, first)
         shop.edit { $0.schema.indexes = [] }

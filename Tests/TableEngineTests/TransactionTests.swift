@@ -143,6 +143,20 @@ import Testing
         #expect(try shop.census() == (indexCount == 5 ? [.item: 60, .record: 1] : [:]))
     }
 
+    @Test func `the results of halves keep their order`() throws {
+        let shop = Shop(shards: 1)
+        shop.tables.intercept = { request, _ in
+            request.program.readableBytes > 1500 ? .notApplied(GroupFailure(.tooLarge, "a message")) : nil
+        }
+        let filling = String(repeating: "x", count: 1000)
+        var failing = put("p=a v=\(filling)")
+        failing.condition = try Condition(parsing: bytes("attribute_exists(p)"), as: "", with: Substitutions())
+        let addresses = ["a", "b"].map { ItemAddress(table: 0, key: ItemKey(partition: bytes($0))) }
+        let write = TableOperation.write([(addresses[0], failing), (addresses[1], put("p=b v=\(filling)"))], name: nil)
+        guard case .rejected(let errors) = try shop.perform({ _ in write }).get() else { throw Shop.fault }
+        #expect(errors.map { $0 != nil } == [true, false])
+    }
+
     @Test func `intents that are too large for one step are resolved in several, the item last`() throws {
         var left: [[Bool]] = []
         shop.tables.intercept = { [unowned shop] request, name in

@@ -100,7 +100,13 @@ enum BatchCalls {
         } reply: { [writes, sections] tables, results, json in
             // A write that may have been applied is not unprocessed: only a repetition of this request has its name.
             for case .failure(.unknown(let cause)) in results { throw TableFailure.unknown(cause) }
-            for case .failure(let failure) in results where origin.isRetry { throw failure }
+            for case .failure(let failure) in results where origin.isRetry {
+                // If others were applied, the error must not say that the request was not.
+                if case .notApplied(let cause) = failure, !unprocessed(results).isEmpty {
+                    throw TableFailure.unknown(cause)
+                }
+                throw failure
+            }
             let left: Set<Int> = unprocessed(results)
             var (usage, written): (Usage, [ItemWrite]) = (usage, [])
             for (place, write) in writes.enumerated() where !left.contains(place) {

@@ -37,7 +37,7 @@ final class StepContext {
     var addsData: Bool = false
     /// Whether the request is a first try that has met the receipt of another one.
     var sharesInvocation: Bool = false
-    /// Whether such a request ends with this step.
+    /// Whether such a request ends with this step, or has waited in vain and may give up.
     var reportsCollision: Bool = false
 
     init(_ rows: GroupRows, at time: CommonTime, limits: TableLimits) throws(GroupFailure) {

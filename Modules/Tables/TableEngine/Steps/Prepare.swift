@@ -56,6 +56,7 @@ struct Prepare: Step {
             let intents: [Intent] = draft.obstacles.map(\.held.intent)
             let overdue: [Intent] = intents.filter { context.isOverdue($0.time, by: context.limits.pendingAge) }
             if mayWait, overdue.isEmpty { context.awaited = Intents.key(on: first.held.row) }
+            context.reportsCollision = context.sharesInvocation
             return .blocked(
                 by: (overdue.isEmpty ? intents : overdue).map(\.attempt), places: draft.obstacles.map(\.place),
                 areOverdue: !overdue.isEmpty)
