@@ -15,6 +15,7 @@ private final class SmallNode {
     private(set) var rounds = 0
     private(set) var fetched = 0
     private(set) var peak = 0
+    private(set) var stepCount = 0
     private var now = Instant.zero
 
     /// Stores items whose keys are `k0`, `k1` and so on.
@@ -50,6 +51,7 @@ private final class SmallNode {
                 case .reportCollision: Issue.record("no request has a name")
                 case .perform(let request, let group, let call):
                     hasSent = true
+                    stepCount += 1
                     let outcome = shop.tables.run(request, on: group)
                     if case .done(let output) = outcome { fetched += output.readableBytes }
                     plane.receive(.answered(outcome, call: call), at: now, into: &effects)
@@ -84,6 +86,11 @@ private final class SmallNode {
             #expect(results.count { size($0) > 400_000 } == 11 && results.count { $0 == .failure(.noRoom) } == 19)
         }
         #expect(node.peak < SmallNode.replyBytes && node.fetched < 8 * 11 * 401_000)
+        // The next ones do not even ask for the rest, unless their items are small.
+        let before = node.stepCount
+        #expect(node.perform([batch(30)])[0].count { size($0) > 400_000 } == 11 && node.stepCount - before < 30)
+        let absent = node.perform([Array(batch(60).suffix(30))])[0]
+        #expect(absent.count { $0 == .success(.items([nil])) } == 30 && node.rounds == 2)
     }
 
     @Test func `pages, transactions and writes that return items take turns`() {

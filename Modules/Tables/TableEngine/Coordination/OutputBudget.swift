@@ -41,6 +41,8 @@ final class OutputBudget {
     /// Whether all members know the limit of a step. Until then, outputs are only counted.
     var isEnforced: Bool = false
     private(set) var nextDeadline: Instant?
+    /// Until when large items are likely, because a step has just had to wait.
+    private(set) var waryUntil: Instant = .zero
     private let limits: TableLimits
     private var usedBytes: Int = 0
     private var reservationCount: Int = 0
@@ -94,6 +96,7 @@ final class OutputBudget {
             line.insert(account, at: (line.lastIndex { $0.number < account.number } ?? -1) + 1)
         }
         account.claims.append(claim)
+        waryUntil = now.advanced(by: .seconds(1))
         nextDeadline = nextDeadline ?? now.advanced(by: Self.interval)
     }
 

@@ -47,12 +47,19 @@ final class PlanRun {
         tables = excerpt.tables
         var errand: Errand = Errand(catalogue.calls, version: excerpt.version, deadline: deadline)
         let outputs = catalogue.calls.outputs
-        if batch == nil, operations.count > 1, case .get = operations[0] { batch = outputs.open() }
-        if let batch {
-            errand.width = operations.count
-            errand.veto = { [limit = catalogue.calls.limits.callBytes] in batch.received >= limit ? .noRoom : nil }
+        let limits = catalogue.calls.limits
+        var open: [Int] = results.indices.filter { results[$0] == nil }
+        if batch == nil, operations.count > 1, case .get = operations[0] {
+            batch = outputs.open()
+            // A shard loads an item even to refuse it. So begin with those that would fill the batch if they are large.
+            if catalogue.calls.now < outputs.waryUntil {
+                open = Array(open.prefix(limits.callBytes / limits.largeOutputBytes + 2))
+            }
         }
-        let open: [Int] = results.indices.filter { results[$0] == nil }
+        if let batch {
+            errand.width = open.count
+            errand.veto = { [limit = limits.callBytes] in batch.received >= limit ? .noRoom : nil }
+        }
         gather(open) { (place, next: @escaping Completion<OperationResult>) in
             let account = batch ?? outputs.open()
             errand.account = account
@@ -60,7 +67,7 @@ final class PlanRun {
                 if batch == nil { outputs.close(account) }
                 next(result)
             }
-        } then: { [self, errand] answers in
+        } then: { [self, errand, open] answers in
             for (place, answer) in zip(open, answers) {
                 if case .failure(.outdated) = answer { continue }
                 results[place] = answer.mapError(\.failure)
