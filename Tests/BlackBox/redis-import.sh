@@ -29,6 +29,8 @@ start_redis logged --dir logged --appendonly yes --repl-diskless-sync no
 prints OK resp "$port" 'SET late 1'
 for part in logged/appendonlydir{,/*}; do refused 1 'append-only.*start Redis' "$toystore" import "$part"; done
 
+echo BZh >dump.rdb.bz2
+refused 2 'import - --atomic-port --redis-db.15' "$toystore" import dump.rdb.bz2 --atomic-port --redis-db 15
 gzip -k dump.rdb
 refused 2 'keys in 0, 15.*--redis-db 0' "$toystore" import dump.rdb.gz --atomic-db 7
 refused 0 '^imported 1 key$' "$toystore" import dump.rdb.gz --atomic-db 7 --redis-db 15

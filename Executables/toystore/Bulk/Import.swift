@@ -124,7 +124,7 @@ struct Import: Verb {
         let flags = [("--replace", replace), ("--atomic-port", redis.atomicPort), ("--json", cluster.json)]
         let options: [(String, String?)] = [
             ("--table", table), ("--atomic-db", atomicDb?.description), ("--w", write.map { "\($0)" }),
-            ("--prefix", prefix.isEmpty ? nil : prefix),
+            ("--prefix", prefix.isEmpty ? nil : prefix), ("--redis-db", redis.redisDb?.description),
             ("--key-encoding", keyEncoding == .text ? nil : keyEncoding.rawValue),
         ]
         file.pipedImport = PrintedCommand(["import", "-"] + flags.filter(\.1).map(\.0), options: options, at: cluster)

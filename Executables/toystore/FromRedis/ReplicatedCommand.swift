@@ -12,8 +12,8 @@ enum ReplicatedCommand {
         }
     }
 
-    /// Returns a command with the same effect that a client of Redis 7.0 may send, in a database of any number. If there
-    /// is none, it returns the command itself.
+    /// Returns a command with the same effect that a client of Redis 7.0 may send, in a database of any number. If
+    /// there is none, it returns the command itself.
     static func forClient(_ command: [ByteBuffer], in database: Int) -> [ByteBuffer] {
         switch command[0].keyword {
         case "xadd", "xtrim":

@@ -49,7 +49,7 @@ commands_arrive() {
     redis_server=$2 start_redis twin --replicaof 127.0.0.1 "$1" --dbfilename "twin-$1.rdb"
     says twin 'Finished with success' 60
     follow random "redis://127.0.0.1:$1" --atomic-port
-    succeeds "${client[@]}" play "$1" "${SEED:-1}"
+    succeeds "${client[@]}" play "$1" 1
     prints '^1.5 :2$' resp "$1" 'HINCRBYFLOAT worker time 1.5' 'WAIT 2 120000'
     stops random "$pid" 0
     equal "$port" "$atomic"
