@@ -161,10 +161,25 @@ private final class SmallNode {
         for (name, byteCount) in [("blocked", limits.replyBytes / 2), ("waiting", 1), ("holder", 1)] {
             let account = budget.open()
             account.holdsItems = name == "holder"
-            let claim = OutputBudget.Claim(byteCount: byteCount, veto: { nil }, next: { _ in served.append(name) })
+            let claim = OutputBudget.Claim(
+                byteCount: byteCount, deadline: Instant(nanoseconds: .max), veto: { nil },
+                next: { _ in served.append(name) })
             budget.enqueue(claim, for: account, at: .zero)
         }
         budget.expire(at: Instant.zero.advanced(by: .seconds(1)))
         #expect(served == ["blocked", "holder"])
+    }
+
+    @Test func `a late step fails only if there is no room for it`() {
+        let budget = OutputBudget(TableLimits())
+        _ = budget.open()
+        var served: [Bool] = []
+        for byteCount in [1 << 30, 1 << 20] {
+            let claim = OutputBudget.Claim(
+                byteCount: byteCount, deadline: .zero, veto: { nil }, next: { served.append((try? $0.get()) != nil) })
+            budget.enqueue(claim, for: budget.open(), at: .zero)
+        }
+        budget.expire(at: Instant.zero.advanced(by: .seconds(1)))
+        #expect(served == [false, true])
     }
 }

@@ -28,7 +28,7 @@ struct Fetch<Own: Step> {
 
     private func send(within room: OutputBudget.Reservation, then next: @escaping Completion<Own.Answer>) {
         calls.send(step, to: .shard(shard), version: errand.version, table: table, within: room) { result in
-            guard case .failure(let setback) = result, setback.isTooLarge,
+            guard case .failure(let setback) = result, setback.isTooLarge, calls.outputs.isEnforced,
                 room.byteCount < GroupLimits.messageBytes
             else { return next(result) }
             let larger = room.byteCount < sizes.upperBound ? sizes.upperBound : 3 * room.byteCount
@@ -38,9 +38,7 @@ struct Fetch<Own: Step> {
 
     private func wait(for byteCount: Int, in account: OutputBudget.Account, then next: @escaping Completion<Own.Answer>)
     {
-        let claim = OutputBudget.Claim(byteCount: byteCount) {
-            errand.veto() ?? (errand.isLate ? .noRoom : nil)
-        } next: { result in
+        let claim = OutputBudget.Claim(byteCount: byteCount, deadline: errand.deadline, veto: errand.veto) { result in
             if let room = result.value(else: next) { send(within: room, then: next) }
         }
         calls.outputs.enqueue(claim, for: account, at: calls.now)

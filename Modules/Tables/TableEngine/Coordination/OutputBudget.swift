@@ -28,6 +28,8 @@ final class OutputBudget {
     /// A step that waits for room.
     struct Claim {
         let byteCount: Int
+        /// From then on it fails, unless there is room.
+        let deadline: Instant
         /// Returns why it should wait no longer, if there is a reason.
         let veto: () -> Setback?
         let next: Completion<Reservation>
@@ -103,7 +105,7 @@ final class OutputBudget {
     /// Serves the claims that have room, and ends those that have a veto.
     func expire(at now: Instant) {
         guard let deadline = nextDeadline, deadline <= now else { return }
-        let verdicts = takeVerdicts()
+        let verdicts = takeVerdicts(at: now)
         line.removeAll(where: \.claims.isEmpty)
         nextDeadline = line.isEmpty ? nil : now.advanced(by: Self.interval)
         for (claim, result) in verdicts { claim.next(result) }
@@ -114,7 +116,7 @@ final class OutputBudget {
         for account in line { account.claims = [] }
     }
 
-    private func takeVerdicts() -> [(Claim, Result<Reservation, Setback>)] {
+    private func takeVerdicts(at now: Instant) -> [(Claim, Result<Reservation, Setback>)] {
         var verdicts: [(Claim, Result<Reservation, Setback>)] = []
         var isBlocked = false
         for account in line where !isBlocked || account.holdsItems {
@@ -127,6 +129,10 @@ final class OutputBudget {
                 let size = account.received + account.reserved + claim.byteCount
                 guard size <= limits.callBytes || account.reserved == 0 else { break }
                 guard claim.byteCount <= room(for: account) || mayOverdraw(account) else {
+                    if claim.deadline <= now {
+                        verdicts.append((account.claims.removeFirst(), .failure(.noRoom)))
+                        continue
+                    }
                     isBlocked = true
                     break
                 }

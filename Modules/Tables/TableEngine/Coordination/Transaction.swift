@@ -15,9 +15,7 @@ final class Transaction {
     private var others: [Int] = []
     private var backoff: Backoff = Backoff()
     /// The size of the items that shards have promised to the attempt.
-    private var itemBytes: Int = 0 {
-        didSet { errand.account?.holdsItems = itemBytes > 0 }
-    }
+    private var itemBytes: Int = 0
 
     static func run(_ plan: WritePlan, for errand: Errand, then next: @escaping Completion<Outcome>) {
         guard !plan.parts.isEmpty else { return next(.success(([], false))) }
@@ -46,6 +44,7 @@ final class Transaction {
 
     private func open() {
         itemBytes = 0
+        errand.account?.holdsItems = false
         let rest: [WritePlan.Part] = Array(plan.parts.dropFirst())
         guard PlantedBug.intentPrecedesRecord.isPlanted else { return openHome(before: rest, after: []) }
         collectPromises(of: rest, mayWait: false) { self.openHome(before: [], after: $0) }
@@ -216,10 +215,15 @@ final class Transaction {
         let step: Prepare = Prepare(attempt: attempt, mayWait: mayWait, opening: opening, work: part.work)
         var way = errand
         way.width = plan.parts.count
+        // The answer for entries has no items.
+        if case .entries = part.work { way.account = nil }
         way.veto = { self.excess }
         let sizes = calls.limits.outputSizes(ofItems: max(part.places.count, 1))
         Fetch(step: step, shard: part.shard, sizes: sizes, errand: way, table: plan.table).run { [self] result in
-            if case .success(.promised(let promise)) = result { itemBytes += promise.itemBytes }
+            if case .success(.promised(let promise)) = result {
+                itemBytes += promise.itemBytes
+                errand.account?.holdsItems = true
+            }
             switch result {
             case .success(.blocked(let holders, let blocked, let areOverdue)):
                 errand.settle(holders, in: part.shard, isImpatient: areOverdue) { [self] result in
