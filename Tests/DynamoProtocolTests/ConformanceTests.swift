@@ -11,7 +11,7 @@ import Testing
         client.expect(
             "UpdateTable",
             "AttributeDefinitions:[\(definitions)],GlobalSecondaryIndexUpdates:[{Create:\(Client.globalIndex)}]",
-            "…{AttributeName:'g',AttributeType:'S'}],KeySchema…")
+            "…{AttributeName:'g',AttributeType:'S'}],KeySchema:…")
     }
 
     @Test func aFlagMayBeInQuotes() {

@@ -189,7 +189,12 @@ extension Shop {
             buffer.readableBytesView.map { String(Int($0) + 256, radix: 16).dropFirst() }.joined()
         }
         let golden = """
-            GOLDEN
+            0574 = 023813d2654a981e910174010170015300019be35597c9c97bfa0163010163015300010001bfc5e80fd0b75f320174000
+                0000001a3185c50000000010100;
+            083813d2654a981e9174 = 0101031a28690da8a8d057b9bb8042daedd58a2f1829af001ef205;
+            08afa78247c6a8203475 = 0001afa78247c6a820340175010170015300013c69a1b6d15cf0d00163010163015300010001a5a9f
+                dd18948c400017400000000000000000000000000000001a3185c5000;
+            0974 = 0000000000000007;
             """
         let rows = try shop.rows(of: .catalogue).dropFirst().map { "\(hex($0.key))=\(hex($0.value));" }.joined()
         #expect(rows == golden.filter { !$0.isWhitespace })

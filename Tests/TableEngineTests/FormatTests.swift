@@ -70,7 +70,7 @@ import Testing
         try shop.draft(.findSource(table: "u"))
         let groups = shop.tables.groups
         shop.tables.wait(.seconds(5))
-        #expect(Set(shop.steps).count == 16)
+        #expect(Set(shop.steps).count == 17)
         for (program, name) in shop.programs {
             for place in 0..<program.readableBytes {
                 shop.tables.groups = [:]
