@@ -30,7 +30,7 @@ final class TableRestorer {
     func start() {
         guard generator.chance(1, in: 3) else { return }
         keep(pausingUpTo: 20_000_000_000) { $0.begin() }
-        keep(pausingUpTo: 2 * longestPause) { $0.count() }
+        keep(pausingUpTo: 2 * longestPause) { $0.count(Self.names[Int($0.generator.below(UInt64(Self.names.count)))]) }
     }
 
     private func keep(pausingUpTo pause: Int64, doing turn: @escaping (TableRestorer) -> Void) {
@@ -72,7 +72,12 @@ final class TableRestorer {
         let request: DraftRequest = .install(draft, itemCount: Self.names.count, source: 1) { old throws(TableError) in
             guard (try? Int(packed: old.settings)) ?? 0 < edition else { throw TableError(.inUse, "a later edition") }
         }
-        send(request) { [unowned self] _ in installed = max(installed, edition) }
+        // Loads that the restore had given up on arrive only now, and some of their steps after the first writes.
+        for name in Self.names + Self.names { send(.load(draft, [Self.item(name, of: edition)])) { _ in } }
+        send(request) { [unowned self] _ in
+            installed = max(installed, edition)
+            if !isStopped { Self.names.forEach(count) }
+        }
     }
 
     /// Repeats a request until it has an answer, or the restore dies.
@@ -88,8 +93,7 @@ final class TableRestorer {
         }
     }
 
-    private func count() {
-        let name: ItemName = Self.names[Int(generator.below(UInt64(Self.names.count)))]
+    private func count(_ name: ItemName) {
         let request: TableRequest = .perform(tables: [Self.table]) { _ throws(TableError) in
             let one: Substitutions = try Substitutions(values: Item([":1": .number(Number(1))]))
             var change: ItemChange = ItemChange(
