@@ -5,6 +5,8 @@
 # shellcheck source=Tests/BlackBox/lib/tables.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/tables.sh"
 require_aws_clients
+# A debug build needs seconds to load these items.
+export TOYSTORE_TIMEOUT=30s
 
 # bears LOAD SCHEME ARGUMENT…: puts a load on a node with these arguments.
 bears() {
@@ -21,3 +23,4 @@ succeeds "$toystore" secret secret
 admin ca >ca.pem || fail "there is no CA"
 bears bodies https --secret-file secret
 bears calls http
+echo "calls for tables stay within the memory limit"
