@@ -114,7 +114,7 @@ private final class SlowShutdown: ChannelOutboundHandler {
         try client.channel.pipeline.syncOperations.addHandler(SlowShutdown(), position: .first)
         client.send("BLPOP q 0", "BLPOP q 0")
         if afterError {
-            client.channel.pipeline.fireErrorCaught(ChannelError.eof)
+            client.channel.pipeline.fireErrorCaught(ChannelError.ioOnClosedChannel)
         } else {
             client.channel.close(promise: nil)
         }
