@@ -48,8 +48,7 @@ struct SampleDatabase {
             + "XREAD BLOCK 0 STREAMS x $,PUBLISH news a,SCAN 0")
     private static let (pin, draft): (UInt64, UInt64) = (1, 2)
 
-    // Each input changes a copy, and libFuzzer has one thread.
-    private nonisolated(unsafe) static let filled: SampleDatabase = {
+    private static let filled: SampleDatabase = {
         var database = SampleDatabase()
         database.run(writes)
         database.run(CopyRequest(.pin, in: 0, copy: pin).encoded)

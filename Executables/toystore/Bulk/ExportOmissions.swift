@@ -21,7 +21,8 @@ struct ExportOmissions: Sendable {
             do throws(CommandFailure) {
                 try await cluster.withMembers(on: console, to: "look for other data") { try await found.search($0) }
             } catch {
-                found.doubt = error.status == .denied ? "the token may not see them all" : "the cluster has not answered"
+                found.doubt =
+                    error.status == .denied ? "the token may not see them all" : "the cluster has not answered"
             }
             return found
         }

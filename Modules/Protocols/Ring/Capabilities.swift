@@ -56,7 +56,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let readBundles: Self = Self(rawValue: 1 << 19)
     /// Fills a table out of sight, and installs it in one step.
     package static let tableDrafts: Self = Self(rawValue: 1 << 20)
-    /// Tells the first attempts of a write from its retries, and keeps receipts within a budget.
+    /// Tells first attempts from retries, and keeps receipts and the outputs of steps within their budgets.
     package static let countedAttempts: Self = Self(rawValue: 1 << 21)
     /// Reads the grants that are limited to some channels.
     package static let channelGrants: Self = Self(rawValue: 1 << 22)
