@@ -15,6 +15,8 @@ private final class SmallNode {
     private(set) var rounds = 0
     private(set) var fetched = 0
     private(set) var peak = 0
+    /// The most that one round has sent.
+    private(set) var sentPeak = 0
     private(set) var stepCount = 0
     private var now = Instant.zero
 
@@ -43,21 +45,22 @@ private final class SmallNode {
             now = time
             plane.expire(at: now, into: &effects)
             let before = fetched
-            var hasSent = false
+            var sent = 0
             for effect in effects.takeAll() {
                 switch effect {
                 case .reply(let outcome, let client):
                     if case .success(.performed(_, let own)) = outcome { results[Int(client)] = own }
                 case .reportCollision: Issue.record("no request has a name")
                 case .perform(let request, let group, let call):
-                    hasSent = true
+                    sent += request.program.readableBytes
                     stepCount += 1
                     let outcome = shop.tables.run(request, on: group)
                     if case .done(let output) = outcome { fetched += output.readableBytes }
                     plane.receive(.answered(outcome, call: call), at: now, into: &effects)
                 }
             }
-            if hasSent { rounds += 1 }
+            if sent > 0 { rounds += 1 }
+            sentPeak = max(sentPeak, sent)
             peak = max(peak, fetched - before)
         }
         return results
@@ -105,6 +108,22 @@ private final class SmallNode {
             let sizes = node.perform(operations.map { [$0] }).joined().map(size)
             #expect(sizes.count { $0 > least } == operations.count && node.peak < SmallNode.replyBytes)
         }
+    }
+
+    @Test func `a transaction sends the entries of many indexes in several rounds`() throws {
+        let node = SmallNode(items: [], bytes: 0)
+        node.shop.edit {
+            $0.schema.indexes = (0..<8).map {
+                IndexSchema(name: "i\($0)", key: Shop.index.key, isGlobal: true, projected: nil)
+            }
+        }
+        let large = Item.Attribute(bytes("v"), .binary(ByteBuffer(repeating: 1, count: 400_000)))
+        let puts = (0..<10).map {
+            (address($0), ItemChange(.put, Item(item("p=k\($0) c=c\($0)").attributes + [large])))
+        }
+        _ = try node.perform([[.write(puts, name: nil)]])[0][0].get()
+        #expect(node.sentPeak < SmallNode.replyBytes)
+        #expect(try node.shop.census()[.item] == 90)
     }
 
     @Test func `a transaction stops fetching once it is too large, even if its conditions fail`() throws {

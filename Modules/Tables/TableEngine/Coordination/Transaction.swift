@@ -89,17 +89,29 @@ final class Transaction {
         if let excess { return abort(.failure(excess)) }
         guard results.allSatisfy({ $0.error == nil }) else { return abort(.success((results, false))) }
         let entries: [RowChange] = promises.flatMap(\.entries)
-        let shards = errand.shards(of: entries.map(\.key))
-        for (_, places) in shards where places.reduce(0, { $0 + entries[$1].byteCount }) > TableLimits.entryBytes {
+        let parts: [WritePlan.Part] = errand.shards(of: entries.map(\.key)).map { shard, places in
+            WritePlan.Part(shard: shard, work: .entries(places.map { entries[$0] }), places: [])
+        }
+        guard parts.allSatisfy({ $0.entryBytes <= TableLimits.entryBytes }) else {
             let reason = "the entries for one shard have more than \(TableLimits.entryBytes >> 20) MiB"
             return abort(.failure(.failed(.notApplied(GroupFailure(.tooLarge, reason)))))
         }
-        let parts: [WritePlan.Part] = shards.map { shard, places in
-            WritePlan.Part(shard: shard, work: .entries(places.map { entries[$0] }), places: [])
-        }
         guard !PlantedBug.entriesFollowTheCommit.isPlanted else { return commit(results, before: parts) }
+        holdEntries(of: parts[...], for: results)
+    }
+
+    /// Sends large entries in several rounds, because a step is a further copy of them.
+    private func holdEntries(of rest: ArraySlice<WritePlan.Part>, for results: [ActionResult]) {
+        guard !rest.isEmpty else { return commit(results, before: []) }
+        var byteCount = 0
+        let round = rest.prefix { part in
+            defer { byteCount += part.entryBytes }
+            return byteCount <= calls.limits.callBytes
+        }
         // Whoever still holds one of these entries has let go of its item, and so is decided.
-        collectPromises(of: parts, mayWait: true) { _ in self.commit(results, before: []) }
+        collectPromises(of: Array(round), mayWait: true) { _ in
+            self.holdEntries(of: rest.dropFirst(round.count), for: results)
+        }
     }
 
     private func commit(_ results: [ActionResult], before late: [WritePlan.Part]) {

@@ -9,6 +9,8 @@ struct WritePlan {
         /// The places of its results among those of the write.
         let places: [Int]
 
+        var entryBytes: Int { if case .entries(let all) = work { all.reduce(0) { $0 + $1.byteCount } } else { 0 } }
+
         /// Two parts that do the same together; `nil` if it cannot be divided.
         var halves: (Part, Part)? {
             func divide<Element>(_ all: [Element], _ work: ([Element]) -> Work) -> (Part, Part)? {
