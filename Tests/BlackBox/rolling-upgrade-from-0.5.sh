@@ -2,7 +2,7 @@
 # runs: release
 # Three nodes of release 0.5 are upgraded one after another, while clients use tables and queues at all of them. boto3
 # repeats some answered calls at other nodes, as if their replies were lost. Each call counts once, transfers keep their
-# sum, a global index equals its table, and no job is lost or repeated.
+# sum, a global index equals its table, and no job is lost or repeated. The mixed cluster restores a backup of 0.5.
 # shellcheck source=Tests/BlackBox/lib/tables.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/tables.sh"
 version=0.5
@@ -14,6 +14,12 @@ require_python_package "$venv" redis 'redis>=5' || exit 1
 export TOYSTORE_TIMEOUT=30s
 with_atomic_port=1
 node_program=$old/toystore-node start_cluster 3 0
+use_tables "${ports[1]}"
+copies=("$venv/bin/python" "$root/Tests/BlackBox/tables/copies.py")
+succeeds "${copies[@]}" fill
+succeeds "${copies[@]}" show orders
+mv out original
+succeeds "$old/toystore" backup backup
 echo 0 >progress
 : >queues.log
 CLIENTS=4 LOST_REPLIES=0.3 "$venv/bin/python" "$root/Tests/BlackBox/tables/faults.py" "$(url 1)" "$(url 2)" "$(url 3)" \
@@ -36,6 +42,15 @@ advances() {
     done
 }
 
+restores_in_place() {
+    "$toystore" restore backup --table orders --replace >out 2>&1 && fail "a mixed cluster has replaced a table" out
+    grep -q 'delete the table' out || fail "the refusal names no remedy" out
+    succeeds "${copies[@]}" delete orders
+    prints 'orders was restored' "$toystore" restore backup --table orders --revive
+    succeeds "${copies[@]}" show orders
+    cmp original out || fail "the restored table differs"
+}
+
 advances "before the upgrade"
 for index in 1 2 3; do
     stop_node "$index"
@@ -50,6 +65,7 @@ for index in 1 2 3; do
         eventually "$programs/toystore" status --check
     done
     (($(grep -c " $version\.0" out) == 3 - index)) || fail "the status has wrong releases" out
+    ((index != 1)) || restores_in_place
 done
 
 touch finish
