@@ -128,7 +128,7 @@ let package = Package(
         tests("Gossip", ["StateMachines", "VirtualTime"]),
         module("Reconciliation", in: "Protocols", ["Hashing"]),
         tests("Reconciliation", ["StateMachines"]),
-        module("RDBFormat", in: "Interfaces", ["StateMachines"]),
+        module("RDBFormat", in: "Redis", ["StateMachines"]),
         tests("RDBFormat", ["StateMachines"]),
         // Layer 2
         module("Coordinator", in: "Protocols", ["PlantedBugs", "StateMachines", "Ring", "Causality"]),
@@ -316,7 +316,7 @@ let package = Package(
                 "NodeDashboard", "NodeGate", "KeyQueries", "HTTPServing", "JSONText", "AccessControl", "ClusterSecrets",
             ]),
         module(
-            "RedisCommands", in: "Interfaces",
+            "RedisCommands", in: "Redis",
             [
                 "StateMachines", "Causality", "Coordinator", "Consensus", "JSONText", "Hashing", "RowGroups",
                 "RDBFormat", deque,
@@ -327,7 +327,7 @@ let package = Package(
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Foundation/CLua"),
         module(
-            "RedisScripts", in: "Interfaces",
+            "RedisScripts", in: "Redis",
             ["CLua", "StateMachines", "Causality", "Coordinator", "RowGroups", "RedisCommands", nioPosix]),
         tests("RedisScripts", ["StateMachines", "Coordinator", "RedisCommands"], excluding: ["replies.txt"]),
         module(
