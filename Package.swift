@@ -212,7 +212,7 @@ let package = Package(
                 "KeyQueries", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "ReplicaHandoff", "Storage",
                 "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "StoreFixture", "ClusterSimulator", "Histories",
-                "VirtualTime", "Consensus", "RowGroups",
+                "VirtualTime", "Consensus", "RowGroups", "GroupKinds", "RedisCommands", "TableEngine", "TableItems",
             ], excluding: ["Traces"]),
         .target(
             name: "StoreFixture", dependencies: ["StateMachines", "Causality", "Ring", "Storage", "NodeCore"],
@@ -319,11 +319,14 @@ let package = Package(
             "RedisCommands", in: "Redis",
             [
                 "StateMachines", "Causality", "Coordinator", "Consensus", "JSONText", "Hashing", "RowGroups",
-                "RDBFormat", deque,
+                "RDBFormat", "PlantedBugs", deque,
             ]),
         tests(
             "RedisCommands", ["StateMachines", "Causality", "Coordinator", "RowGroups", "RDBFormat"],
             excluding: ["Cases"]),
+        module(
+            "GroupKinds", in: "Node",
+            ["StateMachines", "Causality", "ClusterAdministration", "RowGroups", "TableEngine", "RedisCommands"]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Foundation/CLua"),
         module(
@@ -356,6 +359,7 @@ let package = Package(
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
                 "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands", "RowGroups", "TableEngine",
+                "GroupKinds",
             ]),
         tests(
             "NodeRuntime",
@@ -395,7 +399,8 @@ let package = Package(
                 "KeyQueries", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
                 "Consensus", "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
                 "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "Backup", "ProcessOutput", deque,
-                "AccessControl", "LoadControl", "RowGroups", "TableItems", "TableEngine",
+                "AccessControl", "LoadControl", "RowGroups", "TableItems", "TableEngine", "RedisCommands", "GroupKinds",
+                "ClusterAdministration",
             ]),
         tests(
             "ClusterSimulator",

@@ -41,7 +41,7 @@ struct WorldArguments: ParsableArguments {
     @Option(help: "Whether further clients use groups, which implies --atomic true: true or false.")
     var groups: Bool = false
 
-    @Option(help: "Whether those clients use tables instead, which implies --groups true: true or false.")
+    @Option(help: "Whether those clients use tables and Redis instead, which implies --groups true: true or false.")
     var tables: Bool = false
 
     @Option(help: "Whether drills follow in which full nodes expire values early: true or false.")

@@ -452,6 +452,18 @@
     case abandonedDraftStays
     /// A restored table is used while some shards still serve the table that it replaces.
     case arrivingTableIsUsed
+    /// Expiry takes 256 keys whatever they weigh, so large ones that expire together stop it for good.
+    case expiryIgnoresItsRoom
+    /// A table and its indexes are removed in one step, which large items make too large for good.
+    case tableIsDroppedInOneStep
+    /// The upkeep never visits a group again after a visit has failed.
+    case failedVisitIsTheLast
+    /// The upkeep does not report work that keeps failing.
+    case upkeepFailsSilently
+    /// A transaction of a database runs although a watched key has changed.
+    case execIgnoresWatch
+    /// A database that follows a Redis applies a repeated command again.
+    case followerRepeatsCommands
     /// A key expires early although one of its values has no expiry.
     case lastingSiblingExpiresEarly
     /// A key with a register expires early.

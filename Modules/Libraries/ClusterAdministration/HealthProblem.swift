@@ -2,7 +2,8 @@
 public struct HealthProblem: Hashable, Sendable, Codable {
     /// The kinds that this release reports, the most urgent first.
     package enum Kind: String, CaseIterable, Sendable {
-        case split, quorum, storage, damage, clock, unreachable, unready, stuck, reaping, quarantine, moving, catchup
+        case split, quorum, storage, damage, clock, unreachable, unready, stuck, upkeep, reaping, quarantine, moving,
+            catchup
     }
 
     /// The kind of the problem, in one word. `CommandLine.md` lists the kinds; later releases may add some.

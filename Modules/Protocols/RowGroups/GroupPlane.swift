@@ -36,6 +36,11 @@ package struct GroupPlane: StateMachine {
 
     package var nextDeadline: Instant? { deadlines.earliest }
 
+    /// Returns why this node has left some unused pages of a group behind, if it has.
+    package func sweepFailure(of name: ByteBuffer) -> GroupFailure? {
+        slots[name].flatMap { groups[$0]?.runner.sweeper.setback }
+    }
+
     package mutating func receive(
         _ event: consuming GroupEvent, at now: Instant, into effects: inout Effects<GroupEffect>
     ) {

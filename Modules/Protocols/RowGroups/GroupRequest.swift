@@ -29,6 +29,13 @@ package enum GroupOutcome: Equatable, Sendable {
     case notApplied(GroupFailure)
     /// The program may have run, once. It does not run after a write that its node sends later.
     case unknown(GroupFailure)
+
+    package var failure: GroupFailure? {
+        switch self {
+        case .done: nil
+        case .notApplied(let failure), .unknown(let failure): failure
+        }
+    }
 }
 
 /// Why a request has no output.

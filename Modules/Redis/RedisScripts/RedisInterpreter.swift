@@ -2,7 +2,6 @@ import Causality
 import Coordinator
 import NIOPosix
 import RedisCommands
-import RowGroups
 import StateMachines
 
 /// Runs the programs of the Redis port, on any number of threads. Each has its own Lua, from its first script on.
@@ -28,13 +27,9 @@ package enum RedisInterpreter {
         }
     }
 
-    /// Runs the first `DatabaseStep` of a program on the rows of a database.
-    package static func run(
-        _ program: ByteBuffer, on rows: GroupRows, at time: CommonTime, within limits: DatabaseLimits
-    ) throws(GroupFailure) -> ProgramEnd {
-        try DatabaseRun.perform(program, on: rows, at: time, within: limits) { (script, context) throws(KeyFailure) in
-            try engine().run(script, in: &context)
-        }
+    /// Runs a script of a database.
+    package static func run(_ script: Program.Script, in context: inout Program.Context) throws(KeyFailure) -> Reply {
+        try engine().run(script, in: &context)
     }
 
     /// Does a job on the thread for programs that need no proposer, and must not hold up an event loop.

@@ -58,8 +58,6 @@ package enum TableGroup: Hashable, Sendable {
     case catalogue
     case shard(Int)
 
-    package static let prefix: ByteBuffer = ByteBuffer(string: "tables/")
-
     package var name: ByteBuffer {
         switch self {
         case .catalogue: ByteBuffer(string: "tables/catalogue")

@@ -9,13 +9,15 @@ package enum TableEvent: Sendable {
     case answered(GroupOutcome, call: UInt64)
     /// Whether all members have the capability `countedAttempts`. A new plane assumes so.
     case attemptsAreCounted(Bool)
-    /// Some node has to get this for each group that exists, every few seconds.
+    /// The `GroupUpkeep` wants a group visited.
     case visitIsDue(TableGroup)
 }
 
 /// What a ``TablePlane`` wants done.
 package enum TableEffect: Sendable {
     case reply(TableOutcome, client: UInt64)
+    /// Tell the `GroupUpkeep` that a visit has ended.
+    case endVisit(TableGroup, VisitResult)
     /// Tell the operator that two requests for a table had the same invocation.
     case reportCollision(table: String)
     /// Have ``TableInterpreter`` run a program on a group, and report its outcome.
@@ -26,13 +28,13 @@ package enum TableEffect: Sendable {
 package final class TablePlane: StateMachine {
     private let calls: Calls
     private let catalogue: Catalogue
-    private let upkeep: Upkeep
+    private let visits: Visits
 
     /// Creates the plane of a node. The seed has to differ for each process, because IDs are drawn from it.
     package init(limits: TableLimits = TableLimits(), seed: UInt64) {
         calls = Calls(limits: limits, seed: seed)
         catalogue = Catalogue(calls)
-        upkeep = Upkeep(catalogue)
+        visits = Visits(catalogue: catalogue)
     }
 
     deinit {
@@ -55,7 +57,7 @@ package final class TablePlane: StateMachine {
             serve(request) { [calls] in calls.effects.append(.reply($0, client: client)) }
         case .answered(let outcome, let call): calls.receive(outcome, of: call)
         case .attemptsAreCounted(let areCounted): calls.countsAttempts = areCounted
-        case .visitIsDue(let group): upkeep.visit(group)
+        case .visitIsDue(let group): visits.visit(group) { [calls] in calls.effects.append(.endVisit(group, $0)) }
         }
         pass(into: &effects)
     }

@@ -9,7 +9,7 @@ package enum CountedEvent: Int, CaseIterable, Sendable {
     case redisConnection, redisConnectionRejected, redisError, redisMalformed, redisOutOfMemory, redisTimeout
     case redisRefusal
     case groupDone, groupNotApplied, groupUnknown, groupBatch
-    case invocationCollision
+    case invocationCollision, failedVisit
 
     // Atomic operations
     case atomicDone, atomicConditionFailed, atomicNotApplied, atomicUnknown, atomicFallback

@@ -112,6 +112,9 @@ extension MetricCatalogue {
             "Batches of such requests that this node has run. Their heads and pages count as requests of Redis.",
             of: .groupBatch),
         .counter(
+            "toystore_upkeep_failures_total",
+            "Rounds of expiry and other upkeep of a database or of the tables that have failed.", of: .failedVisit),
+        .counter(
             "toystore_lost_peer_connections_total",
             "Connections to other nodes that were lost. Each event loop has its own.", of: .peerConnectionLost),
         .counter(

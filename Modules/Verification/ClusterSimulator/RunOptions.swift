@@ -22,7 +22,7 @@ public struct RunOptions: Sendable {
     package var hasFeeds: Bool = false
     /// Whether further clients use groups. It counts only together with ``isAtomic``.
     package var hasGroups: Bool = false
-    /// Whether those clients use tables, in place of bare rows. It counts only together with ``hasGroups``.
+    /// Whether those clients use tables and databases, in place of bare rows. It counts only with ``hasGroups``.
     package var hasTables: Bool = false
     /// Whether the run ends with the drills for early expiry. It counts only together with ``isReaping``.
     package var hasCache: Bool = false

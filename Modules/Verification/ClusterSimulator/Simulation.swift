@@ -179,7 +179,7 @@ public final class Simulation {
         if options.isListing { world.after(0, .listingTurn) }
         feeds?.start(keys: workload.history.keys)
         if let groups { groups.clients.start(in: groups) }
-        tables?.clients.start()
+        tables?.users.start()
         injector.begin(in: world)
         if options.isReaping, injector.options[.replay] > 0 { world.lateCopies = LateCopies(seed: ~options.seed) }
         let began = world.now

@@ -11,9 +11,9 @@ package final class HostedGroups {
     package struct Configuration {
         let keys: GroupKeys
         let limits: GroupLimits
-        let interpreter: GroupInterpreter
+        let interpreter: (_ group: ByteBuffer) -> GroupInterpreter
 
-        package init(keys: GroupKeys, limits: GroupLimits, interpreter: @escaping GroupInterpreter) {
+        package init(keys: GroupKeys, limits: GroupLimits, interpreter: @escaping (ByteBuffer) -> GroupInterpreter) {
             self.keys = keys
             self.limits = limits
             self.interpreter = interpreter
@@ -48,6 +48,11 @@ package final class HostedGroups {
     /// Returns the outcomes of requests since the last call.
     package func takeOutcomes() -> [(outcome: GroupOutcome, client: UInt64)] { exchange(&outcomes, with: []) }
 
+    package func inspect(_ group: ByteBuffer) -> GroupInspection {
+        GroupInspection(
+            hasHead: node.reader.hasHead(of: group, in: node.view), sweepFailure: plane.sweepFailure(of: group))
+    }
+
     func post(_ event: GroupEvent) { node.inbox.emit(.group(event)) }
 
     func post(_ response: KeyResponse, client: UInt64) {
@@ -75,7 +80,8 @@ package final class HostedGroups {
     }
 
     func perform(_ batch: GroupBatch) {
-        let result: BatchResult = batch.perform(interpreter: configuration.interpreter) { [node, configuration] name in
+        let result: BatchResult = batch.perform(interpreter: configuration.interpreter(batch.group)) {
+            [node, configuration] name in
             let key: ByteBuffer = configuration.keys.page(name, of: batch.group)
             let token: UInt64 = node.view.ring.tokenSpace.token(of: key).value
             return (try? node.reader.read(token: token, key: key)).flatMap(GroupKeys.value)
@@ -108,17 +114,6 @@ package final class HostedGroups {
             case .key(let request): node.begin(request, client: number | Self.callBit, at: now, into: &effects)
             case .listing(let request): node.inbox.emit(.control(.list(request, request: number | Self.callBit)))
             }
-        }
-    }
-}
-
-extension ClusterView {
-    /// Returns the replicas of a head that can be reached, in the order in which they would coordinate its writes.
-    package func runners(forHead key: ByteBuffer) -> [NodeID] {
-        let replicas: ReplicaSet = ring.replicas(of: ring.partition(of: ring.tokenSpace.token(of: key)))
-        let reachable: [Int] = replicas.indices.filter { isReachable(replicas[$0]) }
-        return (reachable.filter(replicas.holds) + reachable.filter { !replicas.holds(at: $0) }).map {
-            id(of: replicas[$0])
         }
     }
 }

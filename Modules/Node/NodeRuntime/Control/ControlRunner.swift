@@ -236,7 +236,7 @@ final class ControlRunner: @unchecked Sendable {
         statistics.problems = machine.problems(
             of: storage.reader, acceptsWrites: acceptsWrites, failure: storage.writeFailure,
             isDiskHanging: storage.isHanging)
-        statistics.problems? += groups?.scrub.problems ?? []
+        statistics.problems? += groups?.upkeep.problems ?? []
         statistics.diskBytes = storage.diskBytes.map { UInt64($0) }
         return statistics
     }

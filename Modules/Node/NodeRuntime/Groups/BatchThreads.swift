@@ -1,3 +1,4 @@
+import GroupKinds
 import Hashing
 import NodeCore
 import RedisCommands
@@ -6,7 +7,6 @@ import Ring
 import RowGroups
 import StateMachines
 import Storage
-import TableEngine
 
 /// Runs the batches of groups on the ``ProgramThreads``.
 ///
@@ -20,29 +20,30 @@ struct BatchThreads: Sendable {
     let storage: StorageRunner
     let view: ClusterView
     let limits: DatabaseLimits
-    let scrub: GroupScrub
+    let driver: GroupDriver
 
-    /// Passes each result once, in one call or in several.
-    func run(_ batches: ArraySlice<GroupBatch>, then deliver: @escaping @Sendable ([BatchResult]) -> Void) {
+    /// Passes each result to the driver, in one call or in several.
+    func run(_ batches: ArraySlice<GroupBatch>) {
         storage.programs.perform {
             let end: Instant = Clock.now().advanced(by: Self.sharedTime)
             var (rest, results): (ArraySlice<GroupBatch>, [BatchResult]) = (batches, [])
             while results.isEmpty || Clock.now() < end, let batch = rest.popFirst() { results.append(perform(batch)) }
-            deliver(results)
+            driver.receive(results)
             for half in [rest.prefix(rest.count / 2), rest.dropFirst(rest.count / 2)] where !half.isEmpty {
-                run(half, then: deliver)
+                run(half)
             }
         }
     }
 
     private func perform(_ batch: GroupBatch) -> BatchResult {
         let end: Instant = Clock.now().advanced(by: Self.batchTime)
+        let kind = GroupKind(name: batch.group)
+        let interpreters = GroupInterpreters(databases: limits, scripts: RedisInterpreter.run(_:in:))
         return batch.perform { (program, rows) throws(GroupFailure) in
-            if let end = try GroupScrubProgram.run(program, on: rows) { return end }
-            defer { scrub.note(rows.failure, in: batch.group) }
-            return try batch.group.begins(with: TableGroup.prefix)
-                ? TableInterpreter.run(program, on: rows, at: storage.time.read())
-                : RedisInterpreter.run(program, on: rows, at: storage.time.read(), within: limits)
+            defer {
+                if rows.failure?.kind == .damaged, !ScrubProgram.matches(program) { driver.noteDamage(in: batch.group) }
+            }
+            return try interpreters.run(program, on: rows, of: kind, at: storage.time.read())
         } load: { name in
             let key: ByteBuffer = GroupKeys.standard.page(name, of: batch.group)
             return (try? storage.reader.read(token: view.ring.tokenSpace.token(of: key).value, key: key)).flatMap(

@@ -1,6 +1,7 @@
 import Causality
 import ConnectionAdmission
 import Coordinator
+import GroupKinds
 import Hashing
 import NIOCore
 import NodeCore
@@ -8,17 +9,15 @@ import NodeGate
 import NodeMetrics
 import RPC
 import RedisCommands
-import RedisScripts
 import Ring
 import RowGroups
 import StateMachines
 import Storage
 import Synchronization
-import TableEngine
 import WireFormat
 
 /// Drives the `GroupPlane` on one event loop. It has connections of its own, so transfers do not delay its questions.
-// Unchecked, because its variables are only used on that event loop. Other threads go through the inbox.
+// Unchecked, because its variables are only used on that event loop, as it asserts. Other threads use the inbox.
 final class GroupDriver: GroupService, @unchecked Sendable {
     typealias Completion = @Sendable (GroupOutcome) -> Void
 
@@ -26,6 +25,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         case request(GroupRequest, group: ByteBuffer, client: UInt64, Completion)
         case event(GroupEvent)
         case ran([BatchResult])
+        case damage(group: ByteBuffer)
         case view(ClusterView)
         case reconnect(NodeID)
     }
@@ -33,7 +33,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     static let stopped: GroupFailure = GroupFailure(.unavailable, "this node is stopping: use another one")
 
     let tables: TableDriver
-    let scrub: GroupScrub
+    let upkeep: UpkeepDriver
     /// What other threads have left; `nil` once the driver has stopped.
     private let inbox: Mutex<[Input]?> = Mutex([])
     private let lastClient: Atomic<UInt64> = Atomic(0)
@@ -42,13 +42,12 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     private let shard: ShardRunner
     private let control: ControlRunner
     private let limits: DatabaseLimits
-    /// The batches of tables in this turn.
-    private var tableBatches: [GroupBatch] = []
+    /// The batches of this turn that can share a thread.
+    private var shortBatches: [GroupBatch] = []
     private var view: ClusterView
     /// Why the cluster cannot have groups yet.
     private var refusal: GroupFailure?
     private var plane: GroupPlane
-    private var upkeep: DatabaseUpkeep = DatabaseUpkeep(at: Clock.now())
     private var effects: Effects<GroupEffect> = Effects()
     private var clients: [UInt64: Completion] = [:]
     /// The answers of this turn, by connection.
@@ -64,7 +63,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         (self.view, self.shards, self.control, self.limits) = (view, shards, control, limits)
         shard = shards[shards.count - 1]
         tables = TableDriver(on: shard.eventLoop, observers: control.observers, unread: unread)
-        scrub = GroupScrub(control: control)
+        upkeep = UpkeepDriver(on: shard.eventLoop, control: control)
         var own: GroupLimits = GroupLimits()
         own.cacheBytes = min(own.cacheBytes, (memoryLimit ?? .max) / 32)
         plane = GroupPlane(own: view.own, limits: own, seed: .random(in: 0 ... .max))
@@ -73,10 +72,10 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     // MARK: - From any thread
 
     func start(dialer: PeerDialer) {
-        scrub.start(with: self)
         shard.eventLoop.execute {
             self.peers = PeerConnections(
                 with: dialer, on: self.shard.eventLoop, delegate: self, seed: .random(in: 0 ... .max))
+            self.upkeep.start(with: self)
             self.handle(.view(self.view), at: Clock.now())
             self.tables.start(with: self)
             self.takeTurn()
@@ -91,15 +90,19 @@ final class GroupDriver: GroupService, @unchecked Sendable {
 
     func receive(_ event: GroupEvent) { post(.event(event)) }
 
+    func receive(_ results: [BatchResult]) { post(.ran(results)) }
+
+    func noteDamage(in group: ByteBuffer) { post(.damage(group: group)) }
+
     func adopt(_ view: ClusterView) { post(.view(view)) }
 
     func reconnect(to node: NodeID) { post(.reconnect(node)) }
 
     /// Closes the connections, and gives each request its outcome.
     func stop() async {
-        scrub.stop()
         try? await shard.eventLoop.submit {
             self.timer.cancel()
+            self.upkeep.stop()
             self.tables.stop()
             self.peers.take()?.close()
             for case .request(_, _, _, let completion) in self.inbox.withLock({ $0.take() }) ?? [] {
@@ -119,19 +122,25 @@ final class GroupDriver: GroupService, @unchecked Sendable {
 
     // MARK: - On the event loop
 
+    func inspect(_ group: ByteBuffer) -> GroupInspection {
+        shard.eventLoop.assertInEventLoop()
+        return GroupInspection(
+            hasHead: control.storage.reader.hasHead(of: group, in: view), sweepFailure: plane.sweepFailure(of: group))
+    }
+
     private func takeTurn() {
+        shard.eventLoop.assertInEventLoop()
         guard let peers else { return }
         let now: Instant = Clock.now()
         for input in inbox.withLock({ exchange(&$0, with: []) }) ?? [] { handle(input, at: now) }
         plane.expire(at: now, into: &effects)
-        for database in upkeep.takeDue(at: now) { maintain(database, at: now) }
         for effect in effects.takeAll() { carryOut(effect, at: now) }
-        if !tableBatches.isEmpty { run(exchange(&tableBatches, with: [])[...]) }
+        if !shortBatches.isEmpty { run(exchange(&shortBatches, with: [])[...]) }
         peers.flush()
         for (connection, own) in exchange(&answers, with: [:]) {
             ShardRunner.owner(of: connection, in: shards)?.answer(own, over: connection)
         }
-        timer.arm(at: plane.nextDeadline.orEarlier(upkeep.nextDeadline), now: now, on: shard.eventLoop) {
+        timer.arm(at: plane.nextDeadline, now: now, on: shard.eventLoop) {
             self.timer.cancel()
             self.takeTurn()
         }
@@ -147,6 +156,8 @@ final class GroupDriver: GroupService, @unchecked Sendable {
             plane.receive(event, at: now, into: &effects)
         case .ran(let results):
             for result in results { plane.receive(.ran(result), at: now, into: &effects) }
+        case .damage(let group):
+            upkeep.receive(.metDamage(group: group), at: now)
         case .view(let next):
             view = next
             refusal = next.refusalOfGroups.map { GroupFailure(.invalid, $0) }
@@ -154,7 +165,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
             endpoints.update(from: next, on: peers)
             plane.receive(
                 .placementChanged { next.runners(forHead: GroupKeys.standard.head(of: $0)) }, at: now, into: &effects)
-            for database in DatabaseStep.databases { upkeep.noteChange(of: database, at: now) }
+            upkeep.adopt(next)
         case .reconnect(let node):
             peers?.retry(node)
         }
@@ -177,19 +188,19 @@ final class GroupDriver: GroupService, @unchecked Sendable {
             answers[caller.connection, default: []].append((answer, caller.requestID))
         case .run(let batch):
             control.observers.count(.groupBatch)
-            // A database may have a slow script, for which no other group should wait.
-            if batch.group.begins(with: TableGroup.prefix) { tableBatches.append(batch) } else { run([batch]) }
+            if GroupKind(name: batch.group)?.runsScripts == true { run([batch]) } else { shortBatches.append(batch) }
         case .store(let call, let group, let number, let usesReserve):
-            if case .swapHead = call, let database = DatabaseStep.groups.firstIndex(of: group) {
-                upkeep.noteChange(of: database, at: now)
+            if case .swapHead = call, GroupKind(name: group)?.expiresPromptly == true {
+                upkeep.receive(.changed(group: group), at: now)
             }
             let keys: GroupKeys = .standard
             switch keys.request(for: call, of: group, usesReserve: usesReserve) {
             case .key(let request):
                 shard.serve(request, via: .redis) { [control] response in
-                    PageSearch.settle(response, to: call, of: group, through: control) {
-                        self.receive(.stored($0, call: number))
+                    guard let search = PageSearch(after: response, to: call, of: group) else {
+                        return self.receive(.stored(keys.result(of: response), call: number))
                     }
+                    search.run(through: control) { self.receive(.stored($0, call: number)) }
                 }
             case .listing(let request):
                 control.eventLoop.execute {
@@ -200,35 +211,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     }
 
     private func run(_ batches: ArraySlice<GroupBatch>) {
-        let runner: BatchThreads = BatchThreads(storage: control.storage, view: view, limits: limits, scrub: scrub)
-        runner.run(batches) { self.post(.ran($0)) }
-    }
-
-    /// Returns whether a group exists, and this node is its runner.
-    func isRunner(of group: ByteBuffer) -> Bool {
-        let head: ByteBuffer = GroupKeys.standard.head(of: group)
-        guard view.runners(forHead: head).first == view.own else { return false }
-        if case .absent? = try? control.storage.reader.readIfCached(
-            token: view.ring.tokenSpace.token(of: head).value, key: head)
-        {
-            return false
-        }
-        return true
-    }
-
-    /// Frees what has expired in a database that this node runs.
-    private func maintain(_ database: Int, at now: Instant) {
-        let group: ByteBuffer = DatabaseStep.groups[database]
-        guard isRunner(of: group) else { return }
-        if upkeep.beginVisit(of: database, at: now) { receive(.sweepIsDue(group: group)) }
-        var program: ByteBuffer = ByteBuffer()
-        DatabaseStep(.expire, in: database).encode(into: &program)
-        _ = perform(GroupRequest(program: program, isRead: true), on: group) { [control] outcome in
-            let output: StepOutput? =
-                if case .done(let bytes) = outcome { try? StepOutput.all(in: bytes).first } else { nil }
-            self.upkeep.endVisit(of: database, with: output?.reply, at: Clock.now())
-            if let messages = output?.messages, !messages.isEmpty { control.publish(messages) }
-        }
+        BatchThreads(storage: control.storage, view: view, limits: limits, driver: self).run(batches)
     }
 }
 

@@ -10,13 +10,10 @@ import Synchronization
 import TableEngine
 
 /// Drives the `TablePlane` on the event loop of the ``GroupDriver``, which runs its steps.
-// Unchecked, because its variables are only used on that event loop. Other threads go through the inbox.
+// Unchecked, because its variables are only used on that event loop, as it asserts. Other threads use the inbox.
 final class TableDriver: TableService, @unchecked Sendable {
     typealias Completion = @Sendable (TableOutcome) -> Void
 
-    private static let visitInterval: Duration = .seconds(5)
-    /// The visits from one full sweep of a group to the next: an hour.
-    private static let sweepVisits: Int = 720
     private static let warningInterval: Duration = .seconds(600)
 
     /// The requests that other threads have left; `nil` once the driver has stopped.
@@ -32,7 +29,6 @@ final class TableDriver: TableService, @unchecked Sendable {
     private var effects: Effects<TableEffect> = Effects()
     private var clients: [UInt64: Completion] = [:]
     private var lastClient: UInt64 = 0
-    private var visits: (count: Int, next: Instant) = (0, Clock.now().advanced(by: visitInterval))
     private var timer: DeadlineTimer = DeadlineTimer()
     private var nextWarning: Instant = Clock.now()
 
@@ -83,6 +79,7 @@ final class TableDriver: TableService, @unchecked Sendable {
     }
 
     private func takeTurn() {
+        eventLoop.assertInEventLoop()
         guard let groups else { return }
         let now: Instant = Clock.now()
         plane.note(unreadBytes: replies.unread.byteCount)
@@ -97,43 +94,33 @@ final class TableDriver: TableService, @unchecked Sendable {
             plane.receive(.requested(request, client: lastClient), at: now, into: &effects)
         }
         plane.expire(at: now, into: &effects)
-        if visits.next <= now { visit(groups, at: now) }
         carryOutEffects(through: groups, at: now)
     }
 
-    private func receive(_ outcome: GroupOutcome, of call: UInt64) {
+    func receive(_ event: TableEvent) {
+        eventLoop.assertInEventLoop()
         guard let groups else { return }
         let now: Instant = Clock.now()
         plane.note(unreadBytes: replies.unread.byteCount)
-        plane.receive(.answered(outcome, call: call), at: now, into: &effects)
+        plane.receive(event, at: now, into: &effects)
         carryOutEffects(through: groups, at: now)
-    }
-
-    private func visit(_ groups: GroupDriver, at now: Instant) {
-        visits = (visits.count + 1, now.advanced(by: Self.visitInterval))
-        for (place, group) in TableLimits().groups.enumerated() where refusal == nil && groups.isRunner(of: group.name)
-        {
-            plane.receive(.visitIsDue(group), at: now, into: &effects)
-            if (visits.count + 10 * place).isMultiple(of: Self.sweepVisits) {
-                groups.receive(.sweepIsDue(group: group.name))
-            }
-        }
     }
 
     private func carryOutEffects(through groups: GroupDriver, at now: Instant) {
         for effect in effects.takeAll() {
             switch effect {
             case .reply(let outcome, let client): clients.removeValue(forKey: client)?(outcome)
+            case .endVisit(let group, let result): groups.upkeep.receive(.visited(result, group: group.name), at: now)
             case .reportCollision(let table):
                 observers.count(.invocationCollision)
                 guard nextWarning <= now else { break }
                 nextWarning = now.advanced(by: Self.warningInterval)
                 observers.log?.noteCollision(in: table)
             case .perform(let request, let group, let call):
-                _ = groups.perform(request, on: group) { self.receive($0, of: call) }
+                _ = groups.perform(request, on: group) { self.receive(.answered($0, call: call)) }
             }
         }
-        timer.arm(at: plane.nextDeadline.orEarlier(visits.next), now: now, on: eventLoop) {
+        timer.arm(at: plane.nextDeadline, now: now, on: eventLoop) {
             self.timer.cancel()
             self.takeTurn()
         }

@@ -1,5 +1,6 @@
 import Causality
 import Gossip
+import GroupKinds
 import Logging
 import NodeCore
 import RPC
@@ -38,6 +39,16 @@ struct ObservationLogger: Sendable {
         logger.warning(
             "a collision of invocation IDs: two calls had the same one, and both were served; but a retry can be taken for the other call, and its write is then lost. Give forked clients their own random numbers, or start the nodes with --invocation-ids ignore",
             metadata: ["table": "\(table)"])
+    }
+
+    /// Logs the problems of the upkeep that have begun or ended.
+    func note(upkeep problems: [UpkeepProblem], after earlier: [UpkeepProblem]) {
+        for problem in problems where !earlier.contains(where: { $0.summary == problem.summary }) {
+            logger.warning("\(problem.health.message)")
+        }
+        for problem in earlier where !problems.contains(where: { $0.summary == problem.summary }) {
+            logger.notice("this node no longer finds that \(problem.summary)")
+        }
     }
 
     private func note(_ observation: NodeObservation) {

@@ -138,9 +138,10 @@ package final class GroupRows {
 
     /// Removes the rows of a range, at a cost that depends on neither their number nor their size.
     package func remove(_ range: KeyRange) throws(GroupFailure) {
-        let first: [Row] = try rows(in: range, limit: Self.smallRange + 1, byteLimit: limits.pageBytes)
+        let byteLimit = TreeEditor.areRemovalsCostly ? .max : limits.pageBytes
+        let first: [Row] = try rows(in: range, limit: Self.smallRange + 1, byteLimit: byteLimit)
         let byteCount: Int = first.reduce(0) { $0 + $1.key.readableBytes + $1.value.readableBytes }
-        guard first.count > Self.smallRange || byteCount >= limits.pageBytes else {
+        guard first.count > Self.smallRange || byteCount >= byteLimit else {
             for row in first { try remove(row.key) }
             return
         }

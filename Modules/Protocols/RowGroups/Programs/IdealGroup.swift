@@ -17,17 +17,23 @@ package struct IdealGroup {
     package mutating func run(seed: UInt64, _ program: (GroupRows) throws(GroupFailure) -> ProgramEnd)
         throws(GroupFailure) -> ProgramEnd
     {
-        let reader: PageReader = PageReader(cache: cache) { [pages] in pages[$0] }
-        let rows: GroupRows = GroupRows(trees, version: 0, reader: reader, limits: storage ?? GroupLimits(), seed: seed)
-        let end: ProgramEnd = try program(rows)
-        if let failure = rows.failure { throw failure }
-        guard end.awaited.isEmpty else { return end }
-        trees = rows.trees
+        let end = try edit(seed: seed, program)
         if storage != nil {
             var flush: Flush = Flush(head: 0, version: 0, firstNumber: UInt64(pages.count), cache: cache)
             flush.addPages(below: &trees.root)
             for page in flush.pages { pages[page.name] = page.bytes }
         }
+        return end
+    }
+
+    private mutating func edit(seed: UInt64, _ program: (GroupRows) throws(GroupFailure) -> ProgramEnd)
+        throws(GroupFailure) -> ProgramEnd
+    {
+        let reader: PageReader = PageReader(cache: cache) { [pages] in pages[$0] }
+        let rows: GroupRows = GroupRows(trees, version: 0, reader: reader, limits: storage ?? GroupLimits(), seed: seed)
+        let end: ProgramEnd = try program(rows)
+        if let failure = rows.failure { throw failure }
+        if end.awaited.isEmpty { trees = rows.trees }
         return end
     }
 }

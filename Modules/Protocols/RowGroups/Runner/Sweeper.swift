@@ -38,6 +38,12 @@ struct Sweeper {
     private var doomed: [PageName] = []
     private var calls: [UInt64: Call] = [:]
     private var isReading: Bool = false
+    /// The failure of a call since the last full sweep began, and that of the sweep before it.
+    private var failure: GroupFailure?
+    private var earlierFailure: GroupFailure?
+
+    /// Why pages were left behind, until a full sweep has ended without a failure.
+    var setback: GroupFailure? { failure ?? earlierFailure }
 
     var isIdle: Bool { calls.isEmpty && !needsSwap && firstCursor == 0 }
 
@@ -76,6 +82,7 @@ struct Sweeper {
 
     mutating func handle(_ result: StoreResult, of number: UInt64) {
         guard let call = calls.removeValue(forKey: number) else { return }
+        if case .failed(let cause, _) = result { failure = cause }
         switch call {
         case .deleting:
             if result != .written { requestFullSweep() }
@@ -104,6 +111,7 @@ struct Sweeper {
         while calls.count < GroupLimits.pagesInFlight, let name = doomed.popLast() {
             calls[context.call(.deletePage(name))] = .deleting
         }
+        if case .none = sweep, calls.isEmpty { earlierFailure = nil }
     }
 
     private mutating func beginRead(_ context: inout GroupContext) {
@@ -127,6 +135,7 @@ struct Sweeper {
                 read(.readPage(top.name, isFromAll: false), for: .opening(top, pinned: pinned), &context)
             } else if let ticks = overdueTicks, ticks >= context.limits.sweepTicks {
                 (sweep, overdueTicks) = (.listing, nil)
+                earlierFailure = failure.take()
                 beginRead(&context)
             }
         }

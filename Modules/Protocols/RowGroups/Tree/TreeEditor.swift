@@ -11,6 +11,11 @@ struct Garbage: Equatable, Sendable {
 /// Changes trees in memory. It copies each stored page that it touches, so earlier roots stay as they are. After a
 /// failure, the root that it was given must not be used.
 struct TreeEditor {
+    /// What two planted bugs have in common: large rows are removed one by one, and count against the limit.
+    static var areRemovalsCostly: Bool {
+        PlantedBug.expiryIgnoresItsRoom.isPlanted || PlantedBug.tableIsDroppedInOneStep.isPlanted
+    }
+
     private(set) var garbage: [Garbage] = []
     /// The size of what it was given and has copied.
     private(set) var byteCount: Int = 0
@@ -155,7 +160,7 @@ struct TreeEditor {
 
     private mutating func count(_ rows: PackedRows) throws(GroupFailure) {
         byteCount += rows.bytes.readableBytes
-        guard byteCount - freedBytes <= limits.programBytes else {
+        guard byteCount - (Self.areRemovalsCostly ? 0 : freedBytes) <= limits.programBytes else {
             throw .tooLarge("the change", limit: limits.programBytes)
         }
     }

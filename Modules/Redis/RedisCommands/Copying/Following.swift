@@ -1,3 +1,4 @@
+import PlantedBugs
 import RowGroups
 import StateMachines
 
@@ -53,7 +54,7 @@ struct Following {
         var (rest, number): (ByteBuffer, UInt64) = (request.bytes, request.number)
         while rest.readableBytes > 0 {
             let arguments: [ByteBuffer] = try rest.decodeStrings("command")
-            if number >= state.next { try run(arguments, in: database) }
+            if number >= state.next || PlantedBug.followerRepeatsCommands.isPlanted { try run(arguments, in: database) }
             number &+= 1
         }
         state.next = max(state.next, number)

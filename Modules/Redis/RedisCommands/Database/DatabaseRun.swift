@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import PlantedBugs
 import RowGroups
 import StateMachines
 
@@ -53,7 +54,8 @@ package struct DatabaseRun {
             return try run(call)
         case .transaction(let calls, let keys, let stamps):
             let current: Reply = try database.attempt { .array(try keys.map { try stamp(of: $0, isWatching: false) }) }
-            return current == .array(stamps.map(Reply.integer)) ? try run(all: calls) : .nullArray
+            let isUnchanged = current == .array(stamps.map(Reply.integer)) || PlantedBug.execIgnoresWatch.isPlanted
+            return isUnchanged ? try run(all: calls) : .nullArray
         case .watch(let keys):
             return try database.attempt { .array(try keys.map { try stamp(of: $0, isWatching: true) }) }
         case .sizes:
@@ -86,8 +88,9 @@ package struct DatabaseRun {
     }
 
     private func run(_ call: Program.Step) throws(GroupFailure) -> Reply {
-        let start: ContinuousClock.Instant = .now
-        defer { database.output.microseconds.append(Int(start.duration(to: .now).nanoseconds / 1000)) }
+        let clock = database.access.limits.clocks.steady
+        let start = clock()
+        defer { database.output.microseconds.append(Int(clock() - start) / 1000) }
         switch call {
         case .command(let arguments):
             let name: String = arguments.first?.keyword ?? ""

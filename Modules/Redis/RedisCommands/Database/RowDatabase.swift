@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import PlantedBugs
 import RowGroups
 import StateMachines
 
@@ -46,7 +47,8 @@ package final class RowDatabase {
     private var stamps: SeededGenerator
     private var messageBytes: Int = 0
     private var tracedBytes: Int = 0
-    private lazy var cleaningDeadline: ProcessorDeadline = ProcessorDeadline(after: access.limits.time / 8)
+    private lazy var cleaningDeadline: ProcessorDeadline = ProcessorDeadline(
+        after: access.limits.time / 8, on: access.limits.clocks.processor)
 
     init(_ rows: GroupRows, for step: DatabaseStep, at time: CommonTime, within limits: DatabaseLimits) {
         (access, self.step, clock, stamps) = (
@@ -122,7 +124,8 @@ package final class RowDatabase {
 
     /// Whether the step can remove another key that has expired, and stay far from all of its limits.
     var hasRoomForCleaning: Bool {
-        access.rows.hasRoom && messageBytes <= Outbox.byteLimit / 8 && !cleaningDeadline.hasPassed
+        (access.rows.hasRoom || PlantedBug.expiryIgnoresItsRoom.isPlanted) && messageBytes <= Outbox.byteLimit / 8
+            && !cleaningDeadline.hasPassed
     }
 
     /// Removes some of the keys that have expired, and returns how many of them are left.

@@ -8,13 +8,18 @@ package struct DatabaseLimits: Sendable {
     let valueBytes: Int
     /// The processor time of a step.
     let time: Duration
+    let clocks: Stopwatches
 
-    package init(valueBytes: Int, time: Duration) {
-        (self.valueBytes, self.time) = (valueBytes, time)
+    package init(valueBytes: Int, time: Duration, clocks: Stopwatches = .system) {
+        self.valueBytes = valueBytes
+        self.time = time
+        self.clocks = clocks
     }
 
     /// The limits for expiry and copies, which a low limit for scripts must not prevent.
-    var forUpkeep: DatabaseLimits { DatabaseLimits(valueBytes: valueBytes, time: max(time, Program.standardTimeLimit)) }
+    var forUpkeep: DatabaseLimits {
+        DatabaseLimits(valueBytes: valueBytes, time: max(time, Program.standardTimeLimit), clocks: clocks)
+    }
 }
 
 /// The rows of a database for one step, and the time and the memory that it has used. The module's page has the layout.
@@ -30,7 +35,8 @@ final class RowAccess {
 
     let rows: GroupRows
     let limits: DatabaseLimits
-    private(set) lazy var deadline: ProcessorDeadline = ProcessorDeadline(after: limits.time)
+    private(set) lazy var deadline: ProcessorDeadline = ProcessorDeadline(
+        after: limits.time, on: limits.clocks.processor)
     /// The size of what the current command has read and may still have.
     var heldBytes: Int = 0
     private var work: Int = 0

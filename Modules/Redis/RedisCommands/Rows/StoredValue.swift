@@ -53,6 +53,8 @@ final class StoredValue: KeyValue {
 
     private func isLive(until time: UInt64) -> Bool { time == 0 || database.isReplaying || time > wall }
 
+    func generator() -> SeededGenerator { SeededGenerator(seed: database.nextStamp()) }
+
     func spend() throws { try database.access.spend() }
 
     func restore(_ kind: ValueKind, expiry: UInt64, from next: () throws -> RDBItem?) throws {

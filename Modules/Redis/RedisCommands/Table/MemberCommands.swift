@@ -26,7 +26,7 @@ enum MemberCommands {
     /// `HRANDFIELD key [count [WITHVALUES]]`, `SRANDMEMBER`, `ZRANDMEMBER`. A negative count allows repetitions.
     static func random(_ call: Invocation, _ kind: ValueKind, pairedBy option: String? = nil) throws -> Reply {
         if option == nil, call.arguments.count > 3 { throw CommandError.syntax }
-        var generator = generator()
+        var generator = call.value.generator()
         guard let count = try call.argument(2)?.integer() else {
             let members = try call.value.members(of: kind)
             return .optional(try members.ranks.randomElement(using: &generator).map(members.member(at:))?.name)
@@ -50,10 +50,6 @@ enum MemberCommands {
         let all: [Member]? = members.count <= ranks.count ? try members.all() : nil
         return reply(try ranks.map { try all?[$0] ?? members.member(at: $0) }, isPaired: isPaired)
     }
-
-    /// Returns a generator with a seed from the system. A program may run several times with different results, because
-    /// only one run counts, with both its value and its output.
-    static func generator() -> SeededGenerator { SeededGenerator(seed: .random(in: .min ... .max)) }
 
     /// Returns `count` different members, which has to be fewer than all. It shuffles only as many ranks as it needs.
     static func sample(_ count: Int, of members: any MemberView, using generator: inout SeededGenerator) throws

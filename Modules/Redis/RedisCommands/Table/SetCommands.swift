@@ -30,7 +30,7 @@ enum SetCommands {
         let members = try call.value.members(of: .set)
         let popped: [ByteBuffer]
         if count ?? 1 < members.count {
-            var generator = MemberCommands.generator()
+            var generator = call.value.generator()
             popped = try MemberCommands.sample(count ?? 1, of: members, using: &generator).map(\.name)
             for name in popped { try members.remove(name) }
         } else {

@@ -22,6 +22,9 @@ protocol KeyValue: AnyObject {
     func announce(_ event: String) throws
     /// Counts work of about one element. Throws if the command has a time limit, and has reached it.
     func spend() throws
+    /// Returns new random numbers. Each run of a program may get others, because only one run counts, with both its
+    /// value and its output.
+    func generator() -> SeededGenerator
     /// Replaces a value of any kind by the items that `next` returns. It changes nothing before it has them all.
     func restore(_ kind: ValueKind, expiry: UInt64, from next: () throws -> RDBItem?) throws
 
@@ -41,6 +44,8 @@ protocol KeyValue: AnyObject {
 
 extension KeyValue {
     func spend() throws {}
+
+    func generator() -> SeededGenerator { SeededGenerator(seed: .random(in: .min ... .max)) }
 
     func announce(_ event: String) throws {}
 

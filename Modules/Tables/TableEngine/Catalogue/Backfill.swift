@@ -8,7 +8,7 @@ final class Backfill {
     private static let saveInterval: Duration = .seconds(1)
 
     private let catalogue: Catalogue
-    private let completion: () -> Void
+    private let completion: (Table, Setback?) -> Void
     /// The schema with only what is being built.
     private var wanted: TableSchema
     private var table: Table
@@ -16,7 +16,7 @@ final class Backfill {
     private var row: ByteBuffer
     private var lastSave: Instant
 
-    init(of table: Table, at version: Int, in catalogue: Catalogue, then next: @escaping () -> Void) {
+    init(of table: Table, at version: Int, in catalogue: Catalogue, then next: @escaping (Table, Setback?) -> Void) {
         (self.table, self.version, self.catalogue, completion) = (table, version, catalogue, next)
         (row, lastSave) = (table.builtRow ?? RowKeys.start(ofHash: 0, in: table.schema.id), catalogue.calls.now)
         wanted = table.schema
@@ -31,7 +31,7 @@ final class Backfill {
             [self] (result: Result<ByteBuffer?, Setback>) in
             switch result {
             case .failure(.outdated): return save(isComplete: false)
-            case .failure: return completion()
+            case .failure: return completion(table, result.setback)
             case .success(let next?): row = next.detached
             case .success(nil):
                 guard shard + 1 < calls.limits.shardCount else { return save(isComplete: true) }
@@ -49,7 +49,7 @@ final class Backfill {
         let least: Int = catalogue.calls.latestVersion
         catalogue.replace(wanted.name, table, by: next) { [self] result in
             guard case .success(let excerpt?) = result, excerpt.version >= least, !isComplete else {
-                return completion()
+                return completion(table, result.setback)
             }
             (table, version, lastSave) = (next, excerpt.version, catalogue.calls.now)
             run()

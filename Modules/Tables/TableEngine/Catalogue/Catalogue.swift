@@ -11,6 +11,8 @@ final class Catalogue {
     private var awaitingFence: [Int: [Completion<Done>]] = [:]
     private var cache: (version: Int, tables: [String: Table]) = (0, [:])
     private var building: Set<[UInt64]> = []
+    /// The last backfill that has failed, with the entry that it has left. Any progress changes that entry.
+    private var stall: (table: Table, setback: Setback)?
 
     init(_ calls: Calls) {
         self.calls = calls
@@ -86,20 +88,23 @@ final class Catalogue {
     }
 
     /// Brings a table's fence to all shards, and then begins to build its new indexes. Several nodes may do so at once.
-    func complete(_ table: Table, at version: Int, then next: @escaping () -> Void) {
+    func complete(_ table: Table, at version: Int, then next: @escaping Ending) {
         guard let fence = table.fence else {
             if !table.building.isEmpty, building.insert(table.building).inserted {
-                Backfill(of: table, at: version, in: self) { self.building.remove(table.building) }.run()
+                Backfill(of: table, at: version, in: self) { last, setback in
+                    self.building.remove(table.building)
+                    if let setback { self.stall = (last, setback) }
+                }.run()
             }
-            return next()
+            return next(stall?.table == table ? stall?.setback : nil)
         }
         fence.spread(through: calls) { [self] result in
-            guard case .success = result else { return next() }
+            guard case .success = result else { return next(result.setback) }
             var fenced: Table = table
             fenced.fence = nil
             fenced.isArriving = false
             replace(table.schema.name, table, by: table.isDeleting ? nil : fenced) { [self] result in
-                guard case .success(let excerpt?) = result, !table.isDeleting else { return next() }
+                guard case .success(let excerpt?) = result, !table.isDeleting else { return next(result.setback) }
                 complete(fenced, at: excerpt.version, then: next)
             }
         }

@@ -37,7 +37,7 @@ struct TableEdit {
             case .replaced(let excerpt):
                 guard let table = excerpt.tables.first else { return completion(.failure(.malformed)) }
                 catalogue.remember(excerpt)
-                catalogue.complete(table, at: excerpt.version) { completion(.success(.table(table, sizes: nil))) }
+                catalogue.complete(table, at: excerpt.version) { _ in completion(.success(.table(table, sizes: nil))) }
             case .outdated: run()
             case .tooManyTables: reject(with: Table.tooMany)
             case .repeated(let receipt): end(with: receipt.results.first)
@@ -64,7 +64,7 @@ struct TableEdit {
         catalogue.lookUp(LookUp(names: [name])) { result in
             let reply: () -> Void = { completion(.success(.table(table, sizes: nil))) }
             guard case .success(let excerpt) = result, let current = excerpt.tables.first else { return reply() }
-            catalogue.complete(current, at: excerpt.version, then: reply)
+            catalogue.complete(current, at: excerpt.version) { _ in reply() }
         }
     }
 }

@@ -16,6 +16,16 @@ enum Setback: Error {
 
     var failure: TableFailure { if case .failed(let failure) = self { failure } else { Self.timeout.failure } }
 
+    /// The same for an operator, who has no use for the outcome.
+    var cause: GroupFailure {
+        switch failure {
+        case .notApplied(let cause), .unknown(let cause): cause
+        case .conflict: GroupFailure(.busy, "other writes keep holding the items")
+        case .refused(let error): GroupFailure(.invalid, error.message)
+        case let other: GroupFailure(.invalid, "\(other)")
+        }
+    }
+
     /// Whether a step had no effect, because it, its changes or its answer were too large for a group.
     var isTooLarge: Bool {
         if case .failed(.notApplied(let failure)) = self { failure.kind == .tooLarge } else { false }
@@ -28,6 +38,8 @@ enum Setback: Error {
 }
 
 typealias Completion<Value> = (Result<Value, Setback>) -> Void
+/// Takes why some background work is left undone, if any is.
+typealias Ending = (Setback?) -> Void
 
 /// The steps and pauses that a node waits for, each with the function that goes on afterwards.
 final class Calls {
@@ -152,7 +164,15 @@ func gatherAll<Input, Value>(
     }
 }
 
+/// Does the same for background work.
+func gatherEndings<Input>(_ inputs: [Input], each begin: (Input, @escaping Ending) -> Void, then next: @escaping Ending)
+{
+    gather(inputs, each: begin) { next($0.compactMap(\.self).first) }
+}
+
 extension Result where Failure == Setback {
+    var setback: Setback? { if case .failure(let setback) = self { setback } else { nil } }
+
     /// Returns the value, or passes the setback on.
     func value<Other>(else next: Completion<Other>) -> Success? {
         switch self {

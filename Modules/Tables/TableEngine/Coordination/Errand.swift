@@ -65,13 +65,13 @@ struct Errand {
     }
 
     /// Applies the intents of a committed attempt in all of its shards, after which its record can go.
-    func finish(_ attempt: Attempt, in shards: [Int], then next: @escaping (_ isFinished: Bool) -> Void = { _ in }) {
+    func finish(_ attempt: Attempt, in shards: [Int], then next: @escaping Ending = { _ in }) {
         gatherAll(shards) {
             resolve(Resolve(committed: [attempt]), in: $0, then: $1)
         } then: { result in
-            if case .failure = result, !PlantedBug.recordEndsBeforeIntents.isPlanted { return next(false) }
+            if let setback = result.setback, !PlantedBug.recordEndsBeforeIntents.isPlanted { return next(setback) }
             calls.noteFinished(attempt)
-            next(true)
+            next(nil)
         }
     }
 

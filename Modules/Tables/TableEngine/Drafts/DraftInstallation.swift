@@ -64,7 +64,7 @@ struct DraftInstallation {
                 return completion(.failure(.failed(.unknown(GroupFailure(.unavailable, reason)))))
             }
             guard let table = excerpt.tables.first else { return completion(.success(.done)) }
-            drafts.catalogue.complete(table, at: excerpt.version) { completion(.success(.done)) }
+            drafts.catalogue.complete(table, at: excerpt.version) { _ in completion(.success(.done)) }
         }
     }
 }

@@ -45,13 +45,14 @@ struct Drafts {
     }
 
     /// Removes the rows that closed and abandoned drafts have left, for as long as that makes progress.
-    func tidy(after finished: [Fence] = [], then next: @escaping () -> Void) {
+    func tidy(after finished: [Fence] = [], then next: @escaping Ending) {
         calls.send(TidyDrafts(finished: finished), to: .catalogue) { result in
-            gather((try? result.get()) ?? []) { fence, next in
-                fence.spread(through: calls) { next(try? $0.map { _ in fence }.get()) }
-            } then: { (fences: [Fence?]) in
-                let finished: [Fence] = fences.compactMap(\.self)
-                if finished.isEmpty { next() } else { tidy(after: finished, then: next) }
+            guard case .success(let fences) = result else { return next(result.setback) }
+            gather(fences) {
+                $0.spread(through: calls, then: $1)
+            } then: { (results: [Result<[Done], Setback>]) in
+                let finished = zip(fences, results).filter { $0.1.setback == nil }.map(\.0)
+                if finished.isEmpty { next(results.first?.setback) } else { tidy(after: finished, then: next) }
             }
         }
     }

@@ -1,3 +1,4 @@
+import PlantedBugs
 import RowGroups
 import StateMachines
 import TableItems
@@ -30,7 +31,7 @@ struct Fence: Step, Equatable, Sendable {
         calls.send(self, to: .shard(shard)) { result in
             guard case .failure(.failed(.notApplied(let failure))) = result,
                 failure.kind == .tooLarge || failure.kind == .damaged,
-                dropped.count > 1
+                dropped.count > 1, !PlantedBug.tableIsDroppedInOneStep.isPlanted
             else { return next(result) }
             gatherAll(dropped) {
                 Fence(version: version, dropped: [$0]).send(to: shard, through: calls, then: $1)

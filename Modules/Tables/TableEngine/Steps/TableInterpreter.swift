@@ -54,7 +54,7 @@ struct Done: Packable {
     func encode(into buffer: inout ByteBuffer) {}
 }
 
-/// Runs the programs of the groups whose names begin with ``TableGroup/prefix``.
+/// Runs the programs of each ``TableGroup``.
 package enum TableInterpreter {
     /// It precedes the limit of a step's output, and is not the number of a kind.
     static let limitMark: Int = 127

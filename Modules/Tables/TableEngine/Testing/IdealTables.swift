@@ -14,6 +14,8 @@ package final class IdealTables {
     var intercept: (GroupRequest, _ group: ByteBuffer) -> GroupOutcome? = { _, _ in nil }
     /// The table of each collision.
     package private(set) var collisions: [String] = []
+    /// The failures of the last round of visits.
+    private(set) var failedVisits: [TableGroup: GroupFailure] = [:]
     private let limits: TableLimits
     private let planes: [TablePlane]
     private var generator: SeededGenerator = SeededGenerator(seed: 1)
@@ -54,6 +56,8 @@ package final class IdealTables {
                 switch effect {
                 case .reply(let outcome, _):
                     reply = outcome
+                case .endVisit(let group, let result):
+                    failedVisits[group] = if case .failure(let failure) = result { failure } else { nil }
                 case .reportCollision(let table):
                     collisions.append(table)
                 case .perform(let request, let group, let call):

@@ -22,7 +22,8 @@ extension Invariant {
     ]
     static let ofTables: [Invariant] = [
         .tablesAreSerializable, .repetitionsCountOnce, .firstTriesCount, .indexesEqualTables, .tablesLeaveNothing,
-        .tablesAreRestoredWhole,
+        .tablesAreRestoredWhole, .jobsAreTakenOnce, .watchesHold, .keysExpireOnTime, .followersApplyOnce,
+        .troubleIsReported,
     ]
     static let ofCaches: [Invariant] = [.onlyCachedValuesGo, .cachesMakeRoom, .cachesKeepWhatFits]
 
@@ -179,6 +180,16 @@ extension Invariant {
         "tablesAreRestoredWhole", "a restore replaces a table by a whole one at one instant, and undoes no later write")
     package static let tablesLeaveNothing: Invariant = Invariant(
         "tablesLeaveNothing", "in the end there is no intent, record, receipt, expired item or row of a dropped table")
+    package static let jobsAreTakenOnce: Invariant = Invariant(
+        "jobsAreTakenOnce", "a job of a queue or a set is never lost, and only one client takes it")
+    package static let watchesHold: Invariant = Invariant(
+        "watchesHold", "of the transactions that have watched one value of a key, at most one changes it")
+    package static let keysExpireOnTime: Invariant = Invariant(
+        "keysExpireOnTime", "a key of a database lasts until its expiry, and in the end no expired one is stored")
+    package static let followersApplyOnce: Invariant = Invariant(
+        "followersApplyOnce", "a database that follows a Redis applies each of its commands once, and expires nothing")
+    package static let troubleIsReported: Invariant = Invariant(
+        "troubleIsReported", "the upkeep reports work that keeps failing, and nothing once the faults are over")
     package static let onlyCachedValuesGo: Invariant = Invariant(
         "onlyCachedValuesGo", "early expiry neither deletes nor hides a lasting value or a key with a register")
     package static let cachesMakeRoom: Invariant = Invariant(

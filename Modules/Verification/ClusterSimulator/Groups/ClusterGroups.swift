@@ -20,7 +20,7 @@ final class ClusterGroups: GroupCluster {
         self.atomic = atomic
         clients = GroupClients(seed: seed)
         world.groups = HostedGroups.Configuration(
-            keys: Self.keys, limits: clients.limits, interpreter: clients.oracle.interpret)
+            keys: Self.keys, limits: clients.limits, interpreter: { [clients] _ in clients.oracle.interpret })
     }
 
     var now: Int64 { world.now }

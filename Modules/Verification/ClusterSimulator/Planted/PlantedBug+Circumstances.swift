@@ -149,7 +149,9 @@ extension PlantedBug {
             .entriesFollowTheCommit, .entryRemovalWinsTie, .transactionLeavesEntries, .outdatedWriterPasses,
             .newerWriterLeavesFence, .backfillSkipsIntents, .commitIgnoresReceipt, .rejectionLeavesNoReceipt,
             .editIgnoresReceipt, .firstAttemptsShareReceipt, .retryAbsorbsAllFirstAttempts, .fullBudgetForgetsWrite,
-            .draftRefusesUnindexedItem, .lateLoadEntersTable, .abandonedDraftStays, .arrivingTableIsUsed:
+            .draftRefusesUnindexedItem, .lateLoadEntersTable, .abandonedDraftStays, .arrivingTableIsUsed,
+            .expiryIgnoresItsRoom, .tableIsDroppedInOneStep, .failedVisitIsTheLast, .upkeepFailsSilently,
+            .execIgnoresWatch, .followerRepeatsCommands:
             .tables
         case .lastingSiblingExpiresEarly, .registerExpiresEarly, .earlyExpiryAsksNobody, .earlyExpiryTakesLaterWrite,
             .earlyExpiryIsStampedAnew, .earlyExpiryStaysLocal:

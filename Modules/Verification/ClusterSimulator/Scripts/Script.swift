@@ -82,7 +82,7 @@ package enum Script: String, CaseIterable, Sendable {
     case load
     /// Groups on an ideal store, with stalls and several runners (``GroupDrill``).
     case groups
-    /// Tables on ideal groups, with stalls and dead coordinators (``TableDrill``).
+    /// Tables and databases on ideal groups, with stalls and dead coordinators (``TableDrill``).
     case tables
     /// A node expires values early while it misses writes of their keys (``CacheScript``).
     case earlyExpiry

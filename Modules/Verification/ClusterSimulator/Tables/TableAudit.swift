@@ -13,9 +13,9 @@ struct TableAudit {
     private var nodes: TableNodes { clients.nodes }
     private var second: Int64 { FaultInjector.second }
 
-    /// Stops the clients, and checks that each request ends.
-    func stopClients() throws(Violation) {
-        (clients.isStopped, clients.administrator.isStopped, nodes.clockError.own) = (true, true, 0)
+    /// Checks that each request of the stopped clients ends.
+    func awaitOutcomes() throws(Violation) {
+        nodes.clockError.own = 0
         try run(15 * second) { false }
         try run(45 * second) { !nodes.hasPendingRequest }
         guard !nodes.hasPendingRequest else { throw Violation(.answeredInTime, "a request for a table has no outcome") }
@@ -33,6 +33,9 @@ struct TableAudit {
         for _ in 0..<3 {
             nodes.clockError.common += nodes.limits.receiptAge + 60_000
             try run(10 * second) { false }
+        }
+        if case .names(let listed) = try complete(.list), let name = listed.first(where: { !names.contains($0) }) {
+            throw Violation(.tablesLeaveNothing, "the deleted table \(name) stays")
         }
         // Before the reads, which would resolve the intents that they meet.
         let stored: Int = try countRows()

@@ -36,7 +36,6 @@ final class TableClients {
     func start() {
         administrator.start()
         restorer.start()
-        nodes.visit()
         for _ in 0..<3 + generator.below(4) { scheduleTurn() }
     }
 

@@ -3,18 +3,19 @@ import RowGroups
 import StateMachines
 import VirtualTime
 
-/// The tables of four nodes on ideal groups, under harsher delays than a cluster can cause.
+/// The tables and databases of four nodes on ideal groups, under harsher delays than a cluster can cause.
 ///
 /// Any step can stall for seconds, fail, or end as unknown and take effect much later. Nodes are killed, several at
-/// once, with their steps on the way.
+/// once, with their steps on the way, and they disagree about the runners. In the end, one group is down for long.
 final class TableDrill: TableCluster {
     private(set) var now: Int64 = 0
     let tableNodes: [Int] = [0, 1, 2, 3]
-    private lazy var clients: TableClients = TableClients(in: self, longestPause: 300_000_000, seed: generator.next())
+    private lazy var users: GroupUsers = GroupUsers(in: self, longestPause: 300_000_000, seed: generator.next())
     private var generator: SeededGenerator
     private var schedule: Schedule<Int64, () -> Void> = Schedule()
     private var lives: [UInt32] = [0, 0, 0, 0]
     private var groups: [ByteBuffer: IdealGroup] = [:]
+    private var downGroup: ByteBuffer?
     /// One step in this many has a fault; none if it is 0.
     private var rarity: UInt64
 
@@ -26,16 +27,16 @@ final class TableDrill: TableCluster {
     /// Returns the first rule that is broken, if any.
     func run() -> Violation? {
         defer { schedule = Schedule() }
-        clients.start()
+        users.start()
         while now < 60 * FaultInjector.second {
             run(for: generator.logUniform(100_000_000...20_000_000_000)) { false }
             for node in tableNodes where generator.chance(1, in: 3) { lives[node] += 1 }
         }
         rarity = 0
-        let audit: TableAudit = TableAudit(clients: clients, run: run(for:until:))
         do {
-            try audit.stopClients()
-            try audit.check()
+            try users.awaitOutcomes(running: run(for:until:))
+            try users.audit(running: run(for:until:))
+            try checkReports()
             return nil
         } catch {
             return error
@@ -49,6 +50,7 @@ final class TableDrill: TableCluster {
     func perform(
         _ request: GroupRequest, on group: ByteBuffer, at node: Int, then next: @escaping (GroupOutcome) -> Void
     ) {
+        if group == downGroup { return after(delay()) { next(.notApplied(GroupFailure(.unavailable, "an outage"))) } }
         guard isFaulty() else {
             return after(delay()) {
                 self.run(request.program, on: group, until: self.now + request.patience.nanoseconds, then: next)
@@ -61,15 +63,42 @@ final class TableDrill: TableCluster {
         after(generator.logUniform(10_000...10_000_000_000)) { self.run(request.program, on: group, until: 0) { _ in } }
     }
 
+    func placements(of groups: [ByteBuffer], at node: Int) -> [ByteBuffer: [UInt64]] {
+        let shift = Int(lives.reduce(0, +))
+        let own = groups.indices.filter { (($0 + shift) % tableNodes.count == node) != isFaulty() }
+        return Dictionary(uniqueKeysWithValues: own.map { (groups[$0], []) })
+    }
+
+    func inspect(_ group: ByteBuffer, at node: Int) -> GroupInspection {
+        GroupInspection(hasHead: groups[group] != nil)
+    }
+
+    /// Does nothing, because an ideal group has no garbage.
+    func sweep(_ group: ByteBuffer, at node: Int) {}
+
+    private func checkReports() throws(Violation) {
+        downGroup = users.upkeep.groups.randomElement(using: &generator)
+        run(for: 75 * FaultInjector.second) { false }
+        guard users.upkeep.troubles.contains(where: { $0.group == downGroup }) else {
+            throw Violation(.troubleIsReported, "no node reports that its visits of a group have failed for 75 s")
+        }
+        downGroup = nil
+        run(for: 10 * FaultInjector.second) { false }
+        try users.checkForTrouble()
+    }
+
     /// Runs a program, and again now and then while it waits.
     private func run(
         _ program: ByteBuffer, on group: ByteBuffer, until time: Int64, then next: @escaping (GroupOutcome) -> Void
     ) {
-        let nodes: TableNodes = clients.nodes
+        let nodes: TableNodes = users.tables.nodes
+        let storage = users.isCramped ? users.limits : nil
         do {
-            let end: ProgramEnd = try groups[group, default: IdealGroup()].run(seed: generator.next()) {
+            let end: ProgramEnd = try groups[group, default: IdealGroup(storingWithin: storage)].run(
+                seed: generator.next()
+            ) {
                 rows throws(GroupFailure) in
-                try nodes.interpret(program, rows)
+                try nodes.interpret(program, on: rows, of: group)
             }
             if end.awaited.isEmpty || now >= time { return after(delay()) { next(.done(end.output)) } }
             after(generator.logUniform(2_000_000...200_000_000)) {

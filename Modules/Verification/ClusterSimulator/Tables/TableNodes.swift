@@ -1,30 +1,23 @@
 import Causality
+import Coordinator
+import GroupKinds
+import RedisCommands
 import RowGroups
 import StateMachines
 import TableEngine
 import TableItems
 
-/// The groups that simulated tables run on: those of a whole cluster, or of a ``TableDrill``.
-protocol TableCluster: AnyObject {
-    var now: Int64 { get }
-    /// The running nodes that have tables.
-    var tableNodes: [Int] { get }
-    func life(of node: Int) -> UInt32
-    func after(_ nanoseconds: Int64, _ step: @escaping () -> Void)
-    /// Runs a program. If the node dies, there may be no outcome.
-    func perform(
-        _ request: GroupRequest, on group: ByteBuffer, at node: Int, then next: @escaping (GroupOutcome) -> Void)
-}
-
-/// Drives a `TablePlane` for each process of a cluster, and interprets their programs.
+/// Drives a `TablePlane` for each process of a cluster, and interprets the programs of all groups.
 final class TableNodes {
     /// The wall time at the start, in seconds.
     static let epoch: Int = 1_800_000_000
+    private static let databases: DatabaseLimits = DatabaseLimits(
+        valueBytes: 1 << 20, time: .seconds(1), clocks: .stopped)
 
     private(set) var limits: TableLimits = TableLimits()
     /// The milliseconds by which all clocks are ahead, and the most by which one is further ahead.
     var clockError: (common: UInt64, own: UInt64) = (0, 0)
-    var isVisiting: Bool = true
+    var endVisit: (TableGroup, VisitResult, _ node: Int) -> Void = { _, _, _ in }
     /// Whether the nodes keep changing their minds on whether all members count attempts.
     let isUpgrading: Bool
     unowned let cluster: any TableCluster
@@ -58,6 +51,9 @@ final class TableNodes {
         }
     }
 
+    /// The time of the slowest clock, in milliseconds since 1970.
+    var wall: UInt64 { UInt64(Self.epoch * 1000) + UInt64(cluster.now / 1_000_000) + clockError.common }
+
     /// Whether a request has no outcome, although its node is still running.
     var hasPendingRequest: Bool { requests.contains { $0.map { cluster.life(of: $0.node) == $0.life } ?? false } }
 
@@ -71,24 +67,20 @@ final class TableNodes {
         deliver(.requested(request, client: UInt64(requests.count - 1)), to: node, life: cluster.life(of: node))
     }
 
-    /// Has each group visited by any node, now and every few seconds.
-    func visit() {
-        guard isVisiting else { return }
-        for group in limits.groups {
-            guard let node = cluster.tableNodes.randomElement(using: &generator) else { break }
-            deliver(.visitIsDue(group), to: node, life: cluster.life(of: node))
-        }
-        cluster.after(generator.logUniform(500_000_000...5_000_000_000)) { [unowned self] in visit() }
+    func visit(_ group: TableGroup, at node: Int) {
+        deliver(.visitIsDue(group), to: node, life: cluster.life(of: node))
     }
 
-    func interpret(_ program: ByteBuffer, _ rows: GroupRows) throws(GroupFailure) -> ProgramEnd {
+    func interpret(_ program: ByteBuffer, on rows: GroupRows, of group: ByteBuffer) throws(GroupFailure) -> ProgramEnd {
         guard program.readableBytes > 0 else {
             censuses.append(try ShardCensus(of: rows))
             return ProgramEnd((censuses.count - 1).packed)
         }
-        let error: UInt64 = clockError.common + (generator.chance(1, in: 8) ? generator.below(clockError.own) : 0)
-        let time: CommonTime = CommonTime(UInt64(Self.epoch * 1000) + UInt64(cluster.now / 1_000_000) + error)
-        return try TableInterpreter.run(program, on: rows, at: time, limits: limits)
+        let time = CommonTime(wall + (generator.chance(1, in: 8) ? generator.below(clockError.own) : 0))
+        let interpreters = GroupInterpreters(databases: Self.databases, tables: limits) { _, _ throws(KeyFailure) in
+            throw .invalid("the simulator has no Lua")
+        }
+        return try interpreters.run(program, on: rows, of: GroupKind(name: group), at: time)
     }
 
     /// Passes an event to a process, or with `nil` the time.
@@ -112,6 +104,8 @@ final class TableNodes {
                     preconditionFailure("request \(client) has two outcomes")
                 }
                 request.next(outcome)
+            case .endVisit(let group, let result):
+                endVisit(group, result, node)
             case .reportCollision:
                 break
             case .perform(let request, let group, let call):

@@ -1,11 +1,10 @@
-import RowGroups
 import StateMachines
 
-/// The program with which a ``GroupScrub`` reads some rows of any group. Its output is the next key, or empty at the
+/// The program with which the scrub reads some rows of any group. Its output is the next key, or empty at the
 /// end. No other program begins with its first byte.
 ///
 ///     255 · first key
-enum GroupScrubProgram {
+package enum ScrubProgram {
     private static let tag: UInt8 = 255
     /// The size from which it reads no further rows, because clients wait while it runs.
     private static let byteTarget: Int = 256 << 10
@@ -18,8 +17,10 @@ enum GroupScrubProgram {
         return GroupRequest(program: program, isRead: true)
     }
 
+    package static func matches(_ program: ByteBuffer) -> Bool { program.readableBytesView.first == tag }
+
     /// Runs a program, or returns `nil` if it is of another kind.
-    static func run(_ program: ByteBuffer, on rows: GroupRows) throws(GroupFailure) -> ProgramEnd? {
+    package static func run(_ program: ByteBuffer, on rows: GroupRows) throws(GroupFailure) -> ProgramEnd? {
         var start: ByteBuffer = program
         guard start.readInteger() == tag else { return nil }
         var (rest, byteCount): (KeyRange, Int) = (KeyRange(start: start, end: nil), 0)

@@ -1,15 +1,14 @@
-import RowGroups
 import StateMachines
 import Testing
 
-@testable import NodeRuntime
+@testable import RowGroups
 
-@Suite struct GroupScrubTests {
+@Suite struct ScrubTests {
     private let start = ByteBuffer()
     private let middle = ByteBuffer(string: "m")
     private let lost = GroupOutcome.notApplied(GroupFailure(.damaged, ""))
     private let down = GroupOutcome.notApplied(GroupFailure(.unavailable, ""))
-    private var progress = GroupScrubProgress()
+    private var progress = ScrubProgress()
 
     /// Takes a step, and checks where it begins and what holds afterwards.
     private mutating func step(
@@ -39,15 +38,6 @@ import Testing
         #expect(progress.isDamaged && progress.due == .zero)
     }
 
-    @Test mutating func `only another placement brings the next pass forward`() {
-        progress.adopt(placement: [1, 2])
-        step(from: start, .done(start), isDamaged: false, wait: 3600)
-        progress.adopt(placement: [1, 2])
-        #expect(progress.due > .zero)
-        progress.adopt(placement: [1, 3])
-        #expect(progress.due == .zero)
-    }
-
     @Test func `the program reads a group in steps`() throws {
         var group = IdealGroup()
         _ = try group.run(seed: 0) { rows throws(GroupFailure) in
@@ -58,9 +48,9 @@ import Testing
         }
         var cursors = [start]
         for index in 0..<3 {
-            let program = GroupScrubProgram.request(from: cursors[index]).program
+            let program = ScrubProgram.request(from: cursors[index]).program
             let end = try group.run(seed: 0) { rows throws(GroupFailure) in
-                try GroupScrubProgram.run(program, on: rows) ?? ProgramEnd(middle)
+                try ScrubProgram.run(program, on: rows) ?? ProgramEnd(middle)
             }
             cursors.append(end.output)
         }

@@ -1,8 +1,7 @@
-import RowGroups
 import StateMachines
 
-/// How far a ``GroupScrub`` has read one group, what it has found, and when it goes on.
-struct GroupScrubProgress {
+/// How far the scrub has read one group, what it has found, and when it goes on.
+struct ScrubProgress {
     private static let interval: Duration = .seconds(3600)
     private static let retryDelay: Duration = .seconds(3)
 
@@ -13,11 +12,11 @@ struct GroupScrubProgress {
     private var cursor: ByteBuffer = ByteBuffer()
     /// Whether rows that the current pass has read may have been lost since.
     private var isOutdated: Bool = false
-    private var placement: [UInt64] = []
 
-    /// Takes numbers that change whenever copies may have been given up, or the group has got another runner.
-    mutating func adopt(placement next: [UInt64]) {
-        if exchange(&placement, with: next) != next { (isOutdated, due) = (true, .zero) }
+    /// Notes that copies may have been given up, or that the group has got another runner.
+    mutating func noteMove() {
+        isOutdated = true
+        due = .zero
     }
 
     /// Notes that another program has needed a lost page.

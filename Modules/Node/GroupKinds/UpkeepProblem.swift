@@ -1,0 +1,44 @@
+import ClusterAdministration
+import RowGroups
+import TableEngine
+
+/// A trouble of the upkeep, in the words of an operator, who knows databases and tables but not their groups.
+package struct UpkeepProblem: Sendable {
+    /// What is wrong, without the reason. It names no node and no shard, so that the status has it once.
+    package let summary: String
+    package let health: HealthProblem
+
+    /// Returns one problem for all troubles with the same summary.
+    package static func all(in troubles: [UpkeepTrouble]) -> [UpkeepProblem] {
+        var seen: Set<String> = []
+        return troubles.compactMap(UpkeepProblem.init).filter { seen.insert($0.summary).inserted }
+    }
+
+    private init?(_ trouble: UpkeepTrouble) {
+        guard let kind = GroupKind(name: trouble.group) else { return nil }
+        let detail: String
+        switch (kind, trouble.isDamage) {
+        case (.database(let number), true):
+            summary = "atomic database \(number) has lost data that no owner has"
+            detail = "replace it with toystore restore DIR --atomic-db \(number) --replace, or clear it with FLUSHDB"
+        case (.tables, true):
+            summary = "the tables have lost data that no owner has"
+            detail = "restore a backup into a new cluster"
+        case (_, false):
+            let subject = if case .database(let number) = kind { "atomic database \(number)" } else { "the tables" }
+            summary = "the upkeep of \(subject) keeps failing to \(Self.purpose(of: trouble.chore, for: kind))"
+            detail = trouble.failure.reason
+        }
+        health = HealthProblem(trouble.isDamage ? .damage : .upkeep, "\(summary): \(detail)")
+    }
+
+    private static func purpose(of chore: UpkeepTrouble.Chore, for kind: GroupKind) -> String {
+        switch (chore, kind) {
+        case (.visit, .database): "remove expired keys"
+        case (.visit, .tables(.shard)): "finish transactions and remove expired items"
+        case (.visit, .tables(.catalogue)): "build indexes and remove deleted tables"
+        case (.sweep, _): "free unused pages"
+        case (.scrub, _): "check the stored pages"
+        }
+    }
+}

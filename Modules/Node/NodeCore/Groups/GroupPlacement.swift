@@ -1,0 +1,34 @@
+import Hashing
+import Ring
+import RowGroups
+import StateMachines
+import Storage
+
+extension ClusterView {
+    /// Returns the replicas of a head that can be reached, in the order in which they would coordinate its writes.
+    package func runners(forHead key: ByteBuffer) -> [NodeID] {
+        let replicas: ReplicaSet = ring.replicas(of: ring.partition(of: ring.tokenSpace.token(of: key)))
+        let reachable: [Int] = replicas.indices.filter { isReachable(replicas[$0]) }
+        return (reachable.filter(replicas.holds) + reachable.filter { !replicas.holds(at: $0) }).map {
+            id(of: replicas[$0])
+        }
+    }
+
+    /// Returns those of some groups that this node runs, with the boot IDs of their replicas. A removal changes the
+    /// replicas, and `--accept-loss` takes a start, so these change whenever copies may have been given up.
+    package func placements(of groups: [ByteBuffer]) -> [ByteBuffer: [UInt64]] {
+        groups.reduce(into: [:]) { placements, group in
+            let head = GroupKeys.standard.head(of: group)
+            guard runners(forHead: head).first == own else { return }
+            let replicas = ring.replicas(of: ring.partition(of: ring.tokenSpace.token(of: head)))
+            placements[group] = replicas.indices.map { ring.members[Int(replicas[$0])].bootID }
+        }
+    }
+}
+
+extension ObjectReader {
+    /// Returns whether the index has a group's head, or its tombstone. It does not wait for the disk.
+    package func hasHead(of group: ByteBuffer, in view: ClusterView) -> Bool {
+        !entries(of: view.ring.tokenSpace.token(of: GroupKeys.standard.head(of: group)).value).isEmpty
+    }
+}

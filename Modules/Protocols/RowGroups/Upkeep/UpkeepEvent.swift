@@ -1,0 +1,56 @@
+import StateMachines
+
+/// What happens to a ``GroupUpkeep``.
+package enum UpkeepEvent: Sendable {
+    /// The groups that this node runs, each with numbers that change whenever copies of it may have been given up.
+    case placed([ByteBuffer: [UInt64]])
+    /// This node has written to a group, perhaps something that will expire.
+    case changed(group: ByteBuffer)
+    /// A program has needed a page that no owner has.
+    case metDamage(group: ByteBuffer)
+    case inspected(GroupInspection, group: ByteBuffer)
+    case visited(VisitResult, group: ByteBuffer)
+    case scrubbed(GroupOutcome)
+}
+
+/// What a ``GroupUpkeep`` wants done.
+package enum UpkeepEffect: Equatable, Sendable {
+    /// Report what this node knows of a group, without asking another.
+    case inspect(group: ByteBuffer)
+    /// Do the work that belongs to the group's kind, such as expiry, and report its end.
+    case visit(group: ByteBuffer)
+    /// Pass ``GroupEvent/sweepIsDue(group:)`` to the plane.
+    case sweep(group: ByteBuffer)
+    /// Send a request, and report its outcome.
+    case scrub(GroupRequest, group: ByteBuffer)
+    /// Show these troubles to the operator, in place of the earlier ones.
+    case report([UpkeepTrouble])
+}
+
+/// The time until a group has more work, if that is known, or why some work is left undone.
+package typealias VisitResult = Result<Duration?, GroupFailure>
+
+/// What a node knows of a group by itself.
+package struct GroupInspection: Sendable {
+    let hasHead: Bool
+    let sweepFailure: GroupFailure?
+
+    package init(hasHead: Bool, sweepFailure: GroupFailure? = nil) {
+        self.hasHead = hasHead
+        self.sweepFailure = sweepFailure
+    }
+}
+
+/// Work for a group that keeps failing.
+package struct UpkeepTrouble: Equatable, Sendable {
+    package enum Chore: CaseIterable, Sendable {
+        case visit, sweep, scrub
+    }
+
+    package let group: ByteBuffer
+    package let chore: Chore
+    package let failure: GroupFailure
+
+    /// Whether the group has lost rows.
+    package var isDamage: Bool { chore == .scrub && failure.kind == .damaged }
+}

@@ -1,0 +1,90 @@
+import ClusterAdministration
+import GroupKinds
+import Histories
+import RowGroups
+import StateMachines
+
+/// All that uses the groups of a ``TableCluster``: the clients of tables and of databases, and the upkeep.
+final class GroupUsers {
+    /// Runs for some nanoseconds, or until a condition holds.
+    typealias Run = (Int64, () -> Bool) throws(Violation) -> Void
+
+    let tables: TableClients
+    let upkeep: UpkeepNodes
+    /// The limits that the cluster has to give its groups.
+    private(set) var limits: GroupLimits = GroupLimits()
+    /// Whether a program may change so few bytes that some data cannot be removed by one.
+    let isCramped: Bool
+    private let bulkyTable: BulkyTable
+    private let databases: DatabaseClients
+    private let workloads: [any DatabaseWorkload]
+
+    init(in cluster: any TableCluster, longestPause: Int64, seed: UInt64) {
+        var generator = SeededGenerator(seed: seed ^ 0x4ed15)
+        isCramped = generator.chance(1, in: 3)
+        limits.headBytes = 512
+        limits.pageBytes = isCramped ? 512 : 2048
+        limits.leaseTicks = 40
+        limits.sweepTicks = 8
+        if isCramped { limits.programBytes = (48 + Int(generator.below(48))) << 10 }
+        tables = TableClients(in: cluster, longestPause: longestPause, seed: seed)
+        upkeep = UpkeepNodes(of: tables.nodes, using: &generator)
+        bulkyTable = BulkyTable(nodes: tables.nodes)
+        databases = DatabaseClients(of: tables.nodes, beside: upkeep, seed: generator.next())
+        workloads = [
+            JobQueues(databases), WatchedCounters(databases), ExpiringKeys(databases, hasBurst: isCramped),
+            FollowedRedis(databases),
+        ]
+    }
+
+    var marks: GroupMarks {
+        var marks = tables.marks
+        marks.merge(databases.marks)
+        return marks
+    }
+
+    func start() {
+        tables.start()
+        upkeep.followPlacements()
+        if isCramped { bulkyTable.start() }
+        for workload in workloads { workload.start() }
+    }
+
+    func stopClients() {
+        tables.isStopped = true
+        tables.administrator.isStopped = true
+        bulkyTable.isStopped = true
+        databases.isStopped = true
+    }
+
+    /// Stops the clients, and checks that each request ends.
+    func awaitOutcomes(running run: @escaping Run) throws(Violation) {
+        stopClients()
+        try TableAudit(clients: tables, run: run).awaitOutcomes()
+    }
+
+    /// Judges the replies before some time.
+    func judge(before end: Int64) throws(Violation) {
+        try databases.judge(before: end)
+        try tables.judge(before: end)
+    }
+
+    /// Judges all replies, and what is stored once the upkeep has had its time.
+    func audit(running run: @escaping Run) throws(Violation) {
+        bulkyTable.delete()
+        try TableAudit(clients: tables, run: run).check()
+        for workload in workloads {
+            var isDone = false
+            workload.audit { isDone = true }
+            try run(30 * FaultInjector.second) { isDone }
+            try databases.judge(before: .max)
+            guard isDone else { throw Violation(.goodput, "a database cannot be read after the faults") }
+        }
+        try checkForTrouble()
+    }
+
+    func checkForTrouble() throws(Violation) {
+        guard let problem = UpkeepProblem.all(in: upkeep.troubles).first else { return }
+        throw Violation(.troubleIsReported, "after the faults, \(problem.health.message)")
+    }
+}
