@@ -19,7 +19,7 @@ import WireFormat
 ///
 /// Nodes are named by their role: `a`, `b` and `c` are the first owners of the key, in order of preference. All
 /// messages take equally long, so that a change elsewhere does not reorder the lines.
-final class KeyTrace {
+final class KeyTrace: StoredTrace {
     /// What one node has and knows about the key.
     private struct State {
         var copy: String?

@@ -1,10 +1,16 @@
 import Foundation
 import Testing
 
-/// The comparison with the stored text.
-extension KeyTrace {
-    private static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appending(path: "Traces")
-    private static let command = "WRITE_TRACES=1 swift test --filter NodeCoreTests.TraceTests"
+/// A story that is compared with its stored text.
+protocol StoredTrace {
+    var lines: [(who: String, what: String)] { get }
+}
+
+extension StoredTrace {
+    private static var folder: URL {
+        URL(fileURLWithPath: #filePath).deletingLastPathComponent().appending(path: "Traces")
+    }
+    private static var command: String { "WRITE_TRACES=1 swift test --filter NodeCoreTests.TraceTests" }
 
     /// The lines in two columns. Their width is the same in all files, so that a new line does not change the others.
     private var table: String {

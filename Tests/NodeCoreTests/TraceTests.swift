@@ -3,6 +3,8 @@ import Coordinator
 import ReplicaHandoff
 import StateMachines
 import Storage
+import TableEngine
+import TableItems
 import Testing
 import VirtualDisk
 
@@ -311,6 +313,41 @@ import VirtualDisk
             As a has responded just now, d sends it the next write without asking for its time. When a does not respond,
             it may have applied the write, so no other node can coordinate it. But the write has a lease. Once that has
             ended, a can only reject the write, and d tells the client that the outcome is unknown.
+            """)
+    }
+
+    @Test func `a blocked move, and the push that wakes it`() throws {
+        let trace = GroupTrace()
+        trace.send("BLMOVE jobs active LEFT RIGHT 60", of: "worker", to: 1)
+        trace.send("RPUSH jobs mail", of: "producer", to: 2)
+        try trace.expect(
+            matches: "blmove",
+            """
+            A worker at b waits for a job in a database that a runs. Before its first write, each node gets a session in
+            the head. The wait itself writes nothing. The push wakes the move, and both take effect with one swap.
+            """)
+    }
+
+    @Test func `a put of an item with a global index`() throws {
+        let trace = GroupTrace()
+        let index = IndexSchema(
+            name: "i", key: KeySchema(partition: KeyAttribute("colour", .string)), isGlobal: true, projected: nil)
+        let schema = TableSchema(
+            name: "fruit", key: KeySchema(partition: KeyAttribute("name", .string)), indexes: [index])
+        trace.send(.edit("fruit") { _ in Table(schema) }, as: "CreateTable")
+        let put = ItemChange(
+            .put, Item(["name": .string(ByteBuffer(string: "apple")), "colour": .string(ByteBuffer(string: "red"))]))
+        let address = ItemAddress(table: 0, key: try put.key(in: schema))
+        trace.lines = []
+        trace.send(
+            .perform(tables: ["fruit"]) { _ in [.write([(address, put)], name: nil)] },
+            as: "PutItem {name: apple, colour: red}")
+        try trace.expect(
+            matches: "indexed-put",
+            """
+            An item and its entry in a global index are in different shards, so c coordinates a transaction. Each shard
+            gets an intent, and that of the item also the record. The client has its reply once the record is decided.
+            A reader that meets the second intent before it is resolved asks the record.
             """)
     }
 }
