@@ -251,8 +251,11 @@ let package = Package(
             "NodeGate", in: "Interfaces",
             [
                 "KeyQueries", "StateMachines", "AccessControl", "LoadControl", "Causality", "Coordinator", "NodeCore",
-                "RowGroups", "AsyncNodeService", nioCore, tracing, "TableEngine", "DynamoProtocol",
+                "RowGroups", "AsyncNodeService", nioCore, tracing, "TableEngine", "DynamoProtocol", "NodeMetrics",
             ]),
+        module(
+            "NodeDynamoAPI", in: "Interfaces",
+            ["Coordinator", "DynamoProtocol", "TableEngine", "NodeGate", "NodeMetrics", nioCore]),
         module("ConnectionAdmission", in: "Interfaces", ["StateMachines", nioCore, nioPosix, serviceLifecycle]),
         tests("ConnectionAdmission", ["StateMachines", nioCore, nioEmbedded]),
         module(
@@ -306,7 +309,7 @@ let package = Package(
                 "ConnectionAdmission", "HTTPServing", "JSONText",
                 nioHTTP1, nioCore, "NodeGate", serviceLifecycle, "WireFormat", "RequestTracing", tracing,
                 "Ring", "Gossip", "ReplicaHandoff", "NodeDashboard", "NodeMetrics",
-                "AccessControl", "DynamoProtocol", "CSystemZlib", "RedisCommands", "RowGroups",
+                "AccessControl", "DynamoProtocol", "CSystemZlib", "RedisCommands", "RowGroups", "NodeDynamoAPI",
             ], embedding: ["openapi.json"]),
         tests(
             "NodeHTTPAPI",
@@ -354,7 +357,7 @@ let package = Package(
             "NodeRuntime", in: "Node",
             [
                 "KeyQueries", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
-                "ReplicaHandoff", "Storage",
+                "ReplicaHandoff", "Storage", "NodeDynamoAPI",
                 "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore", "Backup", "DynamoProtocol",
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",

@@ -24,7 +24,7 @@ struct EmbeddedConnection {
     let channel = EmbeddedChannel()
     let node: FakeNode
     let api: HTTPAPI
-    let state: HTTPConnection<APIHandler>
+    let state: HTTPConnection<PortHandler>
     let observations = Observations()
 
     init(
@@ -38,7 +38,7 @@ struct EmbeddedConnection {
         guard let account = ClientAccount(in: api.server.connections, at: .zero, close: {}) else {
             throw ChannelError.eof
         }
-        state = try api.server.open(channel, with: APIHandler(of: api, for: channel), account: account)
+        state = try api.server.open(channel, with: PortHandler(of: api, for: channel), account: account)
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
     }
 

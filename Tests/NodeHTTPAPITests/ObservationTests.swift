@@ -43,7 +43,7 @@ struct ObservationTests {
             }
             let api = HTTPAPI(service: FakeNode(), connections: budget, observer: observations.add)
             let channel = EmbeddedChannel()
-            try api.server.serve(channel, with: APIHandler(of: api, for: channel))
+            try api.server.serve(channel, with: PortHandler(of: api, for: channel))
         }
         #expect(observations.all == [.opened(isRestricted: true), .refused])
     }

@@ -31,6 +31,14 @@ import Testing
         #expect(try connection.received().contains("urn:toystore:no-such-route"))
     }
 
+    @Test func `each request of a pipeline gets its errors in the form of its own API`() throws {
+        let call = Self.head(target: "DynamoDB_20120810.Nothing", "Content-Length: 2") + "{}"
+        let put = "PUT /v1/kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99000000\r\n\r\n"
+        let answers = try response(to: call + put).split(separator: "HTTP/1.1 ")
+        #expect(answers.map { $0.contains("__type") } == [true, false])
+        #expect(answers.map { $0.contains("urn:toystore:") } == [false, true])
+    }
+
     static let refusals: [(String, Int, String)] = [
         (head("Content-Length: 99000000\r\nExpect: 100-continue"), 413, "#ValidationException"),
         (head("Content-Length: 2\r\nContent-Encoding: gzip"), 400, "#ValidationException"),

@@ -2,6 +2,7 @@ import AsyncNodeService
 import Coordinator
 import NIOCore
 import NodeCore
+import NodeMetrics
 import StateMachines
 import Synchronization
 import Tracing
@@ -22,8 +23,8 @@ package final class Gate: Sendable {
     private let keys: any KeyService
     let groups: (any GroupService)?
     let tables: (any TableService)?
-    /// An interface calls it for the calls that it refuses itself.
-    package let tableObserver: TableObserver?
+    /// Counts the commands and calls of which only their interface knows the outcome.
+    package let metrics: MetricsRecorder?
     /// Returns the node's terms. It is `nil` for a service of another program, which cannot run atomic operations.
     package let writeTerms: (@Sendable () -> WriteTerms)?
     /// What the interfaces give their new connections to; `nil` if the node has no secret.
@@ -40,9 +41,11 @@ package final class Gate: Sendable {
     package init(
         before node: any NodeService, policy: Policy? = nil, reception: (any Reception)? = nil,
         traffic: Traffic? = nil, writeTerms: (@Sendable () -> WriteTerms)? = nil, valueCheck: ValueCheck? = nil,
-        groups: (any GroupService)? = nil, tables: (any TableService)? = nil, tableObserver: TableObserver? = nil
+        groups: (any GroupService)? = nil, tables: (any TableService)? = nil, metrics: MetricsRecorder? = nil
     ) {
-        (self.groups, self.tables, self.tableObserver) = (groups, tables, tableObserver)
+        self.groups = groups
+        self.tables = tables
+        self.metrics = metrics
         self.valueCheck = valueCheck
         self.traffic = traffic
         ownLine = traffic.map { WaitingLine(into: $0, on: nil) }

@@ -45,7 +45,7 @@ package final class Requester: Sendable {
     package var tokenName: String { if case .token(let token) = principal { token.record.name } else { "" } }
 
     /// Returns whether its grants allow reading or writing a table, without counting a denial.
-    func mayUse(table name: String) -> Bool {
+    package func mayUse(table name: String) -> Bool {
         if case .token(let token) = principal { token.record.grants.allows(table: name, writing: nil) } else { true }
     }
 

@@ -23,7 +23,7 @@ package final class WaitingLine: Sendable {
             finish(reading: response.readByteCount)
         }
 
-        func finish(reading byteCount: Int) { traffic.leave(ticket, valueBytes: byteCount) }
+        package func finish(reading byteCount: Int) { traffic.leave(ticket, valueBytes: byteCount) }
     }
 
     /// The size from which a connection asks before it reads the bytes of a write.

@@ -62,7 +62,7 @@ public struct HTTPAPI: Sendable {
         onListening: @escaping @Sendable (Int) async -> Void = { _ in }
     ) -> HTTPApplication {
         let service: ListenerService = server.service(at: Endpoint(host: host, port: port), on: group) { channel in
-            try APIHandler(of: self, for: channel)
+            try PortHandler(of: self, for: channel)
         } onListening: { endpoint in
             observer?(.listening(endpoint))
             await onListening(endpoint.port)

@@ -2,7 +2,6 @@ import AsyncNodeService
 import Causality
 import ConnectionAdmission
 import Coordinator
-import DynamoProtocol
 import HTTPServing
 import KeyQueries
 import NIOCore
@@ -11,113 +10,65 @@ import NodeCore
 import NodeGate
 import StateMachines
 
-typealias APIResponder = Responder<APIHandler>
-
-/// This API on one connection: checks and parses its requests, and passes them through the gate.
+/// Toystore's own API on one connection: checks and parses its requests, and passes them through the gate.
 ///
 /// A request for a key needs no task or actor.
-final class APIHandler: HTTPHandler {
-    let api: HTTPAPI
-    private let eventLoop: any EventLoop
-    /// `nil` if the node has no secret.
-    private let visitor: (any Visitor)?
-    /// Its way into the node; `nil` if requests never wait at the gate.
-    private var line: WaitingLine?
-    /// Whether only health checks are served, because all other connections are busy.
-    private var isRestricted: Bool = false
+final class APIHandler {
+    private let session: HTTPSession
 
     // The following belong to the current request.
 
-    /// The foreign origin whose page may read the response.
-    private var origin: String?
     /// The ID of the last event that the client has got, if it resumes a stream.
     private var lastEventID: String?
-    private var trace: RequestTrace = RequestTrace()
     /// The task of a batch, a listing or a cluster document.
     private var task: Task<Void, Never>?
     private var queries: QueryRunner?
     private var events: EventStream?
-    private var tableCall: TableCall?
 
-    /// Creates the handler of a new channel. At a node with a secret, this puts TLS in front of HTTP.
-    init(of api: HTTPAPI, for channel: any Channel) throws {
-        self.api = api
-        eventLoop = channel.eventLoop
-        visitor = try api.gate.reception?.receive(channel, via: .http)
+    init(in session: HTTPSession) {
+        self.session = session
     }
 
-    var skippedByteLimit: Int { api.gate.valueByteLimit }
-
-    func accept(_ head: HTTPHead) -> Acceptance<ParsedRequest> {
-        let (head, fields): (RequestHead, HTTPHeaders) = (RequestHead(head), head.fields)
-        if head.amazonTarget != nil {
-            tableCall = TableCall(
-                head, fields: fields, at: api.gate, by: visitor, trustsIDs: api.configuration.trustsInvocationIDs)
-        }
+    func accept(_ head: RequestHead) -> Acceptance<PortHandler.Request> {
         do throws(Problem) {
             let isOpen: Bool = head.target.path == "/healthz" || head.target.path == "/readyz"
-            // A browser adds Origin to each POST, even for a page of the same origin, and the page cannot remove it.
-            let isFromSDK: Bool = tableCall != nil && head.origin == nil && !head.isFromBrowser
-            origin = try api.access.check(head, isOpen: isOpen || isFromSDK)
+            session.origin = try session.api.access.check(head, isOpen: isOpen)
             guard head.method != .OPTIONS else { return .respond(try Reply(optionsFor: head)) }
-            if let tableCall {
-                let hasRoom: Bool = !isRestricted && api.answers.haveRoom
-                let decision: Acceptance<ParsedRequest> = tableCall.accept(
-                    head, fields: fields, hasRoom: hasRoom, limits: api.configuration)
-                if case .receive = decision, let tracer = api.tracer { trace.begin(call: tableCall, head, in: tracer) }
-                return decision
-            }
-            if let visitor, !isOpen { try HTTPLogin.check(head, of: visitor) }
-            let request: ParsedRequest = try ParsedRequest(head, limits: api.configuration)
-            if let tracer = api.tracer { trace.begin(request, head, in: tracer) }
+            if let visitor = session.visitor, !isOpen { try HTTPLogin.check(head, of: visitor) }
+            let request: ParsedRequest = try ParsedRequest(head, limits: session.api.configuration)
+            if let tracer = session.api.tracer { session.trace.begin(request, head, in: tracer) }
             if request.isEventStream { lastEventID = head.lastEventID }
-            guard isOpen || !isRestricted, !request.mayAnswerMuch || api.answers.haveRoom else { throw api.noRoom }
-            guard request.hasBody else { return .serve(request) }
-            let limit: Int = request.isBatch ? api.configuration.batchByteLimit : api.gate.valueByteLimit
-            return .receive(request, byteLimit: limit)
-        } catch {
-            if let tableCall {
-                return .respond(
-                    tableCall.refusal(DynamoReply(error: "AccessDeniedException", error.detail, status: 403)))
+            guard isOpen || !session.isRestricted, !request.mayAnswerMuch || session.api.answers.haveRoom else {
+                throw session.api.noRoom
             }
+            guard request.hasBody else { return .serve(.own(request)) }
+            let limit = request.isBatch ? session.api.configuration.batchByteLimit : session.api.gate.valueByteLimit
+            return .receive(.own(request), byteLimit: limit)
+        } catch {
             return .respond(Reply(error.notApplied(!head.method.isSafe)).resumable(after: lastEventID))
         }
     }
 
     func room(forBodyOf length: Int, of request: ParsedRequest, with responder: APIResponder) -> BodyRoom {
-        guard length >= WaitingLine.largeBodyBytes, let line else { return .available }
-        let refuseCall: (@Sendable (DynamoReply) -> Reply)? = tableCall?.refusal
-        @Sendable func refusal(_ passage: WaitingLine.Passage<Void>) -> Reply? {
-            guard case .refused(let failure) = passage else { return nil }
-            return refuseCall?(DynamoReply(refusedByLine: failure))
-                ?? Reply(Problem(failure, isWrite: false).notApplied())
-        }
         let timeout: Int64? = if case .put(let write, _) = request { write.put.options.timeout } else { nil }
-        let client: RequestContext = RequestContext(via: .http, by: visitor?.caller)
-        let passage: WaitingLine.Passage<Void>? = line.announce(bodyOf: length, timeout: timeout, in: client) {
-            responder.continueBody(unless: refusal($0))
+        return session.room(forBodyOf: length, timeout: timeout, with: responder) {
+            Reply(Problem($0, isWrite: false).notApplied())
         }
-        guard let passage else { return .awaited }
-        return refusal(passage).map(BodyRoom.refused) ?? .available
     }
 
     func serve(_ request: ParsedRequest, body: ByteBuffer, with responder: APIResponder) {
-        // A copy, because a response may end the span before this returns.
-        let trace: RequestTrace = trace
-        trace.withinSpan {
-            do throws(GateRefusal) {
-                let client: RequestContext = RequestContext(via: .http, by: visitor?.caller, in: line)
-                try dispatch(request, body: body, in: client, with: responder)
-            } catch {
-                responder.respond(with: Reply(Problem(error, isWrite: request.isWrite)).resumable(after: lastEventID))
-            }
+        do throws(GateRefusal) {
+            try dispatch(request, body: body, in: session.context, with: responder)
+        } catch {
+            responder.respond(with: Reply(Problem(error, isWrite: request.isWrite)).resumable(after: lastEventID))
         }
     }
 
     private func dispatch(
         _ parsed: ParsedRequest, body: ByteBuffer, in client: RequestContext, with responder: APIResponder
     ) throws(GateRefusal) {
-        let (gate, eventLoop): (Gate, any EventLoop) = (api.gate, eventLoop)
+        let gate = session.api.gate
+        let eventLoop = session.eventLoop
         /// Responds on the connection's event loop, because the node answers on any thread.
         @Sendable func respondFromAnyThread(_ reply: @escaping @Sendable (HTTPAPI) -> Reply) {
             if eventLoop.inEventLoop {
@@ -133,7 +84,7 @@ final class APIHandler: HTTPHandler {
         }
         /// Responds from a task, for work that has several steps, or takes too long for an event loop.
         func respondFromTask(_ work: @escaping @Sendable (HTTPAPI) async throws -> Reply) {
-            task = Task { [api, isWrite = parsed.isWrite] in
+            task = Task { [api = session.api, isWrite = parsed.isWrite] in
                 do {
                     let reply = try await work(api)
                     respondFromAnyThread { _ in reply }
@@ -146,7 +97,7 @@ final class APIHandler: HTTPHandler {
         }
         switch parsed {
         case .get(let get, let presentation):
-            let time = api.timeBeforeStrictRead(get)
+            let time = session.api.timeBeforeStrictRead(get)
             try gate.admit(.get(get), in: client).serve { [key = get.key] response in
                 respondFromAnyThread { $0.reply(to: key, response, at: time, as: presentation) }
             }
@@ -216,8 +167,6 @@ final class APIHandler: HTTPHandler {
             respondFromTask {
                 try await DatabaseBrowser(api: $0, client: client, eventLoop: eventLoop).reply(to: request)
             }
-        case .table:
-            tableCall?.serve(body, in: line, with: responder)
         case .batch:
             respondFromTask { try await $0.batch(body, in: client, send: responder.send) }
         case .plan, .commit, .cancel:
@@ -228,7 +177,6 @@ final class APIHandler: HTTPHandler {
     }
 
     func reply(to fault: HTTPFault, method: HTTPMethod?) -> Reply {
-        if let tableCall { return tableCall.refusal(DynamoReply(fault: fault)) }
         let problem: Problem =
             switch fault {
             case .malformed: Problem(fault.status, "malformed", fault.detail)
@@ -239,33 +187,20 @@ final class APIHandler: HTTPHandler {
             case .invalidField(let name, let rule): .invalid(name, rule)
             case .tunnel: .methodNotAllowed([.GET, .HEAD, .PUT, .DELETE, .POST, .OPTIONS])
             case .bodyTooLarge(let limit): .tooLarge("the body", limit: limit)
-            case .noRoom: api.noRoom
+            case .noRoom: session.api.noRoom
             case .stopping: .stopping
             }
         return Reply(problem.notApplied(method?.isSafe == false))
     }
 
-    func addFields(to reply: inout Reply) {
-        if let origin { reply.allow(origin) }
-        if let id = trace.id { reply.fields[.traceID] = id }
-    }
-
     func handle(_ event: ConnectionEvent) {
         switch event {
-        case .refused:
-            api.observer?(.refused)
-        case .opened(let isRestricted):
-            self.isRestricted = isRestricted
-            line = api.gate.openLine(on: eventLoop)
-            api.observer?(.opened(isRestricted: isRestricted))
-        case .inputDiscarded:
-            visitor?.noteDiscardedInput()
-        case .answered(let status):
-            (origin, lastEventID, tableCall) = (nil, nil, nil)
+        case .refused, .opened, .inputDiscarded:
+            break
+        case .answered:
+            lastEventID = nil
             // After HEAD, a task may still have parts to send.
             task.take()?.cancel()
-            trace.end(with: status)
-            api.observer?(.answered(status: status))
         case .writable:
             queries?.clientHasRead()
         case .heartbeat:
@@ -273,13 +208,10 @@ final class APIHandler: HTTPHandler {
             queries?.keepAlive()
         case .closing:
             queries.take()?.cancel()
-        case .closed(let reason):
-            trace.abandon()
-            line?.close()
+        case .closed:
             task.take()?.cancel()
             queries.take()?.cancel()
             events.take()?.cancel()
-            api.observer?(.closed(HTTPCloseReason(reason)))
         }
     }
 }
@@ -289,21 +221,6 @@ extension APIResponder {
     @Sendable fileprivate func send(_ part: Reply) async throws {
         try await withCallback { (done: @escaping @Sendable (()) -> Void) in
             eventLoop.execute { send(part) { done(()) } }
-        }
-    }
-}
-
-extension HTTPCloseReason {
-    fileprivate init(_ reason: CloseReason) {
-        switch reason {
-        case .closedByClient: self = .closedByClient
-        case .finished: self = .finished
-        case .idle: self = .idle
-        case .slowRequest: self = .slowRequest
-        case .unreadResponse: self = .unreadResponse
-        case .displaced: self = .displaced
-        case .stopped: self = .stopped
-        case .transport(let message): self = .transport(message)
         }
     }
 }

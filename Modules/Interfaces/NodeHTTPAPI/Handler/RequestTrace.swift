@@ -16,7 +16,16 @@ struct RequestTrace {
 
     /// Starts the span of a request, if it is to be traced.
     mutating func begin(_ request: ParsedRequest, _ head: RequestHead, in tracer: RequestTracer) {
-        guard let route = request.tracedRoute else { return }
+        if let route = request.tracedRoute { begin(route: route, head, in: tracer) }
+    }
+
+    /// Does the same for a call of DynamoDB's interface.
+    mutating func begin(call operation: String, _ head: RequestHead, in tracer: RequestTracer) {
+        begin(route: "/", head, in: tracer)
+        if let span, DynamoCall.operations.contains(operation) { span.describe(operation: operation, inCluster: "") }
+    }
+
+    private mutating func begin(route: String, _ head: RequestHead, in tracer: RequestTracer) {
         let carrier = head.traceParent.flatMap { TraceCarrier(traceParent: $0, traceState: head.traceState) }
         guard let context = tracer.context(ofClient: carrier),
             let span = tracer.startSpan("\(head.method.rawValue) \(route)", kind: .server, in: context)
@@ -24,13 +33,6 @@ struct RequestTrace {
         // The conventions ask for the path too, but it contains the key.
         span.describe(httpMethod: head.method.rawValue, route: route)
         self.span = span
-    }
-
-    mutating func begin(call: TableCall, _ head: RequestHead, in tracer: RequestTracer) {
-        begin(.table, head, in: tracer)
-        if let span, DynamoCall.operations.contains(call.operation) {
-            span.describe(operation: call.operation, inCluster: "")
-        }
     }
 
     /// Calls `serve` in the context of the span, if there is one.
@@ -66,7 +68,6 @@ extension ParsedRequest {
         switch self {
         case .get, .put: "/v1/kv/{key}"
         case .batch: "/v1/kv:batch"
-        case .table: "/"
         default: nil
         }
     }

@@ -18,8 +18,6 @@ enum ParsedRequest {
     case put(KeyWrite, Presentation)
     /// Runs the operations that are in the body.
     case batch
-    /// Serves the connection's current ``TableCall``.
-    case table
     /// Lists a page of keys.
     case list(ListRequest, note: String?)
     /// Lists that page and all that follow it.
@@ -67,7 +65,7 @@ enum ParsedRequest {
     /// Whether the response may contain values, or many keys.
     var mayAnswerMuch: Bool {
         switch self {
-        case .get, .batch, .table, .list, .listAll, .wait, .range, .rangeAll, .changes, .changeStream, .databases: true
+        case .get, .batch, .list, .listAll, .wait, .range, .rangeAll, .changes, .changeStream, .databases: true
         case .put(let write, _): write.put.returnsObject
         case .plan, .commit, .cancel, .repair, .quarantine, .events, .metrics, .readiness, .status: false
         }
@@ -76,7 +74,7 @@ enum ParsedRequest {
     /// Whether a failure has to tell if anything was changed.
     var isWrite: Bool {
         switch self {
-        case .put, .batch, .table, .plan, .commit, .cancel: true
+        case .put, .batch, .plan, .commit, .cancel: true
         case .repair(let request): request.action != nil
         case .quarantine(let request): request.action != nil
         case .get, .list, .listAll, .events, .metrics, .readiness, .status: false
@@ -88,7 +86,7 @@ enum ParsedRequest {
     var hasBody: Bool {
         switch self {
         case .put(let write, _): write.put.content != .tombstone
-        case .batch, .table, .plan, .commit, .cancel: true
+        case .batch, .plan, .commit, .cancel: true
         case .get, .list, .listAll, .repair, .quarantine, .events, .metrics, .readiness, .status: false
         case .wait, .range, .rangeAll, .changes, .changeStream, .databases: false
         }

@@ -3,6 +3,7 @@ import DynamoProtocol
 import HTTPServing
 import NIOCore
 import NIOHTTP1
+import NodeDynamoAPI
 import NodeGate
 import Synchronization
 

@@ -1,4 +1,3 @@
-import DynamoProtocol
 import NodeCore
 import NodeMetrics
 import RPC
@@ -56,11 +55,6 @@ public struct NodeObservers: Sendable {
     /// Counts an event that is not an observation, and so does not reach the subscribers.
     func count(_ event: CountedEvent) {
         metrics?.count(event)
-    }
-
-    @Sendable func countTableCall(_ operation: String, reply: DynamoReply, nanoseconds: Int64) {
-        metrics?.record(
-            tableCall: operation, errorType: reply.errorType, status: reply.status, nanoseconds: nanoseconds)
     }
 
     /// Counts a command that the Redis server has refused, or does not know.

@@ -6,6 +6,7 @@ import Gossip
 import KeyQueries
 import NIOCore
 import NodeCore
+import NodeDynamoAPI
 import NodeGate
 import NodeSecurity
 import RPC
@@ -356,7 +357,8 @@ final class InboundConnection: RPCConnectionDelegate {
             caller: login?.caller.tokenName ?? "", invocation: nil, isRetry: false, region: "us-east-1", host: "")
         origin.offersDrafts = true
         let context: RequestContext = RequestContext(via: .rpc, by: login?.caller, in: line)
-        service.gate.call(operation, body: body, from: origin, in: context, on: connection.eventLoop) {
+        let api = DynamoAPI(behind: service.gate)
+        api.call(operation, body: body, from: origin, in: context, on: connection.eventLoop) {
             [control] reply in
             control.answer(caller, kind: .table) { buffer, _ in
                 buffer.writeInteger(UInt16(reply.status))

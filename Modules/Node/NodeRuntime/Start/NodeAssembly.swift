@@ -145,7 +145,7 @@ struct NodeAssembly {
                 }
                 return WriteTerms(owners: owners, write: write, timeout: timeout)
             }, valueCheck: { $0.flawOfCollection }, groups: service.groups, tables: service.groups.tables,
-            tableObserver: observers.countTableCall)
+            metrics: environment.metrics)
     }
 
     private func openGossipPort(

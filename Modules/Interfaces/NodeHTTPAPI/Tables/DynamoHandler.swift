@@ -1,44 +1,52 @@
 import AccessControl
+import ConnectionAdmission
 import DynamoProtocol
 import HTTPServing
 import NIOCore
 import NIOHTTP1
 import NodeCore
+import NodeDynamoAPI
 import NodeGate
 
-/// A request to DynamoDB's interface, from its head to its response: `POST /` with `X-Amz-Target`.
-final class TableCall {
+/// Serves one call of DynamoDB's interface, from its head to its response: `POST /` with `X-Amz-Target`.
+final class DynamoHandler {
     private static let targetPrefix: String = "DynamoDB_20120810."
 
     /// Empty if the target is not of DynamoDB.
-    let operation: String
-    private let gate: Gate
-    private let visitor: (any Visitor)?
+    private let operation: String
+    private let session: HTTPSession
+    private let tables: DynamoAPI
     private let field: SignatureField?
     private var origin: DynamoCall.Origin
     /// What the body has to confirm, before the visitor is anybody for this request.
     private var claim: (signature: RequestSignature, visitor: any SigningVisitor)?
 
-    /// Returns `nil` for a request to another route.
-    init?(_ head: RequestHead, fields: HTTPHeaders, at gate: Gate, by visitor: (any Visitor)?, trustsIDs: Bool) {
-        guard let target = head.amazonTarget, head.method == .POST,
-            head.target.path == "/" || (try? Route(path: head.target.path)) == nil
-        else { return nil }
-        (self.gate, self.visitor, field) = (gate, visitor, head.authorization.flatMap(SignatureField.init))
+    /// Returns whether a request is meant for DynamoDB, and not for a route of Toystore's own.
+    static func serves(_ head: RequestHead) -> Bool {
+        guard head.amazonTarget != nil, head.method == .POST else { return false }
+        return head.target.path == "/" || (try? Route(path: head.target.path)) == nil
+    }
+
+    init(_ head: RequestHead, fields: HTTPHeaders, in session: HTTPSession) {
+        self.session = session
+        tables = DynamoAPI(behind: session.api.gate)
+        field = head.authorization.flatMap(SignatureField.init)
+        let target = head.amazonTarget ?? ""
         operation =
             target.hasPrefix(Self.targetPrefix) ? String(target.dropFirst(Self.targetPrefix.utf8.count).prefix(64)) : ""
-        let attempt = trustsIDs ? SDKAttempt(fields) : nil
+        let attempt = session.api.configuration.trustsInvocationIDs ? SDKAttempt(fields) : nil
         origin = DynamoCall.Origin(
             caller: "", invocation: attempt?.invocation, isRetry: attempt?.mayBeRetry ?? false,
             region: field?.region ?? "us-east-1", host: head.host ?? "")
     }
 
     /// Decides whether the body is read.
-    func accept(_ head: RequestHead, fields: HTTPHeaders, hasRoom: Bool, limits: HTTPAPIConfiguration) -> Acceptance<
-        ParsedRequest
-    > {
+    func accept(_ head: RequestHead, fields: HTTPHeaders) -> Acceptance<PortHandler.Request> {
+        let limits = session.api.configuration
+        let visitor = session.visitor
         let byteLimit: Int = min(DynamoCall.bodyByteLimit, limits.bodyByteLimit)
         do throws(DynamoReply) {
+            try checkHostAndOrigin(of: head)
             // Another path is not served, because a proxy may grant access by paths.
             guard head.target.path == "/" else { throw Self.endpointHas("a path") }
             if let visitor, visitor.isEncrypted, let field, let signing = visitor as? any SigningVisitor {
@@ -58,37 +66,48 @@ final class TableCall {
                 throw DynamoReply(
                     error: "ValidationException", "Content-Encoding is not supported: send the JSON uncompressed")
             }
-            guard hasRoom else { throw .overloaded }
-            return .receive(.table, byteLimit: byteLimit)
+            guard !session.isRestricted, session.api.answers.haveRoom else { throw .overloaded }
+            if let tracer = session.api.tracer { session.trace.begin(call: operation, head, in: tracer) }
+            return .receive(.dynamo(self), byteLimit: byteLimit)
         } catch {
-            return .respond(refusal(error))
+            return .respond(tables.refuse(operation, with: error))
         }
     }
 
-    func serve(_ body: ByteBuffer, in line: WaitingLine?, with responder: APIResponder) {
+    func room(forBodyOf length: Int, with responder: APIResponder) -> BodyRoom {
+        session.room(forBodyOf: length, with: responder) { [tables, operation] in
+            tables.refuse(operation, with: DynamoReply(refusedByLine: $0))
+        }
+    }
+
+    func serve(_ body: ByteBuffer, with responder: APIResponder) {
         do throws(SignatureRefusal) {
             if let claim { try claim.visitor.logIn(by: claim.signature, of: body) }
         } catch {
-            return responder.respond(with: refusal(DynamoReply(error)))
+            return responder.respond(with: tables.refuse(operation, with: DynamoReply(error)))
         }
-        let client: RequestContext = RequestContext(via: .http, by: visitor?.caller, in: line)
+        let client = session.context
         origin.caller = client.caller?.tokenName ?? ""
-        gate.call(operation, body: body, from: origin, in: client, on: responder.eventLoop) {
+        tables.call(operation, body: body, from: origin, in: client, on: responder.eventLoop) {
             responder.respond(with: Reply(dynamo: $0))
         }
     }
 
-    /// Counts an error that precedes the gate, and returns its response.
-    var refusal: @Sendable (DynamoReply) -> Reply {
-        { [gate, operation] error in
-            gate.tableObserver?(operation, error, 0)
-            return Reply(dynamo: error)
-        }
-    }
+    func reply(to fault: HTTPFault) -> Reply { tables.refuse(operation, with: DynamoReply(fault: fault)) }
 
     private static func endpointHas(_ part: String) -> DynamoReply {
         DynamoReply(
             error: "ValidationException", "The URL of the endpoint has \(part): give only its scheme, host and port")
+    }
+
+    private func checkHostAndOrigin(of head: RequestHead) throws(DynamoReply) {
+        // A browser adds Origin to each POST, even for a page of the same origin, and the page cannot remove it.
+        let isFromSDK = head.origin == nil && !head.isFromBrowser
+        do throws(Problem) {
+            session.origin = try session.api.access.check(head, isOpen: isFromSDK)
+        } catch {
+            throw DynamoReply(error: "AccessDeniedException", error.detail, status: 403)
+        }
     }
 
     private func logIn(_ visitor: any Visitor, with authorization: String?) throws(DynamoReply) {
@@ -113,5 +132,13 @@ final class TableCall {
         // The frames of chunks count too.
         do { try visitor.expect(signature, bodyByteLimit: 2 * byteLimit) } catch { throw DynamoReply(error) }
         claim = (signature, visitor)
+    }
+}
+
+extension DynamoAPI {
+    /// Counts an error that precedes the gate, and returns its response.
+    fileprivate func refuse(_ operation: String, with error: DynamoReply) -> Reply {
+        count(error, to: operation)
+        return Reply(dynamo: error)
     }
 }

@@ -1,0 +1,59 @@
+import DynamoProtocol
+import NIOCore
+import NodeGate
+import NodeMetrics
+import TableEngine
+
+/// Answers the calls of DynamoDB's interface, whether they have come over HTTP or RPC, and counts each once.
+package struct DynamoAPI: Sendable {
+    private let gate: Gate
+
+    package init(behind gate: Gate) {
+        self.gate = gate
+    }
+
+    /// Parses a call, passes it through the gate, and renders its reply, all on the event loop of its connection.
+    package func call(
+        _ operation: String, body: ByteBuffer, from origin: DynamoCall.Origin, in context: RequestContext,
+        on eventLoop: any EventLoop, completion: @escaping @Sendable (DynamoReply) -> Void
+    ) {
+        let began = NIODeadline.now()
+        let call: DynamoCall
+        do { call = try DynamoCall(operation: operation, body: body, from: origin) } catch {
+            count(error, to: operation, after: NIODeadline.now() - began)
+            return completion(error)
+        }
+        @Sendable func finish(with reply: DynamoReply) {
+            count(reply, to: operation, after: NIODeadline.now() - began)
+            completion(reply)
+        }
+        @Sendable func mayList(_ table: String) -> Bool { context.caller?.mayUse(table: table) ?? true }
+        do throws(GateRefusal) {
+            guard let request = call.request else {
+                try gate.admit(ClientOperation(accessing: call.accesses), in: context)
+                return finish(with: call.reply(to: nil, mayList: mayList))
+            }
+            try gate.perform(
+                request, with: call.accesses, byteCount: body.readableBytes, itemCount: call.itemCount, in: context,
+                on: eventLoop
+            ) { verdict in
+                switch verdict {
+                case .served(let outcome, let pass):
+                    let reply = call.reply(to: outcome, mayList: mayList)
+                    pass?.finish(reading: reply.body.readableBytes)
+                    finish(with: reply)
+                case .refused(let failure):
+                    finish(with: DynamoReply(refusedByLine: failure))
+                }
+            }
+        } catch {
+            finish(with: DynamoReply(error))
+        }
+    }
+
+    /// Counts a call. A port uses this for the calls that it refuses itself.
+    package func count(_ reply: DynamoReply, to operation: String, after time: TimeAmount = .zero) {
+        gate.metrics?.record(
+            tableCall: operation, errorType: reply.errorType, status: reply.status, nanoseconds: time.nanoseconds)
+    }
+}
