@@ -177,7 +177,7 @@ let package = Package(
             "WireFormat",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Reconciliation",
-                "ReplicaHandoff", "AntiEntropy", "Reaping", "CSystemZlib", "Consensus",
+                "ReplicaHandoff", "AntiEntropy", "Reaping", "CSystemZlib", "Consensus", "ClusterAdministration",
             ]),
         module(
             "KeyQueries", in: "Protocols",
@@ -298,7 +298,7 @@ let package = Package(
                 "format.js", "cluster.js", "summary.js", "ring.js", "charts.js", "members.js", "maintenance.js",
                 "keys.js", "bytes.js", "editor.js", "listing.js", "live.js", "explanation.js", "changes.js",
                 "tables.js", "items.js", "attributes.js",
-                "databases.js", "collections.js", "elements.js", "entries.js", "atomic.js",
+                "databases.js", "collections.js", "elements.js", "entries.js", "atomic.js", "usage.js",
             ].map { "Page/\($0)" }),
         module("HTTPServing", in: "Interfaces", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1]),
         tests("HTTPServing", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1, nioEmbedded, nioPosix]),
@@ -348,7 +348,7 @@ let package = Package(
             [
                 "StateMachines", "Causality", "Coordinator", "NodeCore", "ConnectionAdmission", nioCore, nioEmbedded,
                 "RequestTracing", tracing, inMemoryTracing, "NodeGate", "Consensus", "RedisCommands", "RedisScripts",
-                "KeyQueries", "AccessControl", "RowGroups",
+                "KeyQueries", "AccessControl", "RowGroups", "NodeMetrics",
             ], excluding: ["Cases"]),
         module("ProcessOutput", in: "Foundation", ["JSONText", deque, logging]),
         tests("ProcessOutput", [logging]),
@@ -369,7 +369,7 @@ let package = Package(
             [
                 "StateMachines", "Causality", "Coordinator", "Gossip", "Ring", "Storage", "VirtualDisk", "PosixDisk",
                 "NodeCore", "AsyncNodeService", "RPC", "StoreFixture", "Backup", "ReplicaHandoff",
-                "WireFormat", "KeyQueries", "NodeGate", "NodeMetrics", nioCore,
+                "WireFormat", "KeyQueries", "NodeGate", "NodeMetrics", nioCore, nioEmbedded, "TableEngine",
                 nioPosix, logging, "RequestTracing", tracing, inMemoryTracing, "Hashing", "RedisCommands", "RowGroups",
             ]),
         module(

@@ -44,6 +44,14 @@ says n2 'audit: login refused.*signature does not match the key shop' 5
 says n2 'audit: operation denied.*token:reader.*shop-carts' 5
 prints 'toystore_table_requests_total\{operation="PutItem",result="denied"\} [1-9]' \
     curl -s --cacert ca.pem --oauth2-bearer "$(<bearer)" "$AWS_ENDPOINT_URL_DYNAMODB/metrics"
+new_token unrelated --read-table other-
+names_carts() { curl -sf --cacert ca.pem --oauth2-bearer "$(<"$1")" "$AWS_ENDPOINT_URL_DYNAMODB/$2" | grep shop-carts; }
+for route in metrics v1/cluster; do
+    eventually names_carts bearer "$route"
+    ! names_carts unrelated "$route" || fail "/$route names a table that the token may not use"
+done
+succeeds "$toystore" status --node "127.0.0.1:${ports[2]}" --token-file unrelated --tls-ca ca.pem
+! grep shop-carts out || fail "the status names a table that the token may not use"
 succeeds admin token revoke reader
 succeeds admin backup backup
 ! grep -rqF "$(sed -n 's/^AWS_SECRET_ACCESS_KEY=toy_//p' shop)" n?/access n?.log backup || fail "a secret key is stored"

@@ -1,6 +1,7 @@
 import NIOCore
 import NIOEmbedded
 import NodeGate
+import NodeMetrics
 import RowGroups
 import Synchronization
 import Testing
@@ -33,12 +34,13 @@ private final class SlowShutdown: ChannelOutboundHandler {
 /// What a connection of the atomic port sends to its groups, and makes of their outcomes.
 @Suite struct DatabaseLineTests {
     private let groups = HeldGroups()
+    private let metrics = MetricsRecorder(shards: 1, factory: nil)
     private let client: TestConnection
 
     init() throws {
         var configuration = RedisAPIConfiguration()
         configuration.isAtomic = true
-        client = try TestConnection(configuration: configuration, groups: groups)
+        client = try TestConnection(configuration: configuration, groups: groups, metrics: metrics)
     }
 
     /// The names of the steps of each request that is held.
@@ -143,6 +145,54 @@ private final class SlowShutdown: ChannelOutboundHandler {
     @Test func `a transaction does not run after a watch that has failed`() {
         client.send("WATCH a", "MULTI", "INCR a", "EXEC")
         #expect(end(.notApplied(GroupFailure(.busy, "busy"))) == "-TRYAGAIN not applied: busy|+OK|+QUEUED|*-1|")
+    }
+
+    /// Returns the series of a metric that are not 0, as `label label value`.
+    private func counted(_ name: String = "commands_total") -> [String] {
+        metrics.snapshot(node: nil, process: nil).text(in: .prometheus).split(separator: "\n")
+            .filter { $0.hasPrefix("toystore_database_\(name)") && !$0.hasSuffix(" 0") }
+            .map { line in line.matches(of: /["\s](\w+)/).map { String($0.output.1) }.joined(separator: " ") }.sorted()
+    }
+
+    @Test func `each command of a pipeline counts once, and a transaction once for its database`() {
+        client.send("SELECT 2", "INCR a", "INCR b", "GET", "MULTI", "INCR a", "EXEC")
+        _ = reply(1)
+        _ = reply(2, 3)
+        #expect(counted() == ["2 error 1", "2 ok 3", "none ok 3"])
+    }
+
+    @Test(arguments: [
+        (GroupFailure.Kind.busy, "throttled"), (.unavailable, "failed"), (.full, "failed"), (.tooLarge, "error"),
+    ])
+    func `the cause of a failure decides how it counts`(kind: GroupFailure.Kind, outcome: String) {
+        client.send("INCR a")
+        _ = end(.notApplied(GroupFailure(kind, "")))
+        #expect(counted() == ["0 \(outcome) 1"])
+    }
+
+    @Test func `a script cannot pass its error off as a failure, and counts even without a reply`() {
+        var output = StepOutput()
+        output.reply = .error("CLUSTERDOWN made up")
+        client.send("EVAL return 0")
+        _ = end(.done(output.encoded))
+        client.send("EVAL return 0")
+        _ = end(.unknown(GroupFailure(.unavailable, "down")))
+        client.wait(.seconds(2))
+        #expect(counted() == ["0 error 1", "0 failed 1"])
+    }
+
+    @Test func `the wait of a blocked command is not a latency`() {
+        client.send("BLPOP q 0", "GET a")
+        _ = reply(1)
+        _ = reply(2)
+        #expect(counted() == ["0 ok 2"])
+        #expect(counted("command_duration_seconds_count") == ["0 1"])
+    }
+
+    @Test func `a refusal at the gate counts`() {
+        client.api.gate.close()
+        client.send("GET a")
+        #expect(counted() == ["0 failed 1"])
     }
 
     @Test func `a damaged database can be flushed`() {

@@ -4,6 +4,7 @@ import NIOCore
 import NIOEmbedded
 import NodeCore
 import NodeGate
+import NodeMetrics
 import RequestTracing
 
 @testable import NodeRedisAPI
@@ -18,7 +19,7 @@ final class TestConnection {
         to node: FakeNode = FakeNode(), configuration: RedisAPIConfiguration = RedisAPIConfiguration(),
         budget: ConnectionBudget = ConnectionBudget(limit: 8), tracer: RequestTracer? = nil,
         observer: RedisObserver? = nil, isOfAnotherProgram: Bool = false, reception: (any Reception)? = nil,
-        policy: Gate.Policy? = nil, groups: (any GroupService)? = nil,
+        policy: Gate.Policy? = nil, groups: (any GroupService)? = nil, metrics: MetricsRecorder? = nil,
         otherThread: @escaping @Sendable (@escaping @Sendable () -> Void) -> Void = { $0() }
     ) throws {
         self.node = node
@@ -27,7 +28,7 @@ final class TestConnection {
         configuration.performWithoutKey = otherThread
         let gate = Gate(
             before: node, policy: policy, reception: reception,
-            writeTerms: { WriteTerms(owners: 3, write: .quorum, timeout: 1) }, groups: groups)
+            writeTerms: { WriteTerms(owners: 3, write: .quorum, timeout: 1) }, groups: groups, metrics: metrics)
         api = RedisAPI(
             service: isOfAnotherProgram ? node : GatedService(gate), configuration: configuration, connections: budget,
             wallClock: { node.wall }, tracer: tracer,

@@ -23,8 +23,8 @@ package struct DynamoAPI: Sendable {
             count(error, to: operation, after: NIODeadline.now() - began)
             return completion(error)
         }
-        @Sendable func finish(with reply: DynamoReply) {
-            count(reply, to: operation, after: NIODeadline.now() - began)
+        @Sendable func finish(with reply: DynamoReply, tablesExist: Bool = false) {
+            count(reply, to: operation, on: call.accesses, tablesExist: tablesExist, after: NIODeadline.now() - began)
             completion(reply)
         }
         @Sendable func mayList(_ table: String) -> Bool { context.caller?.mayUse(table: table) ?? true }
@@ -41,7 +41,8 @@ package struct DynamoAPI: Sendable {
                 case .served(let outcome, let pass):
                     let reply = call.reply(to: outcome, mayList: mayList)
                     pass?.finish(reading: reply.body.readableBytes)
-                    finish(with: reply)
+                    let tablesExist = if case .success(.performed) = outcome { true } else { false }
+                    finish(with: reply, tablesExist: tablesExist)
                 case .refused(let failure):
                     finish(with: DynamoReply(refusedByLine: failure))
                 }
@@ -52,8 +53,17 @@ package struct DynamoAPI: Sendable {
     }
 
     /// Counts a call. A port uses this for the calls that it refuses itself.
-    package func count(_ reply: DynamoReply, to operation: String, after time: TimeAmount = .zero) {
-        gate.metrics?.record(
-            tableCall: operation, errorType: reply.errorType, status: reply.status, nanoseconds: time.nanoseconds)
+    package func count(
+        _ reply: DynamoReply, to operation: String, on accesses: [DynamoCall.Access] = [], tablesExist: Bool = false,
+        after time: TimeAmount = .zero
+    ) {
+        guard let metrics = gate.metrics else { return }
+        let outcome = metrics.record(
+            tableCall: operation, isWrite: accesses.contains(where: \.writes), errorType: reply.errorType,
+            status: reply.status, nanoseconds: time.nanoseconds)
+        for (index, access) in accesses.enumerated() {
+            guard accesses.firstIndex(where: { $0.table == access.table }) == index else { continue }
+            metrics.tables.record(outcome, nanoseconds: time.nanoseconds, for: access.table, exists: tablesExist)
+        }
     }
 }

@@ -37,8 +37,16 @@ package struct NodeCall<Answer: Sendable> {
         Self(.readiness) { $0.readiness(completion: $1) }
     }
 
-    package static func clusterStatus() -> Self where Answer == ClusterStatus {
-        Self(.status) { $0.clusterStatus(completion: $1) }
+    /// Gets the status, without the tables that the caller may not use.
+    package static func clusterStatus(for caller: Requester?) -> Self where Answer == ClusterStatus {
+        Self(.status) { node, completion in
+            node.clusterStatus { whole in
+                var status = whole
+                status.usage?.removeAll { $0.kind == .table && caller?.mayUse(table: $0.name) == false }
+                if status.usage?.isEmpty == true { status.usage = nil }
+                completion(status)
+            }
+        }
     }
 
     package static func knownStatus() -> Self where Answer == ClusterStatus {

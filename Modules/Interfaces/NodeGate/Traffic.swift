@@ -31,15 +31,15 @@ package final class Traffic: Sendable {
 
     /// The timeout of requests that do not specify one, in nanoseconds.
     let timeout: Int64
-    /// Is told of each request that is refused.
-    let observer: @Sendable (AnsweredRequest) -> Void
+    /// Is told of each refusal. It gets `nil` for a database or a table, whose interface counts the refusal.
+    let observer: @Sendable (AnsweredRequest?) -> Void
     private let timerLoop: any EventLoop
     private let state: Mutex<State>
     private let closed: Atomic<Bool> = Atomic(false)
 
     package init(
         _ queue: AdmissionQueue, timeout: Int64, timerOn eventLoop: any EventLoop,
-        observer: @escaping @Sendable (AnsweredRequest) -> Void
+        observer: @escaping @Sendable (AnsweredRequest?) -> Void
     ) {
         state = Mutex(State(queue: queue))
         self.timeout = timeout

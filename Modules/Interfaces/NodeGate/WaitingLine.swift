@@ -67,7 +67,7 @@ package final class WaitingLine: Sendable {
         let decision: AdmissionQueue.Decision = traffic.enter(demand, in: self) {
             { [self, later = later()] effect, waited in
                 guard case .begin(let ticket) = effect else {
-                    return later(refuse(.init(of: request), in: context, after: waited), request)
+                    return later(refuse(AnsweredRequest.Operation(of: request), in: context, after: waited), request)
                 }
                 later(.open(Pass(ticket: ticket, traffic: traffic)), request.with(timeout: timeout - waited))
             }
@@ -75,7 +75,7 @@ package final class WaitingLine: Sendable {
         return switch decision {
         case .begin(let ticket): .open(Pass(ticket: ticket, traffic: traffic))
         case .wait: nil
-        case .refuse: refuse(.init(of: request), in: context)
+        case .refuse: refuse(AnsweredRequest.Operation(of: request), in: context)
         }
     }
 
@@ -90,7 +90,7 @@ package final class WaitingLine: Sendable {
         let decision: AdmissionQueue.Decision = traffic.enter(demand, in: self) {
             { [self] effect, waited in
                 guard case .begin(let ticket) = effect else {
-                    return goOn(refuse(isRead ? .get : .put, in: context, after: waited))
+                    return goOn(refuse(nil, in: context, after: waited))
                 }
                 goOn(.open(Pass(ticket: ticket, traffic: traffic)))
             }
@@ -98,27 +98,28 @@ package final class WaitingLine: Sendable {
         switch decision {
         case .begin(let ticket): goOn(.open(Pass(ticket: ticket, traffic: traffic)))
         case .wait: break
-        case .refuse: goOn(refuse(isRead ? .get : .put, in: context))
+        case .refuse: goOn(refuse(nil, in: context))
         }
     }
 
     /// Returns whether the connection may read a write of this size, or `nil` if it has to wait for `later`. A write
     /// that follows in time does not wait again.
     package func announce(
-        bodyOf byteCount: Int, timeout: Int64? = nil, in context: RequestContext,
+        bodyOf byteCount: Int, isForKeys: Bool = true, timeout: Int64? = nil, in context: RequestContext,
         later: @escaping @Sendable (Passage<Void>) -> Void
     ) -> Passage<Void>? {
+        let counted: AnsweredRequest.Operation? = isForKeys ? .put : nil
         let demand = Demand(
             .body, byteCount: byteCount, principal: context.party, patience: self.timeout(asked: timeout) / 2)
         let decision: AdmissionQueue.Decision = traffic.enter(demand, in: self) {
             { [self] effect, waited in
-                if case .begin = effect { later(.open(())) } else { later(refuse(.put, in: context, after: waited)) }
+                if case .begin = effect { later(.open(())) } else { later(refuse(counted, in: context, after: waited)) }
             }
         }
         return switch decision {
         case .begin: .open(())
         case .wait: nil
-        case .refuse: refuse(.put, in: context)
+        case .refuse: refuse(counted, in: context)
         }
     }
 
@@ -127,12 +128,13 @@ package final class WaitingLine: Sendable {
     }
 
     private func refuse<Permit>(
-        _ operation: AnsweredRequest.Operation, in context: RequestContext, after waited: Int64 = 0
+        _ operation: AnsweredRequest.Operation?, in context: RequestContext, after waited: Int64 = 0
     ) -> Passage<Permit> {
         guard !traffic.isClosed else { return .refused(GateRefusal.stopping.failure) }
         traffic.observer(
-            AnsweredRequest(
-                operation: operation, via: context.interface, outcome: .busy, nanoseconds: waited, shard: 0))
+            operation.map {
+                AnsweredRequest(operation: $0, via: context.interface, outcome: .busy, nanoseconds: waited, shard: 0)
+            })
         return .refused(Self.refusal)
     }
 }

@@ -62,7 +62,7 @@ extension HTTPAPI {
     func document(_ route: Route, in client: RequestContext) async throws -> Reply {
         switch route {
         case .cluster:
-            return Reply(.ok, json: try await gate.answer(to: .clusterStatus(), in: client))
+            return Reply(.ok, json: try await gate.answer(to: .clusterStatus(for: client.caller), in: client))
         case .ring:
             return Reply(.ok, json: try await gate.answer(to: .ringStatus(), in: client))
         case .locate(let key):

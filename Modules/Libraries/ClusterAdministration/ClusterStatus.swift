@@ -22,6 +22,8 @@ public struct ClusterStatus: Hashable, Sendable, Codable {
     /// What keeps the cluster from serving, or from making progress, the most urgent first; empty if it is healthy.
     /// Absent if the node runs release 0.3 or an earlier one.
     public var problems: [HealthProblem]?
+    /// The atomic databases and the busiest tables. Absent if there are none, or the node runs 0.5 or earlier.
+    package var usage: [DataUsage]?
 
     /// Creates a status from its parts.
     public init(

@@ -69,7 +69,7 @@ public final class ToystoreNode: KeyValueStore {
     /// Returns the members, the partitions that they hold and the transfers in progress, as this node sees them. Waits
     /// for the current numbers of reachable members for at most a second.
     public func status() async throws(ClientFailure) -> ClusterStatus {
-        try await answer(to: .clusterStatus())
+        try await answer(to: .clusterStatus(for: nil))
     }
 
     /// Stops the node: rejects new requests, finishes those in flight within `grace`, writes

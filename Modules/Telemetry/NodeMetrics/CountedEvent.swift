@@ -4,6 +4,7 @@ import NodeCore
 package enum CountedEvent: Int, CaseIterable, Sendable {
     // Requests and connections
     case hedgedRead, staleCopy, fallbackWrite, viewDisagreement, distinctSiblingsRead, duplicatedSiblingsRead
+    case internalRequest
     case httpSuccess, httpRedirection, httpClientError, httpServerError
     case httpConnectionRejected, rpcConnectionRejected, peerConnectionLost, malformedMessage
     case redisConnection, redisConnectionRejected, redisError, redisMalformed, redisOutOfMemory, redisTimeout

@@ -34,6 +34,17 @@ struct LatencyDistribution: Equatable, Sendable {
         }
     }
 
+    mutating func add(_ duration: Int64) {
+        buckets[Self.bucket(of: duration)] &+= 1
+        nanoseconds &+= UInt64(clamping: duration)
+    }
+
+    /// Returns these durations together with others.
+    func adding(_ other: LatencyDistribution) -> LatencyDistribution {
+        LatencyDistribution(
+            buckets: zip(buckets, other.buckets).map { $0 &+ $1 }, nanoseconds: nanoseconds &+ other.nanoseconds)
+    }
+
     /// The number of durations.
     var count: UInt64 { buckets.reduce(0, &+) }
 

@@ -105,15 +105,18 @@ extension MetricCatalogue {
             "Redis commands that are unknown or left out. The log has the first of each kind.", of: .redisRefusal),
         .counter(
             "toystore_group_requests_total",
-            "Requests of this node to databases of the atomic Redis port. The commands of a pipeline share one.",
+            "Requests of this node to the groups of databases and tables, including its own upkeep.",
             by: "outcome", [("done", .groupDone), ("not_applied", .groupNotApplied), ("unknown", .groupUnknown)]),
         .counter(
             "toystore_group_batches_total",
-            "Batches of such requests that this node has run. Their heads and pages count as requests of Redis.",
+            "Batches of such requests that this node has run.",
             of: .groupBatch),
         .counter(
             "toystore_upkeep_failures_total",
             "Rounds of expiry and other upkeep of a database or of the tables that have failed.", of: .failedVisit),
+        .counter(
+            "toystore_internal_requests_total", "Reads and writes of the heads and pages of groups.",
+            of: .internalRequest),
         .counter(
             "toystore_lost_peer_connections_total",
             "Connections to other nodes that were lost. Each event loop has its own.", of: .peerConnectionLost),

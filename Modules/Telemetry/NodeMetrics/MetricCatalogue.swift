@@ -4,7 +4,7 @@ public enum MetricCatalogue {
     /// The metrics by subject.
     public static let sections: [(title: String, metrics: [Metric])] = [
         ("Requests", requests), ("Atomic operations", atomicOperations),
-        ("Tables", [TableCalls.total, TableCalls.duration, TableCalls.collisions]), ("Connections", connections),
+        ("Atomic databases", databases), ("Tables", tables), ("Connections", connections),
         ("Node and membership", membership), ("Gossip", gossip), ("Hints and transfers", transfers),
         ("Repair", repair), ("Reaping and quarantine", reaping), ("Storage", storage), ("Damage", damage),
         ("Security", security), ("Process", process),

@@ -19,6 +19,7 @@ final class MetricsForwarder: Sendable {
     /// The timers by ``RequestClass/index``.
     let requestTimers: [Timer]
     let tableTimers: [Timer]
+    let commandTimers: [Timer]
     let commitTimer: Timer
     private let factory: any MetricsFactory
     private let published = Mutex(Published())
@@ -32,14 +33,21 @@ final class MetricsForwarder: Sendable {
         self.factory = factory
         requestTimers = RequestClass.all.map { timer(MetricCatalogue.requestDuration, $0.labels) }
         tableTimers = tableOperations.map { timer(TableCalls.duration, [$0]) }
+        commandTimers = MetricsRecorder.databaseLabels.map { timer(MetricCatalogue.commandDuration, [$0]) }
         commitTimer = timer(MetricCatalogue.commitDuration, [])
     }
 
-    /// Advances the counters and sets the gauges. Destroys the gauges that the snapshot no longer has.
+    /// Advances the counters and sets the gauges. Destroys the gauges, and the counters of tables, that are gone.
     func publish(_ snapshot: MetricsSnapshot) {
         published.withLock { published in
             var gauges: [SeriesID: Gauge] = [:]
             for (metric, series) in snapshot.families {
+                if metric.namesTables {
+                    for id in published.counters.keys where id.name == metric.name {
+                        guard !series.contains(where: { $0.labels == id.labels }) else { continue }
+                        published.counters.removeValue(forKey: id)?.counter.destroy()
+                    }
+                }
                 for series in series {
                     guard case .number(let number) = series.value else { continue }
                     let id = SeriesID(name: metric.name, labels: series.labels)

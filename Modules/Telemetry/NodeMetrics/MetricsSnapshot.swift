@@ -17,10 +17,17 @@ public struct MetricsSnapshot: Sendable {
     }
 
     /// Each metric of the catalogue, in its order.
-    let families: [(metric: Metric, series: [Series])]
+    private(set) var families: [(metric: Metric, series: [Series])]
 
     init(_ sources: MetricSources) {
         families = MetricCatalogue.all.map { ($0, $0.read(sources)) }
+    }
+
+    /// Removes the series of the tables that the reader may not know of.
+    package mutating func keepTables(where isVisible: (String) -> Bool) {
+        for index in families.indices where families[index].metric.namesTables {
+            families[index].series.removeAll { !isVisible($0.labels[0]) }
+        }
     }
 
     /// Returns the metrics as text. A metric without series has only its description.

@@ -54,6 +54,8 @@ package struct NodeReadings: Sendable {
         package var admission: (waiting: Int, limit: Int, waitedNanoseconds: Int64) = (0, 0, 0)
         /// The reads of keys and feeds that wait for a change, or are being checked for one.
         package var consumers: Int = 0
+        /// The sizes of databases and tables, as they were last measured.
+        package var sizes: [DataUsage] = []
         /// The lowest limit on the node's memory, in bytes.
         package var memoryLimit: Int?
         /// The number of connected clients, and its limit.

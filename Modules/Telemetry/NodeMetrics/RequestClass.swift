@@ -8,7 +8,7 @@ struct RequestClass: Sendable {
 
     /// All combinations, in the order of their indices.
     static let all = AnsweredRequest.Operation.allCases.flatMap { operation in
-        RequestInterface.allCases.flatMap { interface in
+        RequestInterface.ofClients.flatMap { interface in
             AnsweredRequest.Outcome.allCases.map {
                 RequestClass(operation: operation, interface: interface, outcome: $0)
             }
@@ -16,7 +16,7 @@ struct RequestClass: Sendable {
     }
 
     static let labelNames = ["operation", "interface", "outcome"]
-    private static let interfaceCount = RequestInterface.allCases.count
+    private static let interfaceCount = RequestInterface.ofClients.count
     private static let outcomeCount = AnsweredRequest.Outcome.allCases.count
 
     /// The position in ``all``.

@@ -1,6 +1,6 @@
 /// The calls of DynamoDB's interface that a node has answered, by operation and result.
 struct TableCalls: Sendable {
-    private enum Result: Int, CaseIterable {
+    enum Result: Int, CaseIterable {
         case ok, rejected, invalid, denied, throttled, failed
 
         init(errorType: String?, status: Int) {
@@ -17,6 +17,15 @@ struct TableCalls: Sendable {
                     .denied
                 default: .invalid
                 }
+        }
+
+        var outcome: CallOutcome {
+            switch self {
+            case .ok: .ok
+            case .rejected, .invalid, .denied: .error
+            case .throttled: .throttled
+            case .failed: .failed
+            }
         }
     }
 
@@ -64,9 +73,9 @@ struct TableCalls: Sendable {
     }
 
     /// Counts a call, and returns the place of its operation.
-    func record(_ operation: String, errorType: String?, status: Int, nanoseconds: Int64) -> Int {
+    func record(_ operation: String, with result: Result, nanoseconds: Int64) -> Int {
         let index: Int = operations.firstIndex(of: operation) ?? operations.count - 1
-        counts.add(1, at: index * Self.resultCount + Result(errorType: errorType, status: status).rawValue)
+        counts.add(1, at: index * Self.resultCount + result.rawValue)
         latencies.record(nanoseconds: nanoseconds, in: index)
         return index
     }

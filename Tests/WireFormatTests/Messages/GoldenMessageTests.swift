@@ -1,5 +1,6 @@
 import AntiEntropy
 import Causality
+import ClusterAdministration
 import Coordinator
 import Gossip
 import Reaping
@@ -280,6 +281,17 @@ import WireFormat
         try expect(statistics, "00 00 00 00 12 0006 01 02 03 04 ac02")
         (statistics.load, statistics.diskBytes) = (nil, 300)
         try expect(statistics, "00 00 00 00 11 0002 ac02")
+    }
+
+    @Test func `the requests for databases and tables`() throws {
+        var table = DataUsage(.table, name: "key")
+        table.requestsPerSecond = 0.3
+        table.errorsPerSecond = 0.2
+        table.failuresPerSecond = 0.1
+        table.p99Microseconds = 300
+        var statistics = NodeStatistics(keys: 0, bytes: 0, hintsPending: 0)
+        statistics.usage = [DataUsage(.database, name: "7"), table]
+        try expect(statistics, "00 00 00 00 20 0011", "00 01 37 00 00 00 00", "01 03 6b6579 03 02 01 ac02")
     }
 
     @Test func `the messages of reaping`() throws {

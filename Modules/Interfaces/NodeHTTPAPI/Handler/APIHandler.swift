@@ -51,7 +51,7 @@ final class APIHandler {
 
     func room(forBodyOf length: Int, of request: ParsedRequest, with responder: APIResponder) -> BodyRoom {
         let timeout: Int64? = if case .put(let write, _) = request { write.put.options.timeout } else { nil }
-        return session.room(forBodyOf: length, timeout: timeout, with: responder) {
+        return session.room(forBodyOf: length, isForKeys: true, timeout: timeout, with: responder) {
             Reply(Problem($0, isWrite: false).notApplied())
         }
     }
@@ -158,7 +158,7 @@ final class APIHandler {
             }
         case .metrics(let format):
             try gate.admit(ClientOperation(.metrics), in: client)
-            respondFromTask { await $0.metrics(in: format) }
+            respondFromTask { await $0.metrics(in: format, for: client.caller) }
         case .listAll(let request, let note):
             respondFromTask { try await $0.listAll(request, note: note, in: client, send: responder.send) }
         case .rangeAll(let request, let style):

@@ -30,14 +30,14 @@ final class HTTPSession {
 
     /// Asks the node for room for a large body. `refuse` makes the response if there is none.
     func room(
-        forBodyOf length: Int, timeout: Int64? = nil, with responder: APIResponder,
+        forBodyOf length: Int, isForKeys: Bool, timeout: Int64? = nil, with responder: APIResponder,
         refuse: @escaping @Sendable (KeyFailure) -> Reply
     ) -> BodyRoom {
         guard let line else { return .available }
         @Sendable func refusal(_ passage: WaitingLine.Passage<Void>) -> Reply? {
             if case .refused(let failure) = passage { refuse(failure) } else { nil }
         }
-        let passage = line.announce(bodyOf: length, timeout: timeout, in: context) {
+        let passage = line.announce(bodyOf: length, isForKeys: isForKeys, timeout: timeout, in: context) {
             responder.continueBody(unless: refusal($0))
         }
         guard let passage else { return .awaited }

@@ -75,7 +75,7 @@ final class DynamoHandler {
     }
 
     func room(forBodyOf length: Int, with responder: APIResponder) -> BodyRoom {
-        session.room(forBodyOf: length, with: responder) { [tables, operation] in
+        session.room(forBodyOf: length, isForKeys: false, with: responder) { [tables, operation] in
             tables.refuse(operation, with: DynamoReply(refusedByLine: $0))
         }
     }

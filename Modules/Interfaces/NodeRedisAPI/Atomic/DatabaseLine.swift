@@ -2,6 +2,7 @@ import Coordinator
 import NIOCore
 import NodeCore
 import NodeGate
+import NodeMetrics
 import RedisCommands
 import RowGroups
 import StateMachines
@@ -46,8 +47,10 @@ final class DatabaseLine {
         }
         do throws(GateRefusal) {
             guard let error = connection.pipeline.cancellation(of: pending) else { return try send(flight, on: loop) }
+            pending.tally?.blame = .failed
             connection.pipeline.finish(pending, with: first.command(after: error))
         } catch {
+            pending.tally?.blame = CallOutcome(error.failure)
             connection.pipeline.finish(pending, with: first.command(after: Reply(error.failure)))
         }
         connection.advanceSoon()
@@ -136,6 +139,7 @@ final class DatabaseLine {
             if failure.kind == .damaged || failure.kind == .full, operation.isFlush {
                 first.databaseOperation?.replace(work: .clear)
             } else {
+                first.tally?.blame = CallOutcome(of: failure)
                 connection.api.refusals.note(failure, of: connection.session.client)
                 connection.pipeline.finish(
                     first, with: operation.command(after: operation.error(for: failure, isUncertain: false)))
@@ -144,6 +148,7 @@ final class DatabaseLine {
         }
         for (pending, operation) in flight.commands {
             if operation.isWrite { connection.pipeline.noteUnsettledWrite(of: pending, isUncertain: isUncertain) }
+            pending.tally?.blame = isUncertain ? .failed : CallOutcome(of: failure)
             pending.endsConnection = isUncertain && operation.isScript
             connection.pipeline.finish(
                 pending, with: operation.command(after: operation.error(for: failure, isUncertain: isUncertain)))

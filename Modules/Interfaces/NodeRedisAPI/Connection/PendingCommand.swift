@@ -30,6 +30,8 @@ final class PendingCommand {
     var hasUnsettledWrite = false
     /// The span, if the command is traced and has not been answered.
     var span: CommandSpan?
+    /// `nil` unless this is the atomic port.
+    var tally: CommandTally?
     /// The login at this point of the pipeline; `nil` if the node has no secret.
     var caller: Requester?
 
@@ -60,6 +62,7 @@ final class PendingCommand {
             (self.reply, replyBytes, query, results) = (reply, reply.heldByteCount, nil, [])
         case .database(let operation):
             (databaseOperation, isBarrier) = (operation, isBarrier || operation.isBarrier)
+            tally?.note(operation)
         case .query(let query):
             (self.query, isBarrier) = (query, true)
             if case .list(let listing, _) = query { replyBytes = listing.keptByteCount }

@@ -4,6 +4,7 @@ import DequeModule
 import KeyQueries
 import NIOCore
 import NodeGate
+import NodeMetrics
 import RedisCommands
 
 /// The commands of one connection that have no reply on the wire yet. It decides what may begin, and does no I/O.
@@ -160,6 +161,7 @@ struct Pipeline {
         guard next == nil ? commands.dropLast().allSatisfy(\.isPublishing) : commands.count == 1 else { return nil }
         command.query = nil
         if let error = order.cancellation(at: command.position) {
+            command.tally?.blame = .failed
             change(command) { $0.cancel(with: error) }
             return .reply
         }
@@ -255,6 +257,7 @@ struct Pipeline {
         }
         let verdict = budget.verdict(onReplyOf: command.replyBytes)
         guard verdict != .fits else { return }
+        if verdict == .later { command.tally?.blame = .throttled }
         let error = verdict == .never ? budget.tooLarge : ReplyBudget.noRoom
         change(command) { $0.begin(.reply(error)) }
     }
@@ -289,6 +292,7 @@ struct Pipeline {
 
     private mutating func removeFirst() {
         guard let command = commands.popFirst() else { return }
+        command.tally.take()?.finish(with: command.reply ?? .ok)
         nextIndex = max(nextIndex - 1, 0)
         requestBytes -= command.requestBytes
         replyBytes -= command.replyBytes
@@ -296,8 +300,11 @@ struct Pipeline {
         if commands.isEmpty { order.pause(at: inputPosition) }
     }
 
-    /// Ends the spans of all commands, because they will not be answered.
-    func abandonSpans() {
-        for command in commands { command.span.take()?.abandon() }
+    /// Ends the spans and tallies of all commands, because they will not be answered.
+    func abandon() {
+        for command in commands {
+            command.span.take()?.abandon()
+            command.tally.take()?.finish(with: command.reply)
+        }
     }
 }

@@ -1,4 +1,5 @@
 import ConnectionAdmission
+import Coordinator
 import KeyQueries
 import NIOCore
 import NodeCore
@@ -22,11 +23,14 @@ extension RedisConnection {
     /// Publishes a message, and later calls `finish` with the reply, on the event loop.
     func publish(
         _ message: ChannelMessage, by caller: Requester?, on eventLoop: any EventLoop,
-        finish: @escaping (Reply) -> Void
+        finish: @escaping (Reply, KeyFailure?) -> Void
     ) {
-        let bound: NIOLoopBound<(Reply) -> Void> = NIOLoopBound(
-            { reply in
-                finish(reply)
+        let bound: NIOLoopBound<(Result<Int, KeyFailure>) -> Void> = NIOLoopBound(
+            { result in
+                switch result {
+                case .success(let count): finish(.integer(count), nil)
+                case .failure(let failure): finish(Reply(failure), failure)
+                }
                 self.advanceSoon()
             }, eventLoop: eventLoop)
         do {
@@ -34,15 +38,10 @@ extension RedisConnection {
                 message, as: message.audience.operation(.publish, on: message.channel),
                 in: RequestContext(via: .redis, by: caller)
             ) { result in
-                let reply: Reply =
-                    switch result {
-                    case .success(let count): .integer(count)
-                    case .failure(let failure): Reply(failure)
-                    }
-                eventLoop.execute { bound.value(reply) }
+                eventLoop.execute { bound.value(result) }
             }
         } catch {
-            finish(Reply(error.failure))
+            finish(Reply(error.failure), error.failure)
         }
     }
 

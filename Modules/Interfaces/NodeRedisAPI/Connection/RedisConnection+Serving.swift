@@ -5,6 +5,7 @@ import KeyQueries
 import NIOCore
 import NodeCore
 import NodeGate
+import NodeMetrics
 import RedisCommands
 import StateMachines
 
@@ -32,7 +33,10 @@ extension RedisConnection {
         case .ask(let query):
             ask(query, on: eventLoop)
         case .publish(let message, let command):
-            publish(message, by: command.caller, on: eventLoop) { self.pipeline.finishPublishing(command, with: $0) }
+            publish(message, by: command.caller, on: eventLoop) { reply, failure in
+                if let failure { command.tally?.blame = CallOutcome(failure) }
+                self.pipeline.finishPublishing(command, with: reply)
+            }
         case .reply:
             break
         }
@@ -45,7 +49,7 @@ extension RedisConnection {
             api.list(listing, in: client, completion: resumption(on: eventLoop, next))
         case .status(let asksMembers, let next):
             do {
-                let call = asksMembers ? NodeCall.clusterStatus() : .knownStatus()
+                let call = asksMembers ? NodeCall.clusterStatus(for: client.caller) : .knownStatus()
                 try api.gate.perform(call, in: client, completion: resumption(on: eventLoop, next))
             } catch {
                 pipeline.finishQuery(with: .reply(Reply(error.failure)))
@@ -62,7 +66,7 @@ extension RedisConnection {
             let command = next(&session)
             pipeline.finishQuery(with: command)
         case .publish(let message, let next):
-            publish(message, by: client.caller, on: eventLoop) { reply in
+            publish(message, by: client.caller, on: eventLoop) { reply, _ in
                 self.pipeline.finishQuery(with: next?(reply) ?? .reply(reply))
             }
         case .poll(let question, let next):

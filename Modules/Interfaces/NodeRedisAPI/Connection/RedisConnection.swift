@@ -2,6 +2,7 @@ import ConnectionAdmission
 import NIOCore
 import NodeCore
 import NodeGate
+import NodeMetrics
 import RedisCommands
 import StateMachines
 import Synchronization
@@ -198,6 +199,7 @@ final class RedisConnection: ChannelDuplexHandler {
                         || pending.databaseOperation?.isWrite == true)
             } else {
                 if let tracer = api.tracer { pending.span = CommandSpan(of: command, named: arguments[0], by: tracer) }
+                beginTally(of: pending)
                 pipeline.append(pending)
             }
             chargeLargeAmounts()
@@ -213,6 +215,11 @@ final class RedisConnection: ChannelDuplexHandler {
         }
     }
 
+    private func beginTally(of command: PendingCommand) {
+        guard databaseLine != nil, let metrics = api.gate.metrics else { return }
+        command.tally = CommandTally(of: command, selected: session.client.database.number, in: metrics)
+    }
+
     /// Asks for room for the command that is arriving, once. A stranger's is too large anyway.
     private func announceLargeCommand() {
         guard largeCommand == .none, session.login.caller?.principal != .stranger, let line, let context else { return }
@@ -221,7 +228,8 @@ final class RedisConnection: ChannelDuplexHandler {
             [bound = NIOLoopBound(self, eventLoop: context.eventLoop)] in bound.value.goOnWithLargeCommand($0)
         }
         let client = RequestContext(via: .redis, by: session.login.caller)
-        line.announce(bodyOf: parser.awaitedLength, in: client, later: decide).map(decide)
+        let isForKeys = databaseLine == nil
+        line.announce(bodyOf: parser.awaitedLength, isForKeys: isForKeys, in: client, later: decide).map(decide)
     }
 
     private func goOnWithLargeCommand(_ passage: WaitingLine.Passage<Void>) {
@@ -238,6 +246,8 @@ final class RedisConnection: ChannelDuplexHandler {
     /// Appends an error in place of a command that is too large for now, or for good.
     private func refuse(with error: Reply, at position: Int, isWrite: Bool) {
         let pending = PendingCommand(.reply(error), version: session.client.version, byteCount: 0, position: position)
+        beginTally(of: pending)
+        if error.invitesRetry { pending.tally?.blame = .throttled }
         pipeline.append(pending)
         if isWrite, error.invitesRetry { pipeline.noteUnsettledWrite(of: pending, isUncertain: false) }
     }
@@ -386,7 +396,7 @@ extension RedisConnection {
         api.clients.remove(session.client)
         session.endSubscriptions()
         databaseLine?.interrupt(.disconnected)
-        pipeline.abandonSpans()
+        pipeline.abandon()
         line?.close()
         endUsage()
     }

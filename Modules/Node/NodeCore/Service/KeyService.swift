@@ -4,6 +4,10 @@ import Coordinator
 /// ``ClientInterface``, it can get further cases.
 package enum RequestInterface: Int, CaseIterable, Sendable {
     case http, rpc, redis, embedded
+    /// The node itself, for the heads and pages of groups. It comes last, because metrics index by the others.
+    case groups
+
+    package static let ofClients: [RequestInterface] = allCases.filter { $0 != .groups }
 
     package init(_ interface: ClientInterface) {
         self =
@@ -24,7 +28,7 @@ extension ClientInterface {
             case .http: .http
             case .rpc: .rpc
             case .redis: .redis
-            case .embedded: .embedded
+            case .embedded, .groups: .embedded
             }
     }
 }

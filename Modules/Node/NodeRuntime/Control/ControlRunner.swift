@@ -233,6 +233,7 @@ final class ControlRunner: @unchecked Sendable {
         var statistics = machine.statistics(of: storage.reader, for: request, at: Clock.now())
         statistics.readRepairs = metrics.count(of: .staleCopy)
         statistics.load = metrics.load
+        statistics.usage = metrics.usage
         statistics.problems = machine.problems(
             of: storage.reader, acceptsWrites: acceptsWrites, failure: storage.writeFailure,
             isDiskHanging: storage.isHanging)

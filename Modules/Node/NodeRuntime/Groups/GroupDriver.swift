@@ -196,7 +196,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
             let keys: GroupKeys = .standard
             switch keys.request(for: call, of: group, usesReserve: usesReserve) {
             case .key(let request):
-                shard.serve(request, via: .redis) { [control] response in
+                shard.serve(request, via: .groups) { [control] response in
                     guard let search = PageSearch(after: response, to: call, of: group) else {
                         return self.receive(.stored(keys.result(of: response), call: number))
                     }

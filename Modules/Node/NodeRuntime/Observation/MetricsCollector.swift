@@ -10,7 +10,7 @@ import Storage
 import Synchronization
 import WireFormat
 
-/// Reads the gauges of a running node, for a scrape or for a backend of swift-metrics. It never asks another node.
+/// Reads the gauges of a running node, for a scrape or for a backend of swift-metrics. It waits for no other node.
 struct MetricsCollector: Sendable {
     /// The time between two updates of the counters and gauges of swift-metrics.
     private static let forwardingInterval = TimeAmount.seconds(5)
@@ -59,6 +59,10 @@ struct MetricsCollector: Sendable {
         if let traffic = storage.traffic {
             let (waiting, limit): (Int, Int) = traffic.read { ($0.waitingCount, $0.limit) }
             runtime.admission = (waiting, limit, traffic.waitedNanoseconds)
+        }
+        if storage.reader.hasGroups || !recorder.tables.busiestNames.isEmpty {
+            service.sizes.refresh()
+            runtime.sizes = service.sizes.current
         }
         runtime.memoryLimit = storage.memoryLimit
         runtime.consumers = control.queries.consumerCount

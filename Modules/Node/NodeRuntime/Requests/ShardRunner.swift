@@ -125,10 +125,14 @@ final class ShardRunner: @unchecked Sendable {
         handleNow(event)
     }
 
-    /// Does the same for the request of a client.
+    /// Does the same for a request. Only that of a client is observed.
     func handle(_ request: consuming KeyRequest, from caller: Caller, via interface: RequestInterface, at time: Instant)
     {
-        pendingRequests.note(request, from: caller, via: interface, at: time)
+        if case .groups = interface {
+            observers.count(.internalRequest)
+        } else {
+            pendingRequests.note(request, from: caller, via: interface, at: time)
+        }
         handle(.request(request, from: caller), at: time)
     }
 

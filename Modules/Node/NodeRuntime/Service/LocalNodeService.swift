@@ -3,6 +3,8 @@ import Gossip
 import Hashing
 import NIOCore
 import NodeCore
+import NodeGate
+import NodeMetrics
 import NodeSecurity
 import ReplicaHandoff
 import Ring
@@ -20,6 +22,7 @@ final class LocalNodeService: NodeService, KeyService {
     let control: ControlRunner
     let backups: BackupService
     let groups: GroupDriver
+    let sizes: SizeCache
     private let security: NodeGuard?
     private let nextShard = Atomic(0)
     let lastQuery: Atomic<UInt64> = Atomic(0)
@@ -44,6 +47,7 @@ final class LocalNodeService: NodeService, KeyService {
         self.shards = shards
         self.control = control
         self.backups = backups
+        sizes = SizeCache(groups: groups, tables: groups.tables, meters: control.metrics.tables, on: control.eventLoop)
     }
 
     func perform(
@@ -144,9 +148,25 @@ final class LocalNodeService: NodeService, KeyService {
 
     func clusterStatus(completion: @escaping @Sendable (ClusterStatus) -> Void) {
         onControlLoop {
-            self.gatherStatistics(StatisticsRequest()) { completion(self.status($0)) }
+            self.gatherStatistics(StatisticsRequest()) { statistics in
+                self.add(statistics.values.flatMap(\.usage), to: self.status(statistics), completion: completion)
+            }
         } stopped: {
             completion($0.status)
+        }
+    }
+
+    /// Adds what the members report of databases and tables, and the sizes of these.
+    private func add(
+        _ reports: [DataUsage], to status: ClusterStatus, completion: @escaping @Sendable (ClusterStatus) -> Void
+    ) {
+        guard !reports.isEmpty || control.storage.reader.hasGroups else { return completion(status) }
+        let busiest = DataUsage.merging(reports)
+        sizes.refresh(preferring: busiest.filter { $0.kind == .table }.map(\.name)) {
+            let usage = DataUsage.merging(busiest + self.sizes.current)
+            var whole = status
+            whole.usage = usage.isEmpty ? nil : usage
+            completion(whole)
         }
     }
 

@@ -49,7 +49,7 @@ struct RPCService: Sendable {
         switch request {
         // A node that replaces a member asks this at its start. Nodes send none of the other requests.
         case .cluster where isPeer: node.clusterStatus { encode($0) }
-        case .cluster: try perform(.clusterStatus())
+        case .cluster: try perform(.clusterStatus(for: client.caller))
         case .ring: try perform(.ringStatus())
         case .locate(let key): try perform(.locate(key))
         case .explain(let key): try perform(.explain(key))

@@ -115,7 +115,7 @@ struct NodeAssembly {
             AdmissionQueue(eventLoops: loops.count, byteLimit: min(memory?.limit?.queueBytes ?? .max, 64 << 20)),
             timeout: configuration.timeout.nanoseconds, timerOn: loops[0]
         ) { refused in
-            observers.observe(.request(refused))
+            if let refused { observers.observe(.request(refused)) }
             log.noteRefusal(at: Clock.now())
         }
     }

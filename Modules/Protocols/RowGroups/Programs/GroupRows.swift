@@ -75,6 +75,9 @@ package final class GroupRows {
     /// expiry, asks before each unit. A program begins with room, so such work always makes progress.
     package var hasRoom: Bool { editor.byteCount <= limits.programBytes / 16 }
 
+    /// The size of all rows, including replaced ones that lower pages still have. It reads no page.
+    package var byteCount: Int { root.byteCount }
+
     package func value(for key: ByteBuffer) throws(GroupFailure) -> ByteBuffer? {
         try attempt { () throws(GroupFailure) in try reader.value(for: key, in: root) }
     }

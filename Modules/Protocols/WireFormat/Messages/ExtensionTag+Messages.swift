@@ -63,4 +63,6 @@ extension ExtensionTag {
     static let knownHash: ExtensionTag = ExtensionTag(rawValue: 30)
     /// In ``NodeStatistics``: the number of keys that the node has expired early, a varint.
     static let expiredEarly: ExtensionTag = ExtensionTag(rawValue: 31)
+    /// In ``NodeStatistics``: the recent requests for each database and for the busiest tables.
+    static let usage: ExtensionTag = ExtensionTag(rawValue: 32)
 }

@@ -27,6 +27,7 @@ public import StateMachines
 /// | extension | partitions that bulk copies have brought, a varint |
 /// | extension | the node's problems: their number, then a kind and a message for each |
 /// | extension | keys that were expired early, a varint |
+/// | extension | the recent requests for databases and tables, one after the other |
 public struct NodeStatistics: Hashable, Sendable {
     /// The number of keys with a value on the node's disk, including expired ones.
     public var keys: UInt64
@@ -66,6 +67,8 @@ public struct NodeStatistics: Hashable, Sendable {
     package var problems: [HealthProblem]?
     /// The number of keys that the node has deleted before their expiry to make room, since it started.
     package var expiredEarly: UInt64 = 0
+    /// The databases and the busiest tables that the node's clients have used recently.
+    package var usage: [DataUsage] = []
 
     /// The maximum number of transfers in a message.
     public static let transferLimit = 64
@@ -132,6 +135,11 @@ public struct NodeStatistics: Hashable, Sendable {
         if isExtended, expiredEarly > 0 {
             buffer.writeExtension(.expiredEarly) { $0.writeVarint(expiredEarly) }
         }
+        if isExtended, !usage.isEmpty {
+            buffer.writeExtension(.usage) { field in
+                for entry in usage { entry.encode(into: &field) }
+            }
+        }
     }
 
     /// Decodes statistics that fill the buffer.
@@ -162,6 +170,8 @@ public struct NodeStatistics: Hashable, Sendable {
             case .partitionsCopied: partitionsCopied = try field.decodeVarint("copied partitions")
             case .problems: problems = try [HealthProblem](decoding: &field)
             case .expiredEarly: expiredEarly = try field.decodeVarint("keys that were expired early")
+            case .usage:
+                while field.readableBytes > 0 { usage.append(try DataUsage(decoding: &field)) }
             default: break
             }
         }

@@ -9,7 +9,7 @@ package struct CopyRequest: Equatable, Sendable {
     /// What a request does. The first byte of a ``DatabaseStep`` is lower than these.
     package enum Action: UInt8, Sendable {
         /// Counts the keys, and names the draft that was last installed. Returns the byte 1 if the database follows a
-        /// Redis, or else 0. Release 0.5 returns none.
+        /// Redis, or else 0, and then its size in 8 bytes. Release 0.5 returns neither.
         case survey = 128
         /// Makes a pin, and surveys it. Like `draft`, it fails unless `number` further ones fit; the node sets that.
         case pin
@@ -112,6 +112,9 @@ package struct CopyAnswer: Equatable, Sendable {
     package var next: ByteBuffer = ByteBuffer()
     /// What was read, or the reason of a failure.
     package var bytes: ByteBuffer = ByteBuffer()
+
+    /// The estimated size of the database, if this answers a survey.
+    package var surveyedByteCount: Int? { bytes.getInteger(at: bytes.readerIndex + 1) }
 
     package init() {}
 

@@ -37,6 +37,7 @@ struct CopyRun {
         case .survey, .locate:
             var answer: CopyAnswer = try survey()
             answer.bytes.writeInteger(try Following.current(in: database) == nil ? 0 : 1, as: UInt8.self)
+            answer.bytes.writeInteger(rows.byteCount)
             return answer
         case .pin:
             try rows.pin(as: request.copy)

@@ -1,0 +1,28 @@
+// The atomic databases and the busiest tables in the overview.
+
+import { byId, html, render, table } from "./dom.js";
+import * as format from "./format.js";
+
+const figure = (title, cell) => ({ title, numeric: true, cell });
+
+const columns = [
+  { title: "Name", cell: link },
+  figure("Requests", (row) => format.rate(row.requestsPerSecond)),
+  figure("Errors", (row) => format.rate(row.errorsPerSecond)),
+  figure("Failed", ({ failuresPerSecond: rate }) =>
+    html("span", { class: rate > 0 && "tinted bad" }, format.rate(rate))),
+  figure("p99", (row) => format.latency(row.p99Microseconds)),
+  figure("Content", ({ kind, items }) => (items >= 0 ? format.count(items, kind === "table" ? "item" : "key") : "–")),
+  figure("Size, estimated", (row) => format.bytes(row.bytes)),
+];
+
+export function renderUsage({ status: { usage = [] } }) {
+  byId("usage-card").hidden = usage.length === 0;
+  render(byId("usage"), table(columns, usage));
+}
+
+function link({ kind, name }) {
+  return kind === "table"
+    ? html("a", { href: `#tables/${name}`, title: name }, `Table ${format.shortened(name, 40)}`)
+    : html("a", { href: `#keys?db=atomic-${name}` }, `Atomic database ${name}`);
+}
