@@ -37,6 +37,7 @@ struct LoadReport {
         let time: String
         let cluster: String
         let members: [Row]
+        let usage: [DataUsage]?
     }
 
     private let status: ClusterStatus
@@ -66,17 +67,21 @@ struct LoadReport {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         let time = ValueReport.time(UInt64(max(0, Date().timeIntervalSince1970 * 1000)))
+        let line = Line(time: time, cluster: status.cluster, members: rows, usage: status.usage)
         // Strings and finite numbers can always be encoded.
-        let data = (try? encoder.encode(Line(time: time, cluster: status.cluster, members: rows))) ?? Data()
+        let data = (try? encoder.encode(line)) ?? Data()
         return String(decoding: data, as: UTF8.self) + "\n"
     }
 
-    /// Returns the totals and a table of the members, as many as fit into `lines`.
+    /// Returns the totals, the members, and the databases and tables, as many as fit into `lines`.
     func text(for screen: Screen, lines: Int = .max) -> String {
         let head = screen.wrapped(totals + "\n\n")
         let unreported = entries.count { $0.member.answered && $0.member.load == nil }
+        let usage = UsageReport(rows: status.usage ?? [])
+            .section(for: screen, lines: max(lines / 3, lines - entries.count - 6))
         // The titles of the columns and the notes below the table need room too.
-        let free = lines - head.count { $0 == "\n" } - (unreported > 0 ? 3 : 2)
+        let taken: Int = (head + usage).count { $0 == "\n" }
+        let free = lines - taken - (unreported > 0 ? 3 : 2)
         let room = max(1, entries.count <= free ? free : free - 1)
         var table = Table(columns: [.left, .left] + Array(repeating: .right, count: 8))
         table.add(
@@ -85,7 +90,7 @@ struct LoadReport {
         for (member, row) in entries.prefix(room) {
             var styles = [1: member.style]
             if row.failuresPerSecond ?? 0 > 0 { styles[4] = .bad }
-            let rates = [row.getsPerSecond, row.putsPerSecond, row.failuresPerSecond].map { $0.map(Self.text(ofRate:)) }
+            let rates = [row.getsPerSecond, row.putsPerSecond, row.failuresPerSecond].map { $0.map(Quantity.rate) }
             let latencies = [row.p50Microseconds, row.p99Microseconds].map { $0.map(Quantity.microseconds) }
             let stored: [String?] = [
                 row.keys.map { Quantity.count(UInt64(clamping: $0)) },
@@ -98,7 +103,7 @@ struct LoadReport {
         var text = head + table.text(for: screen)
         if entries.count > room { text += "and \(entries.count - room) more: --sort chooses the first\n" }
         if unreported > 0 { text += "\(unreported) of the members cannot report a load: upgrade them\n" }
-        return text
+        return text + usage
     }
 
     private var totals: String {
@@ -110,14 +115,9 @@ struct LoadReport {
             (rows.compactMap(\.failuresPerSecond), "failures/s"),
         ]
         for (rates, unit) in sums where !rates.isEmpty {
-            parts.append("\(Self.text(ofRate: rates.reduce(0, +))) \(unit)")
+            parts.append("\(Quantity.rate(rates.reduce(0, +))) \(unit)")
         }
         return parts.joined(separator: ", ")
-    }
-
-    /// Formats a rate so that a rare event does not look like none.
-    private static func text(ofRate rate: Double) -> String {
-        rate > 0 && rate < 1 ? Quantity.decimal(rate, digits: 2) : Quantity.count(UInt64(min(rate, 1e15).rounded()))
     }
 }
 

@@ -41,6 +41,11 @@ enum Quantity {
         }
     }
 
+    /// Formats a rate so that a rare event does not look like none.
+    static func rate(_ rate: Double) -> String {
+        rate > 0 && rate < 1 ? decimal(rate, digits: 2) : count(UInt64(min(max(rate, 0), 1e15).rounded()))
+    }
+
     /// Formats a latency: `850 µs`, `1.2 ms`, `3.0 s`.
     static func microseconds(_ microseconds: Int) -> String {
         switch microseconds {

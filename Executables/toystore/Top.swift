@@ -7,9 +7,9 @@ import StateMachines
 /// Shows the load of the members as it changes.
 struct Top: Verb {
     static let configuration = CommandConfiguration(
-        abstract: "Watch the members' request rates and latencies.", usage: "toystore top [<options>]",
+        abstract: "Watch the load of members, databases and tables.", usage: "toystore top [<options>]",
         discussion: """
-            A request counts at the member that has received it from the client, and a delete counts as a put. The \
+            A request counts at the member that has received it from the client, and any write counts as a put. The \
             latencies are those of about the last ten seconds. On a terminal, the display runs until q or Ctrl-C is \
             pressed. In a pipe, or with --json, one measurement is printed, or --count of them; as JSON, each is one line.
             """)

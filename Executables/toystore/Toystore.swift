@@ -51,8 +51,8 @@ struct Toystore: ParsableCommand {
             CommandGroup(
                 name: "Data",
                 subcommands: [
-                    Get.self, Put.self, Delete.self, Increment.self, Keys.self, Watch.self, Tables.self, Export.self,
-                    Import.self, Lock.self,
+                    Get.self, Put.self, Delete.self, Increment.self, Keys.self, Watch.self, Databases.self, Tables.self,
+                    Export.self, Import.self, Lock.self,
                 ]),
             CommandGroup(
                 name: "Inspection", subcommands: [Status.self, Top.self, Ring.self, Locate.self, Explain.self]),

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # The metrics of three nodes have the values that their traffic implies: while all run, while one is dead, and after it
 # has returned with a damaged record. Prometheus' own tools accept both formats, the alert rules and the dashboard's
-# queries.
+# queries. Databases and tables count what their clients do, and nothing of their upkeep.
+# shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 require_packages curl python3-prometheus-client || exit 1
 
@@ -23,6 +24,7 @@ requests() { echo "toystore_requests_total.operation=\"$1\",interface=\"$2\",out
 # send METHOD PATH [ARGUMENT…]: sends requests to n1; curl expands a range in the path.
 send() { curl -s -m 30 -X "$1" "${@:3}" "$(url 1)/v1/kv/$2" >/dev/null; }
 
+with_atomic_port=1
 start_cluster 3 0
 send PUT '[1-30]?w=3' --data 'a value;'
 send GET '[1-20]'
@@ -96,4 +98,36 @@ expect 3 toystore_corrupt_records_total '>= 1'
 eventually has '1 2 3' 'toystore_keys ' '== 105'
 eventually has '1 2 3' toystore_unreachable_members '== 0'
 eventually has '1 2 3' toystore_health_problem '== 0'
+
+# call OPERATION TABLE [MEMBERS]: sends a call of DynamoDB's interface to n1.
+call() { curl -s -m 60 -H "X-Amz-Target: DynamoDB_20120810.$1" --data "{\"TableName\":\"$2\"${3:+,$3}}" "$(url 1)/"; }
+shows() { "$toystore" "${@:2}" | tee "$folder/shown" && grep -qE "$1" "$folder/shown"; }
+of_keys='toystore_(requests|atomic_operations)_total'
+before=$(has '1 2 3' "$of_keys" '> 0')
+accepts call CreateTable orders '"BillingMode":"PAY_PER_REQUEST","KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],
+    "AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}]'
+accepts call UpdateTimeToLive orders '"TimeToLiveSpecification":{"Enabled":true,"AttributeName":"until"}'
+for table in orders orders missing; do
+    accepts call PutItem "$table" '"Item":{"id":{"S":"a"}},"ConditionExpression":"attribute_not_exists(id)"'
+done
+accepts resp $((ports[1] + 3)) 'SELECT 2' 'RPUSH jobs a b' 'EXPIRE jobs 9999' 'INCR jobs'
+# The cluster is idle until its upkeep has made some rounds, and the sizes are measured.
+internal=$(has '1 2 3' toystore_internal_requests_total '> 0')
+eventually has '1 2 3' toystore_internal_requests_total "> $internal + 500"
+eventually has 2 'toystore_table_items.table="orders"' '== 1'
+eventually has 2 'toystore_database_size_bytes.database="2"' '> 0'
+eventually shows '^table orders +0 +0 +0 +- +1 +[0-9]+ B$' status
+eventually shows '^database 2 +0 +0 +0 +- +1 +[0-9]+ B$' databases
+accepts shows '"items" : 1,' databases --json
+accepts shows '^size +[0-9]+ B$' explain --atomic-db 2
+accepts shows ' 0 gets/s, 0 puts/s' top
+expect '1 2 3' "$of_keys" "== $before"
+expect '1 2 3' toystore_table_requests_total '== 5'
+expect '1 2 3' toystore_table_calls_total '== 2'
+expect 1 'toystore_table_calls_total.table="orders",outcome="error"' '== 1'
+expect '1 2 3' 'toystore_database_commands_total.database="2"' '== 3'
+expect 1 'toystore_database_commands_total.database="2",outcome="error"' '== 1'
+accepts "$promtool" check metrics < <(curl -sf -m 10 "$(url 1)/metrics")
+is_busy_at_n2() { resp $((ports[2] + 3)) 'SELECT 2' 'LLEN jobs' && shows '^database 2 +[0-9.]*[1-9]' top; }
+eventually is_busy_at_n2
 echo "$(grep -c '^# TYPE' "$folder/text") metrics are valid in both formats, and follow the traffic, a kill and damage"

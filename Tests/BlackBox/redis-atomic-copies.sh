@@ -35,6 +35,8 @@ address="127.0.0.1:$((ports[2] + 3))?ssl_ca_certs=ca.pem&protocol=2"
 succeeds "${client[@]}" grants "rediss://$address"
 prints '^k$' as reader keys --atomic-db 1
 prints '^pages +all can be read' as reader explain --atomic-db 1
+prints '^database 1 ' as reader databases
+refused 6 'may not read database' as old databases
 succeeds as reader export --atomic-db 1 small
 succeeds as one import --atomic-db 5 small
 refused 6 'may not write database 1' as reader import --atomic-db 1 --replace small

@@ -65,6 +65,15 @@ extension MemberStatus {
         #expect(text(lines: 9).count { $0 == "\n" } == 9 && text(lines: 9).contains("and 2 more"))
     }
 
+    @Test func `the busiest tables share the screen with many members`() {
+        var cluster = status((0..<50).map { MemberStatus(named: "n\($0)", gets: 1) })
+        cluster.usage = (0..<20).map { DataUsage(.table, name: "t\($0)") }
+        let report = LoadReport(LoadReport.Sample(status: cluster, time: .now), since: nil, order: .name)
+        let text = report.text(for: Screen(), lines: 24)
+        #expect(text.count { $0 == "\n" } <= 24)
+        #expect(text.contains("n10 ") && text.contains("table t5 ") && !text.contains("table t6 "))
+    }
+
     @Test func `in a pipe, top prints its measurements without codes, and ends`() async throws {
         try await StoringNode.run(json: status([.init(named: "a", gets: 1)]).json) { node in
             let text = await node.toystore("top", "--every", "100ms").text

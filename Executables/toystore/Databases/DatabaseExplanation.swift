@@ -1,4 +1,6 @@
 import Backup
+import ClusterClient
+import NodeCore
 import RedisCommands
 import StateMachines
 
@@ -11,6 +13,10 @@ struct DatabaseExplanation: Encodable {
     let runner: String?
     /// Absent if they cannot be counted.
     private(set) var keys: Int?
+    /// The estimated size of one copy. Also absent if the runner has release 0.5.
+    private(set) var bytes: Int?
+    /// The commands of about the last ten seconds. Absent if the status cannot be had.
+    private(set) var usage: DataUsage?
     /// Whether `import --follow` keeps clients from writing. Absent if the runner does not tell.
     private(set) var followsRedis: Bool?
     /// Why not all of it can be read. Absent if it can.
@@ -24,14 +30,27 @@ struct DatabaseExplanation: Encodable {
         var names: [String] = []
         while rest.readableBytes > 0 { names.append(links.cluster.name(of: try rest.decodeNodeID("replica"))) }
         (database, replicas, runner) = (number, names, first == .zero ? nil : links.cluster.name(of: first))
+        if let json = try? await links.contact.statusJSON() {
+            usage = try Status.decode(ClusterStatus.self, from: json).usage(ofDatabase: number)
+            usage?.items = nil
+            usage?.bytes = nil
+        }
         do {
             let survey = try await source.survey()
             keys = survey.keyCount
+            bytes = survey.surveyedByteCount
             followsRedis = survey.bytes.readableBytesView.first.map { $0 == 1 }
             try await source.read(.checkRows) { _ in true }
         } catch let failure as CommandFailure {
             problem = failure.message
         }
+    }
+
+    private var commands: String {
+        guard let usage else { return "unknown" }
+        let latency = usage.p99Microseconds.map { ", p99 \(Quantity.microseconds($0))" } ?? ""
+        return "\(Quantity.rate(usage.requestsPerSecond))/s, \(Quantity.rate(usage.errorsPerSecond)) errors/s, "
+            + "\(Quantity.rate(usage.failuresPerSecond)) failures/s\(latency)"
     }
 
     var text: String {
@@ -40,6 +59,8 @@ struct DatabaseExplanation: Encodable {
         replicas  \(replicas.joined(separator: ", "))
         runner    \(runner ?? "none can be reached")
         keys      \(keys.map { "\($0)" } ?? "unknown")
+        size      \(bytes.map { Quantity.bytes(UInt64(clamping: $0)) } ?? "unknown")
+        commands  \(commands)
         pages     \(problem == nil ? "all" : "not all") can be read
         \(followsRedis == true ? "follows   a Redis: clients cannot write until toystore import --follow ends\n" : "")
         """

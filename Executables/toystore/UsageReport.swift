@@ -1,0 +1,30 @@
+import NodeCore
+import ProcessOutput
+
+/// The requests and the sizes of atomic databases and tables, formatted as a table.
+struct UsageReport {
+    let rows: [DataUsage]
+
+    func text(for screen: Screen) -> String {
+        var table = Table(columns: [.left] + Array(repeating: .right, count: 6))
+        table.add(
+            header: ["DATA", "REQUESTS/S", "ERRORS/S", "FAILS/S", "P99", "ITEMS", "SIZE"],
+            optional: ["ERRORS/S", "ITEMS", "SIZE"])
+        for row in rows {
+            let rates = [row.requestsPerSecond, row.errorsPerSecond, row.failuresPerSecond].map(Quantity.rate)
+            let figures: [String?] = [
+                row.p99Microseconds.map(Quantity.microseconds), row.items.map { Quantity.count(UInt64(clamping: $0)) },
+                row.bytes.map { Quantity.bytes(UInt64(clamping: $0)) },
+            ]
+            let cells: [String] = ["\(row.kind.rawValue) \(row.name)"] + rates + figures.map { $0 ?? "-" }
+            table.add(cells, styles: row.failuresPerSecond > 0 ? [3: .bad] : [:])
+        }
+        return table.text(for: screen)
+    }
+
+    /// Returns an empty line and as much of the table as fits into `lines`; nothing if that has no row.
+    func section(for screen: Screen, lines: Int = .max) -> String {
+        let shown = Array(rows.prefix(max(lines - 2, 0)))
+        return shown.isEmpty ? "" : "\n" + UsageReport(rows: shown).text(for: screen)
+    }
+}
