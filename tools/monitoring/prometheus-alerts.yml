@@ -67,6 +67,43 @@ groups:
         annotations:
           summary: "More than 1 % of the {{ $labels.operation }} requests take half a second or longer."
           description: "Compare the CPU time of the nodes, and how long their commits take."
+      - alert: ToystoreCommandsFail
+        expr: >
+          sum by (job, database) (rate(toystore_database_commands_total{outcome=~"throttled|failed"}[5m]))
+          / sum by (job, database) (rate(toystore_database_commands_total[5m])) > 0.01
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "More than 1 % of the commands for atomic database {{ $labels.database }} fail."
+          description: "Run toystore status --check, and look for long scripts with SLOWLOG GET."
+      - alert: ToystoreCommandsAreSlow
+        expr: >
+          histogram_quantile(0.99, sum by (job, database, le)
+          (rate(toystore_database_command_duration_seconds_bucket{database!="none"}[5m]))) > 0.5
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 1 % of the commands for atomic database {{ $labels.database }} take half a second."
+          description: "SLOWLOG GET has the commands and scripts for which the others wait."
+      # These two do not use the label `table`, which only the busiest tables have, and only for some tokens.
+      - alert: ToystoreTableCallsFail
+        expr: >
+          sum by (job) (rate(toystore_table_requests_total{result=~"throttled|failed"}[5m]))
+          / sum by (job) (rate(toystore_table_requests_total[5m])) > 0.01
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "More than 1 % of the calls for tables fail, or are throttled."
+          description: "toystore status shows the tables, and the problems of the cluster."
+      - alert: ToystoreTableCallsAreSlow
+        expr: >
+          histogram_quantile(0.99, sum by (job, operation, le)
+          (rate(toystore_table_request_duration_seconds_bucket{operation=~".*Items?|Query"}[5m]))) > 0.5
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 1 % of the {{ $labels.operation }} calls take half a second or longer."
+          description: "toystore top shows which tables and members are slow."
       - alert: ToystoreNodeNotReady
         expr: toystore_node_ready == 0 and on (job, instance) toystore_node_state{state="up"} == 1
         for: 10m

@@ -90,6 +90,108 @@ tests:
             exp_annotations:
               summary: More than 1 % of the requests fail.
               description: The label outcome of toystore_requests_total has the reason.
+  - name: slow requests for keys raise an alert
+    interval: 1m
+    input_series:
+      - series: 'toystore_request_duration_seconds_bucket{job="j",operation="get",le="0.5"}'
+        values: 0+100x20 2090+90x24
+      - series: 'toystore_request_duration_seconds_bucket{job="j",operation="get",le="2.5"}'
+        values: 0+100x45
+      - series: 'toystore_request_duration_seconds_bucket{job="j",operation="get",le="+Inf"}'
+        values: 0+100x45
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ToystoreRequestsAreSlow, exp_alerts: []}
+      - eval_time: 40m
+        alertname: ToystoreRequestsAreSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j, operation: get}
+            exp_annotations:
+              summary: More than 1 % of the get requests take half a second or longer.
+              description: Compare the CPU time of the nodes, and how long their commits take.
+  - name: a failing database raises an alert beside a busy one, and its clients' errors do not
+    interval: 1m
+    input_series:
+      - series: 'toystore_database_commands_total{job="j",database="0",outcome="ok"}'
+        values: 0+90000x30
+      - series: 'toystore_database_commands_total{job="j",database="2",outcome="ok"}'
+        values: 0+100x30
+      - series: 'toystore_database_commands_total{job="j",database="2",outcome="error"}'
+        values: 0+50x30
+      - series: 'toystore_database_commands_total{job="j",database="2",outcome="failed"}'
+        values: 0+0x15 1+1x14
+      - series: 'toystore_database_commands_total{job="j",database="2",outcome="throttled"}'
+        values: 0+0x15 1+1x14
+    alert_rule_test:
+      - {eval_time: 15m, alertname: ToystoreCommandsFail, exp_alerts: []}
+      - eval_time: 27m
+        alertname: ToystoreCommandsFail
+        exp_alerts:
+          - exp_labels: {severity: critical, job: j, database: "2"}
+            exp_annotations:
+              summary: More than 1 % of the commands for atomic database 2 fail.
+              description: Run toystore status --check, and look for long scripts with SLOWLOG GET.
+  - name: slow commands raise an alert
+    interval: 1m
+    input_series:
+      - series: 'toystore_database_command_duration_seconds_bucket{job="j",database="2",le="0.5"}'
+        values: 0+100x20 2090+90x24
+      - series: 'toystore_database_command_duration_seconds_bucket{job="j",database="2",le="2.5"}'
+        values: 0+100x45
+      - series: 'toystore_database_command_duration_seconds_bucket{job="j",database="2",le="+Inf"}'
+        values: 0+100x45
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ToystoreCommandsAreSlow, exp_alerts: []}
+      - eval_time: 40m
+        alertname: ToystoreCommandsAreSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j, database: "2"}
+            exp_annotations:
+              summary: More than 1 % of the commands for atomic database 2 take half a second.
+              description: SLOWLOG GET has the commands and scripts for which the others wait.
+  - name: failing calls for tables raise an alert, and failed conditions do not
+    interval: 1m
+    input_series:
+      - series: 'toystore_table_requests_total{job="j",result="ok"}'
+        values: 0+100x30
+      - series: 'toystore_table_requests_total{job="j",result="rejected"}'
+        values: 0+50x30
+      - series: 'toystore_table_requests_total{job="j",result="failed"}'
+        values: 0+0x15 1+1x14
+      - series: 'toystore_table_requests_total{job="j",result="throttled"}'
+        values: 0+0x15 1+1x14
+    alert_rule_test:
+      - {eval_time: 15m, alertname: ToystoreTableCallsFail, exp_alerts: []}
+      - eval_time: 27m
+        alertname: ToystoreTableCallsFail
+        exp_alerts:
+          - exp_labels: {severity: critical, job: j}
+            exp_annotations:
+              summary: More than 1 % of the calls for tables fail, or are throttled.
+              description: toystore status shows the tables, and the problems of the cluster.
+  - name: slow calls for items raise an alert, and slow scans do not
+    interval: 1m
+    input_series:
+      - series: 'toystore_table_request_duration_seconds_bucket{job="j",operation="PutItem",le="0.5"}'
+        values: 0+100x20 2090+90x24
+      - series: 'toystore_table_request_duration_seconds_bucket{job="j",operation="PutItem",le="2.5"}'
+        values: 0+100x45
+      - series: 'toystore_table_request_duration_seconds_bucket{job="j",operation="PutItem",le="+Inf"}'
+        values: 0+100x45
+      - series: 'toystore_table_request_duration_seconds_bucket{job="j",operation="Scan",le="0.5"}'
+        values: 0+100x20 2090+90x24
+      - series: 'toystore_table_request_duration_seconds_bucket{job="j",operation="Scan",le="2.5"}'
+        values: 0+100x45
+      - series: 'toystore_table_request_duration_seconds_bucket{job="j",operation="Scan",le="+Inf"}'
+        values: 0+100x45
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ToystoreTableCallsAreSlow, exp_alerts: []}
+      - eval_time: 40m
+        alertname: ToystoreTableCallsAreSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j, operation: PutItem}
+            exp_annotations:
+              summary: More than 1 % of the PutItem calls take half a second or longer.
+              description: toystore top shows which tables and members are slow.
   - name: damage that a node finds before its first scrape raises an alert for an hour
     interval: 1m
     input_series:
