@@ -31,6 +31,7 @@ public struct DashboardFile: Hashable, Sendable {
         script("summary", PackageResources.summary_js),
         script("ring", PackageResources.ring_js),
         script("charts", PackageResources.charts_js),
+        script("usage", PackageResources.usage_js),
         script("members", PackageResources.members_js),
         script("maintenance", PackageResources.maintenance_js),
         script("keys", PackageResources.keys_js),

@@ -43,7 +43,8 @@ def the_overview_shows_the_cluster(page):
     expect(page.get_by_role("heading", level=1)).to_have_text("n4 is waiting")
     expect(page.locator("#members tbody .badge")).to_have_text(["waiting", "up", "up", "up"])
     expect(page.locator("#ring")).to_contain_text("64partitions")
-    expect(page.locator("#figures")).to_contain_text("Keys, estimated2060 copies")
+    expect(page.locator("#figures")).to_contain_text("Plain keys, estimated2060 copies")
+    expect(page.locator("#usage-card")).to_be_hidden()
     for role in ("banner", "navigation", "main", "contentinfo"):
         expect(page.get_by_role(role)).to_have_count(1)
     press(page, "Compare now")
@@ -212,6 +213,13 @@ def a_hundred_members_are_shown(page):
     page.get_by_label("Filter members").fill("")
 
 
+def databases_and_tables_are_in_the_overview(page):
+    busy, idle = (page.locator("#usage tbody tr").nth(index).locator("th, td") for index in (0, 1))
+    expect(busy).to_have_text(["Atomic database 2", "1.25K/s", "0.5/s", "12/s", "8.4 ms", "20,000 keys", "3 MiB"])
+    expect(idle).to_contain_text(["Table <img", "0/s", "0/s", "0/s", "–", "–", "–"])
+    expect(page.locator("#usage .bad")).to_have_text("12/s")
+
+
 def run(browser, url, *checks):
     page, complaints = open_page(browser, url)
     for check in checks:
@@ -226,6 +234,7 @@ with chromium() as browser:
     run(
         browser, made_up_url,
         a_hundred_members_are_shown,
+        databases_and_tables_are_in_the_overview,
         text_is_legible_in_dark_and_light_mode,
         every_view_fits_a_phone).close()
     page = run(

@@ -16,6 +16,11 @@ PAGE = Path(__file__).resolve().parents[3] / "Modules/Interfaces/NodeDashboard/P
 PARTITIONS = 1024
 INTERVAL = 2
 HOSTILE_NAME = "<img src=x onerror=alert(1)>" + "x" * 100
+USAGE = [
+    dict(kind="database", name="2", requestsPerSecond=1250, errorsPerSecond=0.5, failuresPerSecond=12,
+         p99Microseconds=8400, items=20_000, bytes=3 << 20),
+    dict(kind="table", name=HOSTILE_NAME, requestsPerSecond=0, errorsPerSecond=0, failuresPerSecond=0),
+]
 
 
 def timestamp(seconds):
@@ -71,6 +76,7 @@ class Cluster:
             time=timestamp(now),
             cluster=dict(
                 cluster="shop", epoch=214, partitions=PARTITIONS, replicas=3, self=self.names[0], transfers=transfers,
+                usage=USAGE,
                 problems=[dict(kind="unreachable", message=f"{name} cannot be reached: start or remove it")
                           for name in self.down],
                 members=[self.member(index, name, now) for index, name in enumerate(self.names)]),

@@ -149,6 +149,17 @@ def a_missing_table_is_named(page):
     expect(page.locator("#query")).to_be_hidden()
 
 
+def the_overview_leads_to_a_table_and_its_time_to_live(page):
+    expiry = {"Enabled": True, "AttributeName": "until"}
+    call(page, "UpdateTimeToLive", TableName="orders", TimeToLiveSpecification=expiry)
+    page.get_by_role("link", name="Overview").click()
+    expect(page.locator("#usage tr", has_text="Table orders")).to_contain_text("60 items")
+    expect(page.locator("#usage")).to_contain_text("Atomic database")
+    expect(page.locator("#usage")).not_to_contain_text("absent")
+    page.get_by_role("link", name="Table orders").click()
+    expect(page.locator("#table-list [data-label='Time to live']")).to_have_text("until")
+
+
 CHECKS = (
     tables_are_listed,
     tables_have_pages,
@@ -158,4 +169,5 @@ CHECKS = (
     all_types_are_readable_and_markup_stays_text,
     items_fit_a_phone,
     a_missing_table_is_named,
+    the_overview_leads_to_a_table_and_its_time_to_live,
 )

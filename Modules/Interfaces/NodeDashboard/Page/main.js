@@ -15,6 +15,7 @@ import { renderMembers } from "./members.js";
 import { RingPicture } from "./ring.js";
 import { renderSummary } from "./summary.js";
 import { setUpTables } from "./tables.js";
+import { renderUsage } from "./usage.js";
 
 const cluster = new Cluster();
 const ring = new RingPicture(cluster);
@@ -33,6 +34,7 @@ function scheduleRender() {
     if (!cluster.status || byId("overview-view").hidden) return;
     ring.render();
     renderCharts(cluster);
+    renderUsage(cluster);
     renderMembers(cluster);
     renderMaintenance(cluster);
     renderEvents(cluster);

@@ -65,7 +65,7 @@ function figures(cluster) {
   const disk = total("diskBytes") > 0 ? `${format.bytes(total("diskBytes"))} on disk` : "in all copies";
   return [
     ["Members", `${reachable} of ${members.length}`, zones, reachable < members.length && "bad"],
-    ["Keys, estimated", format.roughly(keys), `${format.roughly(total("keys"))} copies reported`],
+    ["Plain keys, estimated", format.roughly(keys), `${format.roughly(total("keys"))} copies reported`],
     ["Data", format.bytes(total("bytes")), disk],
     ["Hints", format.roughly(hints), "to deliver", hints > 0 && "warning"],
     ...repairFigures(repair),

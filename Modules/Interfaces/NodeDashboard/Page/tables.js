@@ -27,6 +27,7 @@ const columns = [
   { title: "Items", numeric: true, cell: (row) => format.number(row.ItemCount) },
   { title: "Size, estimated", numeric: true, cell: (row) => format.bytes(row.TableSizeBytes) },
   { title: "Indexes", cell: (row) => html("ul", {}, indexesOf(row).map((index) => indexEntry(row, index))) },
+  { title: "Time to live", cell: (row) => row.expiry && (row.expiry.AttributeName ?? "off") },
 ];
 
 export function setUpTables() {
@@ -56,10 +57,12 @@ function indexEntry(row, index) {
     html("small", {}, `${kind}, by ${labels(keysOf(row, index))}; ${format.count(index.ItemCount, "item")}`));
 }
 
-/** Returns the description of a table, or its name and an `error`. */
+/** Returns the description of a table with its `expiry`, or its name and an `error`. */
 function describe(TableName, signal) {
-  return api.readTables("DescribeTable", { TableName }, signal)
-    .then(({ Table }) => Table, ({ message }) => ({ TableName, error: message }));
+  const read = (operation) => api.readTables(operation, { TableName }, signal);
+  return read("DescribeTable")
+    .then(async ({ Table }) => ({ ...Table, expiry: (await read("DescribeTimeToLive")).TimeToLiveDescription }))
+    .catch(({ message }) => ({ TableName, error: message }));
 }
 
 async function load() {
