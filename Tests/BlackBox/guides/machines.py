@@ -59,15 +59,16 @@ class Workstation(Machine):
 
     def __init__(self, folder, programs, is_installed):
         home = folder / "clone"
-        (home / ".build").mkdir(parents=True)
-        (home / ".build/release").symlink_to(programs)
+        (home / ".build/quick").mkdir(parents=True)
+        for build in ("debug", "release", "quick/debug"):
+            (home / ".build" / build).symlink_to(programs)
         (home / "tools").symlink_to(ROOT / "tools")
         super().__init__(home, f"{HERE / 'bin'}:{programs}" if is_installed else HERE / "bin")
         self._prepare("ip link set lo up")
 
 
 class Server(Machine):
-    """A machine with an installed release, and its own /etc and /var. nX has the address 10.0.0.X."""
+    """A machine with an installed release, and its own /etc, /var/lib and /var/log. nX has the address 10.0.0.X."""
 
     def __init__(self, name, folder, programs):
         home = folder / name
@@ -76,7 +77,7 @@ class Server(Machine):
         self._prepare(
             "mkdir -p .etc/systemd/system .var/{lib,log} && cp -a /etc/{alternatives,ld.so.cache,passwd} .etc && "
             f"cp {shlex.quote(str(ROOT))}/tools/lib/release/toystore-node.service .etc/systemd/system && "
-            "mount --bind .etc /etc && mount --bind .var /var"
+            "mount --bind .etc /etc && mount --bind .var/lib /var/lib && mount --bind .var/log /var/log"
         )
         if not os.path.exists("/proc/sys/net/ipv4/conf/switch"):
             subprocess.run("ip link add switch up type bridge".split(), check=True)
