@@ -511,6 +511,7 @@ let package = Package(
             name: "ExamplesTests",
             dependencies: [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Toystore", "Teardown",
+                "Storage", "PosixDisk", "RPC", "WireFormat", nioCore, nioPosix,
             ], path: "Tests/ExamplesTests", packageAccess: false, swiftSettings: settings),
         // Benchmarks
         executable(

@@ -1,9 +1,17 @@
 import Causality
+import Coordinator
+import Foundation
 import Gossip
 import Hashing
+import NIOCore
+import NIOPosix
+import PosixDisk
+import RPC
 import Ring
 import StateMachines
+import Storage
 import Testing
+import WireFormat
 
 /// The documented examples of single modules. The code between the markers stands in the page word for word;
 /// Tests/BlackBox/examples.sh compares the two.
@@ -108,5 +116,60 @@ struct ModuleExamples {
         let known = members.map(\.members.count)  // each knows the two others
         // end
         #expect(known == [2, 2, 2])
+    }
+
+    @Test("A log returns the value that was appended to it")
+    func storage() throws {
+        let folder = NSTemporaryDirectory() + "toystore-example-\(UUID().uuidString)"
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        // example: storage
+        let key = ByteBuffer(string: "cart")
+        let token = Token(key: key).value
+        let log = try LogEngine(PosixFileSystem(), directory: folder)
+        var batch = WriteBatch()
+        batch.put(.objects, token: token, key: key, value: ByteBuffer(string: "milk"), hash: 0)
+        try log.append(batch, durability: .sync)
+        let milk = try log.get(.objects, token: token, key: key)?.value
+        try log.close()
+        // end
+        #expect(milk == ByteBuffer(string: "milk"))
+    }
+
+    @Test("A read replies once two of three replicas have answered")
+    func coordinator() {
+        // example: coordinator
+        let map = ReplicaMap(owners: [0, 1, 2], holders: [0, 1, 2], fallbacks: [], reachable: [0, 1, 2])
+        var get = GetCoordination(map: map, requirement: .read(.quorum, primaries: nil, map: map), isSloppy: true)
+        let asked = get.begin().ask  // all three
+        let first = get.receive(nil, from: 0).reply  // none yet
+        let second = get.receive(nil, from: 2).reply  // absent
+        // end
+        #expect(asked == [0, 1, 2])
+        #expect(first == nil)
+        #expect(second == .absent)
+    }
+
+    @Test("A listener answers the call of a client", .timeLimit(.minutes(1)))
+    func rpc() async throws {
+        // example: rpc
+        final class Echo: RPCConnectionDelegate {
+            func connection(_ connection: RPCConnection, received frame: Frame) {
+                _ = connection.send(
+                    kind: frame.kind, flags: .reply, requestID: frame.requestID, payload: frame.payload)
+            }
+            func connectionClosed(_ connection: RPCConnection, reason: ConnectionCloseReason) {}
+        }
+        let group = MultiThreadedEventLoopGroup.singleton
+        let hello = try Hello(role: .peer, nodeID: NodeID(high: 1, low: 1), clusterName: "shop")
+        let listener = try await RPCListener.bind(
+            to: Endpoint(host: "127.0.0.1", port: 0), acceptor: RPCAcceptor(hello: hello) { _ in Echo() }, group: group)
+        let dialer = PeerDialer(as: try Hello(role: .client, clusterName: "shop"))
+        let client = try await RPCClientConnection.connect(to: listener.endpoint, with: dialer, on: group.next())
+        let milk = ByteBuffer(string: "milk")
+        let reply = try await client.call(FrameKind(rawValue: 16), payload: milk, timeout: .seconds(30))
+        await client.close()
+        await listener.close()
+        // end
+        #expect(reply.payload == milk)
     }
 }
