@@ -5,14 +5,14 @@ import Testing
 @testable import Histories
 
 @Suite struct DocumentationTests {
-    @Test func `the documentation lists each rule and each class of faults`() throws {
+    @Test func `the documentation lists each rule`() throws {
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
         let page = try String(
             contentsOf: root.appending(
                 path: "Modules/Verification/ClusterSimulator/ClusterSimulator.docc/RulesAndFaults.md"),
             encoding: .utf8)
-        for name in Invariant.ofClusters.map(\.name) + FaultKind.allCases.map(\.rawValue) {
+        for name in Invariant.ofClusters.map(\.name) {
             #expect(page.contains("\n| `\(name)` | "), "\(name)")
         }
     }

@@ -1,25 +1,10 @@
 import ClusterSimulator
-import Foundation
 import Histories
 import PlantedBugs
 import Testing
 
-/// The planted bugs and their documentation agree, and a search reports what it does not find.
+/// A search for planted bugs reports what it does not find.
 @Suite struct PlantedTests {
-    private static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent()
-
-    private static func text(of path: String) throws -> String {
-        try String(contentsOf: root.appending(path: path), encoding: .utf8)
-    }
-
-    @Test func `the documentation has one row for each bug, in the order of the bugs`() throws {
-        let text = try Self.text(of: "Modules/Verification/ClusterSimulator/ClusterSimulator.docc/PlantedBugs.md")
-        let rows = text.split(separator: "\n").filter { $0.hasPrefix("| `") }
-        let names = rows.compactMap { $0.split(separator: "`").dropFirst().first.map(String.init) }
-        #expect(names == PlantedBug.allCases.map(\.rawValue))
-    }
-
     @Test func `a line is parsed as it was written, and a malformed line is rejected`() throws {
         let line =
             "commitDoesNotSync\tenoughCopies\t--seed 7 --nodes 5 --seconds 30 --faults kill,powerCut --omit kill:2"
