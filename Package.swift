@@ -491,7 +491,7 @@ let package = Package(
             ]),
         tests(
             "toystore-bench",
-            ["StateMachines", "ClusterLoadGenerator", "Coordinator", "NodeRuntime", logging, argumentParser]),
+            ["StateMachines", "Ring", "ClusterLoadGenerator", "Coordinator", "NodeRuntime", logging, argumentParser]),
         executable(
             "toystore-sim", in: "Executables/toystore-sim",
             [

@@ -59,7 +59,8 @@ struct LoadCommand: AsyncParsableCommand {
             load.rate.map { .open(rate: $0, limit: load.inFlight ?? 4096) } ?? .closed(inFlight: load.inFlight ?? 16)
         plan.mix = load.mix
         plan.write = load.write
-        plan.keys = load.keys
+        plan.keys = load.keys ?? 100_000
+        plan.writingLimit = load.keys == nil ? .seconds(15) : nil
         plan.valueByteCount = load.valueSize
         plan.options = Coordinator.RequestOptions(read: load.r, write: load.w)
         plan.warmup = load.warmup.duration
@@ -78,7 +79,8 @@ struct LoadCommand: AsyncParsableCommand {
         let cluster =
             target.isEmpty ? try await OwnCluster.start(nodes, valueByteCount: load.valueSize, logger: logger) : nil
         do {
-            let (report, tally) = try await measure(cluster, logger: logger)
+            let (report, tally) = try await measure(
+                plan(targets: cluster?.endpoints ?? target), on: cluster, logger: logger)
             await cluster?.stop()
             print(output.json ? try report.json : report.text, terminator: "")
             try histogram?.write(tally, of: load.mix)
@@ -90,8 +92,10 @@ struct LoadCommand: AsyncParsableCommand {
     }
 
     /// Runs the load on the cluster.
-    func measure(_ cluster: OwnCluster?, logger: Logger) async throws -> (report: LoadReport, tally: LoadTally) {
-        var plan = plan(targets: cluster?.endpoints ?? target)
+    func measure(_ plan: LoadPlan, on cluster: OwnCluster?, logger: Logger) async throws -> (
+        report: LoadReport, tally: LoadTally
+    ) {
+        var plan = plan
         if cluster == nil {
             let login = try ClientLogin(
                 secretFile: secretFile, tokenFile: tokenFile, authorityFile: authorityFile,
@@ -103,18 +107,27 @@ struct LoadCommand: AsyncParsableCommand {
         defer { interruption.end() }
         let progress = ProgressLine(run)
         var unwritten = 0
+        var omitted: Int?
         if plan.mix.gets > 0, !load.noPreload {
-            unwritten = await progress.during("writing \(plan.keys) keys") { await run.writeAllKeys() }.tally.failures
+            let limit = plan.writingLimit.map { " for at most \(TimeArgument($0))" } ?? ""
+            let writing = await progress.during("writing \(plan.keys) keys\(limit)") { await run.writeAllKeys() }
+            unwritten = writing.tally.failures
+            // Gets of absent keys are cheaper, and would flatter the result.
+            if plan.writingLimit != nil, let firstUnsent = writing.firstUnsentKey {
+                let kept = max(1, firstUnsent)
+                omitted = plan.keys - kept
+                plan.keys = kept
+            }
         }
         var result = LoadResult()
         if !interruption.hasHappened {
-            result = await progress.during("measuring") { await run.measure() }
+            result = await progress.during("measuring") { [keys = plan.keys] in await run.measure(keys: keys) }
         }
         await run.close()
         let report = LoadReport(
             result, plan: plan,
             cluster: cluster?.description ?? target.map(\.description).joined(separator: ", "),
-            isOwnCluster: cluster != nil, unwrittenKeys: unwritten)
+            isOwnCluster: cluster != nil, unwrittenKeys: unwritten, omittedKeys: omitted)
         return (report, result.tally)
     }
 }
@@ -132,7 +145,8 @@ struct LoadOptions: ParsableArguments {
     var mix = OperationMix.even
     @Option(help: "What the puts are. The atomic operations need --mix put.") var write = LoadPlan.Write.put
     @Option(help: "Size of a value in bytes.") var valueSize = 100
-    @Option(help: "Number of keys; all are equally likely.") var keys = 100_000
+    @Option(help: "Number of keys; all are equally likely. (default: 100000; with gets, at most those written in 15 s)")
+    var keys: Int?
     @Option(
         help: ArgumentHelp(
             "Replicas that must answer a get: a number, quorum, all or one. (default: the node's)", valueName: "r"))

@@ -38,6 +38,8 @@ struct LoadReport: Codable {
     let absent: Int
     /// Keys that could not be written before the measurement.
     let unwrittenKeys: Int
+    /// Keys that the load has left out, because the time to write them was over.
+    let omittedKeys: Int?
     /// CPU time of this process during the measurement.
     let cpuSeconds: Double
     /// The same for each answer, in microseconds.
@@ -54,7 +56,9 @@ struct LoadReport: Codable {
         let description: String
     }
 
-    init(_ result: LoadResult, plan: LoadPlan, cluster: String, isOwnCluster: Bool, unwrittenKeys: Int) {
+    init(
+        _ result: LoadResult, plan: LoadPlan, cluster: String, isOwnCluster: Bool, unwrittenKeys: Int, omittedKeys: Int?
+    ) {
         let tally = result.tally
         self.cluster = cluster
         load = Self.describe(plan)
@@ -78,6 +82,7 @@ struct LoadReport: Codable {
         longestGap = Double(tally.longestGap) / 1000
         absent = tally.absent
         self.unwrittenKeys = unwrittenKeys
+        self.omittedKeys = omittedKeys
         cpuSeconds = Double(result.processTime) / 1e9
         let answers = Double(tally.answeredInTime)
         cpuMicrosecondsPerOperation = answers > 0 ? Double(result.processTime) / 1000 / answers : nil
@@ -170,6 +175,10 @@ struct LoadReport: Codable {
             notes.append(
                 ("not written", "\(NumberText.grouped(unwrittenKeys)) keys could not be written before the measurement")
             )
+        }
+        if let omittedKeys {
+            let count = NumberText.grouped(omittedKeys)
+            notes.append(("left out", "\(count) more keys were not written in time; --keys lifts the time limit"))
         }
         if let each = cpuMicrosecondsPerOperation, let own = generatorMicrosecondsPerOperation {
             let share =

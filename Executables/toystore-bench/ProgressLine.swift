@@ -1,7 +1,8 @@
 import ClusterLoadGenerator
 import ProcessOutput
 
-/// A line on the terminal with the progress of the load, updated once a second.
+/// The progress of the load, on standard error. A terminal has one line, updated once a second; a file or a pipe gets
+/// a new one every five seconds.
 struct ProgressLine {
     private let run: LoadRun
 
@@ -9,9 +10,8 @@ struct ProgressLine {
         self.run = run
     }
 
-    /// Shows the line during `work`, if standard error is a terminal.
+    /// Shows the line during `work`.
     func during(_ what: String, _ work: @Sendable @escaping () async -> LoadResult) async -> LoadResult {
-        guard OutputDescriptor.standardError.isTerminal else { return await work() }
         let ticker = Task { await tick(what) }
         let result = await work()
         ticker.cancel()
@@ -20,17 +20,25 @@ struct ProgressLine {
     }
 
     private func tick(_ what: String) async {
+        let output = OutputDescriptor.standardError
+        var ticks = 0
         let start = ContinuousClock.now
         var last = LoadProgress()
+        if !output.isTerminal { output.write(what + "\n") }
         // Updates the line until the work is done and this task is cancelled.
         while (try? await Task.sleep(for: .seconds(1))) != nil {
             let progress = await run.progress()
             let seconds = Int((start.duration(to: .now) / .seconds(1)).rounded())
-            OutputDescriptor.standardError.write(
-                "\r\u{1b}[K" + Self.line(what, seconds: seconds, progress, since: last))
+            let line = Self.line(what, seconds: seconds, progress, since: last)
+            if output.isTerminal {
+                output.write("\r\u{1b}[K" + line)
+            } else if ticks % 5 == 4 {
+                output.write(line + "\n")
+            }
             last = progress
+            ticks += 1
         }
-        OutputDescriptor.standardError.write("\r\u{1b}[K")
+        if output.isTerminal { output.write("\r\u{1b}[K") }
     }
 
     /// Returns the line for the last second.

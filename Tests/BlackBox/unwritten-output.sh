@@ -77,4 +77,5 @@ words=$("$programs/toystore-bench" --target "$TOYSTORE_NODE" --mix put --duratio
 status=$?
 ((status == 3)) && [[ $words == *"$TOYSTORE_NODE no longer answered at the end"* ]] ||
     fail "a node that died during the measurement: $status, $words"
+[[ $words == *measuring* ]] || fail "a measurement shows no progress in a pipe: $words"
 echo "a measurement without a cluster fails"

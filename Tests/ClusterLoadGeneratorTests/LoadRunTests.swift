@@ -15,7 +15,7 @@ struct LoadRunTests {
             $0.pace = .open(rate: 1000, limit: 4096)
         } _: { run, node in
             let result = await run.writeAllKeys()
-            #expect(result.tally.puts.latencies.count == 500)
+            #expect(result.tally.puts.latencies.count == 500 && result.firstUnsentKey == nil)
             #expect(result.tally.failures == 0 && node.largestBatch <= 16)
             #expect(node.writes.count == 500 && node.writes.values.allSatisfy { $0 == 1 })
         }

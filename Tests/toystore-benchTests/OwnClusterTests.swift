@@ -23,7 +23,8 @@ struct OwnClusterTests {
         ])
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         let cluster = try await OwnCluster.start(command.nodes, valueByteCount: 100, logger: logger)
-        let (report, tally) = try await command.measure(cluster, logger: logger)
+        let plan = command.plan(targets: cluster.endpoints)
+        let (report, tally) = try await command.measure(plan, on: cluster, logger: logger)
         await cluster.stop()
         try HistogramFile(path: histogram.path).write(tally, of: command.load.mix)
 

@@ -46,6 +46,8 @@ package struct LoadPlan: Sendable {
     package var write = Write.put
     /// The number of keys, at most ``keyLimit``. Each has 16 bytes, and all are equally likely.
     package var keys = 100_000
+    /// The time after which ``LoadRun/writeAllKeys()`` sends no further key; `nil` for no limit.
+    package var writingLimit: Duration?
     /// The size of a value in bytes. Values cannot be compressed.
     package var valueByteCount = 100
     /// The options of the requests, such as R and W, if they differ from the nodes' own.

@@ -15,6 +15,8 @@ package struct LoadResult: Sendable {
 
     /// The nodes that no longer responded at the end.
     package private(set) var lostTargets: Set<Endpoint> = []
+    /// The lowest number of a key that was not sent, if the writing of all keys has ended early.
+    package private(set) var firstUnsentKey: Int?
 
     /// Creates an empty result.
     package init() {}
@@ -31,6 +33,7 @@ package struct LoadResult: Sendable {
         processTime = max(processTime, outcome.processTime)
         generatorTime += outcome.threadTime
         lostTargets.formUnion(outcome.lostTargets)
+        if let key = outcome.firstUnsentKey { firstUnsentKey = min(key, firstUnsentKey ?? key) }
     }
 }
 

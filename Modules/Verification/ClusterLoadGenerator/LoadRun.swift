@@ -58,23 +58,23 @@ package final class LoadRun: Sendable {
         return run
     }
 
-    /// Writes each key of the plan once, as fast as responses come.
+    /// Writes each key of the plan once, as fast as responses come, until the plan's limit for writing.
     package func writeAllKeys() async -> LoadResult {
         let plan = plan
         return await run { index in
             LoadWorker.Phase(
                 keys: .each(first: index, stride: plan.threads, end: plan.keys), mix: .putOnly,
                 pace: .closed(inFlight: min(plan.pace.inFlightLimit, Self.writingInFlight)), warmup: .zero,
-                duration: nil)
+                duration: plan.writingLimit)
         }
     }
 
-    /// Runs the plan's load for its duration, and returns the result.
-    package func measure() async -> LoadResult {
+    /// Runs the plan's load for its duration, and returns the result. `keys` replaces the plan's number of keys.
+    package func measure(keys: Int? = nil) async -> LoadResult {
         let plan = plan
         return await run { _ in
             LoadWorker.Phase(
-                keys: .random(count: plan.keys), mix: plan.mix, pace: plan.pace, warmup: plan.warmup,
+                keys: .random(count: keys ?? plan.keys), mix: plan.mix, pace: plan.pace, warmup: plan.warmup,
                 duration: plan.duration)
         }
     }

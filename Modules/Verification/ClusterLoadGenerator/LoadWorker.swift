@@ -42,6 +42,7 @@ final class LoadWorker {
         var processTime: Int64 = 0
         /// The nodes that no longer responded when the phase ended.
         var lostTargets: Set<Endpoint> = []
+        var firstUnsentKey: Int?
     }
 
     let eventLoop: any EventLoop
@@ -200,6 +201,7 @@ final class LoadWorker {
                 outcome.tally.mostUnknownOfOneConnection, connection.unknownCount)
             connection.unknownCount = 0
         }
+        outcome.firstUnsentKey = requests.firstUnsentKey
         activity = .idle
         cancelTimers()
         finished.succeed(outcome)

@@ -79,6 +79,13 @@ package struct RequestMaker {
         return true
     }
 
+    /// The number of the next key to send, if each is used once and any is left.
+    var firstUnsentKey: Int? {
+        guard case .each(_, let stride, let end) = keys else { return nil }
+        let number = isPending ? nextOfEach - stride : nextOfEach
+        return number < end ? number : nil
+    }
+
     /// Writes the current request.
     package func encode(into buffer: inout ByteBuffer) {
         guard isPut else { return KeyRequest.get(get).encode(into: &buffer) }
