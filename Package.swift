@@ -473,6 +473,9 @@ let package = Package(
                 "NodeSecurity", "Hashing", "KeyQueries", "RedisCommands", heap, nioLocks, argumentParser, "JSONText",
                 "CSystemZlib", "RDBFormat", nioCore, nioPosix, nioSSL,
             ]),
+        .target(
+            name: "toystore-cluster-programs", dependencies: ["toystore-node", "toystore"],
+            path: "Executables/toystore-cluster-programs"),
         // Not toystoreTests, which is ToystoreTests where case does not count in a file's name.
         .testTarget(
             name: "toystore-commandTests",

@@ -15,10 +15,10 @@ say() {
 # quick; ends the script on failure. Colours are off, because they change the compiler's arguments, and a build from a
 # pipe would be repeated on a terminal. A trait and other options change them too, so each has a folder of its own.
 build_release() {
-    local root product begun options=("${release_options[@]}") scratch=.build mode=release tls='' minutes=7
+    local root product programs selection begun options=("${release_options[@]}") scratch=.build mode=release tls='' minutes='7 to 14'
     while [[ $1 == --* ]]; do
         [[ $1 == --tls ]] && tls=-tls
-        [[ $1 == --quick ]] && mode=debug minutes=3 options=("${quick_options[@]}")
+        [[ $1 == --quick ]] && mode=debug minutes='3 to 5' options=("${quick_options[@]}")
         shift
     done
     [[ $mode == debug ]] && scratch=.build/quick$tls
@@ -28,16 +28,19 @@ build_release() {
     shift
     for product in "$@"; do
         begun=$SECONDS
-        if [[ -x $release_programs/$product ]]; then
-            say "building $product (only what has changed)"
+        programs=$product selection=--product
+        # This is a target that stands for two products, which are then built in one pass.
+        [[ $product == toystore-cluster-programs ]] && programs='toystore-node and toystore' selection=--target
+        if [[ -x $release_programs/${programs%% *} ]]; then
+            say "building $programs (only what has changed)"
         else
-            say "building $product: the first build takes about $minutes minutes on two cores${tls:+, and more for TLS}"
+            say "building $programs: the first build takes $minutes minutes on two cores${tls:+, and more for TLS}"
         fi
-        if ! (cd "$root" && swift build --no-color-diagnostics "${options[@]}" --product "$product"); then
-            echo "$product could not be built; see the compiler's output above" >&2
+        if ! (cd "$root" && swift build --no-color-diagnostics "${options[@]}" "$selection" "$product"); then
+            echo "$programs could not be built; see the compiler's output above" >&2
             exit 1
         fi
-        ((SECONDS - begun > 5)) && say "built $product in $((SECONDS - begun)) s"
+        ((SECONDS - begun > 5)) && say "built $programs in $((SECONDS - begun)) s"
     done
     return 0
 }
