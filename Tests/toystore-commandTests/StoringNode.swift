@@ -188,6 +188,10 @@ final class StoringNode: Sendable {
                 node.serve(request).encode(into: &answer)
             } else if frame.kind == .keys, let query = try? KeyQuery(decoding: &payload) {
                 node.serve(query).encode(into: &answer)
+            } else if frame.kind == .table {
+                // A status that the program does not retry.
+                answer.writeInteger(UInt16(400))
+                answer.writeString("{}")
             } else if let request = try? ClusterRequest(decoding: &payload) {
                 if case .list = request {
                     Result<KeyPage, RequestFailure>.success(node.nextPage()).encode(into: &answer)
