@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: always
 # Conditional writes of the command line are atomic unless their options rule that out, and increments add up. Without a
 # majority, increments and writes with --atomic are not applied, and other conditional writes are plain.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh

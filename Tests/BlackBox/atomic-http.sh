@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: always
 # Conditions and increments over HTTP are atomic across nodes. Without a majority, each kind of write does what the
 # manual says.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh

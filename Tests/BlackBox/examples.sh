@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: always
 # The examples in Markdown files are the code of tests, and their links and the Swift files that they name exist.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: promise
 # At the atomic Redis port, a token with --channel reaches only its channels, and a revoked worker takes no job.
 # shellcheck source=Tests/BlackBox/lib/secure.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/secure.sh"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: always
 # The atomic Redis ports of three nodes act as one server for several clients, and apart from the other interfaces.
 # shellcheck source=Tests/BlackBox/lib/redis.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/redis.sh"

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: always
 # redis-cli, redis-benchmark and redis-py work with three nodes, also when one is killed. The table of commands that the
 # unit tests use gets the same replies from the nodes and from Redis. Values are the same through all interfaces.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/redis.sh"

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: always
 # The AWS CLI, boto3 and PynamoDB use tables with their default settings, at different nodes. An index is added under
 # writes, items expire, a repeated request counts once, and bad input has no effect. A kill of all nodes loses nothing.
 # shellcheck source=Tests/BlackBox/lib/tables.sh

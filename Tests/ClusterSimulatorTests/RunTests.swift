@@ -15,7 +15,7 @@ import Testing
     /// Runs of two seeds with all faults.
     private static let outcomes = [run(1), run(2)]
 
-    /// `tools/test` runs hundreds of seeds in a release build.
+    /// `.ci/run` runs many more seeds in a release build.
     @Test func `every rule holds in spite of all faults`() {
         for outcome in Self.outcomes {
             #expect(outcome.violation == nil, "\(outcome.report)")

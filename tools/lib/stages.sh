@@ -1,17 +1,27 @@
 # shellcheck shell=bash
-# The stages of tools/test, and its jobs in the background. Sourced, not run.
+# The stages of tools/test and .ci/run, and their jobs in the background. Sourced, not run.
 
 started=$SECONDS
 results=()
+# If it is 1, a failure does not end the run, and `summarize` lists them all.
+keeps_going=0
 
-# stage NAME ADVICE COMMAND…: runs the command. If it fails, prints the advice and ends this script.
+# attempt NAME COMMAND…: runs the command. If the run keeps going, it records a failure instead of returning it.
+attempt() {
+    "${@:2}" && return
+    local status=$?
+    ((keeps_going)) || return "$status"
+    echo "FAILED: $1 (exit code $status)" | tee -a "$logs/failures" >&2
+}
+
+# stage NAME ADVICE COMMAND…: attempts the command. If that fails, prints the advice and ends this script.
 stage() {
     local name=$1 advice=$2 begun=$SECONDS status=0
     shift 2
     echo "== $name"
-    "$@" || status=$?
+    attempt "$name" "$@" || status=$?
     if ((status != 0)); then
-        echo "== tools/test failed at: $name (exit code $status). $advice" >&2
+        echo "== $0 failed at: $name (exit code $status). $advice" >&2
         exit 1
     fi
     results+=("$name $((SECONDS - begun)) s")
@@ -23,11 +33,12 @@ logs=$(mktemp -d)
 
 # begin NAME COMMAND…: runs a command in the background. It ends with this script.
 begin() {
+    rm -f "$logs/$1.status"
     # A process group for each, so that all of it can be ended.
     set -m
     # The exit code goes to a file, because bash forgets it once a later child gets the same process ID.
     (
-        ("${@:2}")
+        (trap 'exit 130' INT && "${@:2}")
         echo "$?" >"$logs/$1.status"
     ) </dev/null >"$logs/$1" 2>&1 &
     set +m
@@ -58,10 +69,17 @@ end_jobs() {
     rm -r "$logs"
 }
 trap end_jobs EXIT
+# A script that handles an interruption would otherwise count as one more failure, and the next would begin.
+trap 'exit 130' INT
 
-# Prints how long all stages have taken.
+# Prints how long all stages have taken, and fails if any failure was recorded.
 summarize() {
     local summary
     summary=$(printf ', %s' "${results[@]}")
-    echo "== tools/test passed in $((SECONDS - started)) s: ${summary:2}"
+    if [[ -e $logs/failures ]]; then
+        echo "== $0 failed after $((SECONDS - started)) s: ${summary:2}" >&2
+        cat "$logs/failures" >&2
+        return 1
+    fi
+    echo "== $0 passed in $((SECONDS - started)) s: ${summary:2}"
 }

@@ -60,7 +60,7 @@ cluster_options=(--event-loops 2)
 # keys 0, 1, …. The ports are in `ports` and the pids in `pids`, both from index 1 on; `$toystore` is the command line.
 start_cluster() {
     local index key seed=()
-    command -v curl >/dev/null || fail "curl is missing: install it"
+    command -v curl >/dev/null || require_packages curl || exit 1
     toystore=$(dirname "$node_program")/toystore
     [[ -x $toystore ]] || fail "there is no $toystore: build it first (swift build --product toystore)"
     for ((index = 1; index <= $1; index++)); do
