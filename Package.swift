@@ -186,7 +186,7 @@ let package = Package(
         module(
             "RowGroups", in: "Protocols",
             ["PlantedBugs", "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat"]),
-        tests("RowGroups", ["StateMachines"]),
+        tests("RowGroups", ["StateMachines", "Causality", "Coordinator"]),
         module("TableItems", in: "Tables", ["StateMachines"]),
         tests("TableItems", ["StateMachines"]),
 

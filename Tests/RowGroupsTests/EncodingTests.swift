@@ -91,4 +91,53 @@ import Testing
                 encode: GroupAnswer.encode, decode: GroupAnswer.init(decoding:))
         }
     }
+
+    @Test func `rows with a rest are rejected`() {
+        var page = ByteBuffer(bytes: [1, 0, 1, 0, 0])
+        #expect(throws: DecodingFailure.invalid("rows")) { try Page(decoding: &page) }
+    }
+
+    @Test func `pages and heads with an impossible shape are rejected`() {
+        func page(height: Int, starts: [Int]) -> Page {
+            var child = Subtree(Page())
+            child.top = .stored(reference(0))
+            var page = Page(height: height, children: [child])
+            for start in starts {
+                child.start = key(start)
+                page.children.append(child)
+            }
+            return page
+        }
+        for (height, starts) in [(0, []), (65, []), (1, [2, 1]), (1, Array(1...256))] {
+            var buffer = ByteBuffer()
+            page(height: height, starts: starts).encode(into: &buffer)
+            #expect(throws: DecodingFailure.self) { try Page(decoding: &buffer) }
+        }
+        let copies = (0..<5).map { GroupTrees.Copy(id: $0, pinnedVersion: nil, root: Page()) }
+        for head in [
+            GroupHead(id: 1, version: 1 << 62 + 1), GroupHead(id: 1, trees: GroupTrees(copies: copies)),
+            GroupHead(id: 1, trees: GroupTrees(root: page(height: 1, starts: [1]))),
+        ] {
+            #expect(throws: DecodingFailure.self) { try GroupHead(decoding: head.encoded) }
+        }
+    }
+
+    @Test func `a question beyond a limit is rejected`() {
+        for excessive in [
+            question(.ping, group: String(repeating: "g", count: GroupLimits.nameBytes + 1)),
+            question(.ping, acknowledging: GroupLimits.requests + 1),
+            question(.run(attempt(String(repeating: "p", count: GroupLimits.messageBytes + 1)))),
+            question(.run(attempt("p", patience: 1 << 32))),
+        ] {
+            var buffer = ByteBuffer()
+            excessive.encode(into: &buffer)
+            #expect(throws: DecodingFailure.self) { _ = try GroupQuestion(decoding: &buffer) }
+        }
+    }
+
+    @Test(arguments: [(65_536, false, "done"), (65_537, false, "failed"), (65_537, true, "done")])
+    func `only the large output of a read gives way on a full connection`(size: Int, hasReceipt: Bool, sent: String) {
+        let kind = GroupAnswer.Kind.done(ByteBuffer(repeating: 0, count: size), hasReceipt: hasReceipt)
+        #expect(caseName(GroupAnswer(group: bytes("g"), call: 1, kind: kind).shortened.kind) == sent)
+    }
 }

@@ -2,6 +2,8 @@ import StateMachines
 
 @testable import RowGroups
 
+func caseName(_ value: Any) -> String { Mirror(reflecting: value).children.first?.label ?? "\(value)" }
+
 /// Three planes with one group, in a store that answers at once. Node 0 is the preferred runner.
 ///
 /// A program is a line of commands, such as `set a 1, get a`. A semicolon begins a further step.
@@ -17,6 +19,8 @@ final class Nodes {
 
     var isOwnerDown = false
     var isFull = false
+    /// The results of the next swaps, which are not applied.
+    var swapResults: [StoreResult] = []
     var group = bytes("g")
     private var planes: [GroupPlane]
     private var now = Instant.zero
@@ -86,12 +90,11 @@ final class Nodes {
     }
 
     private static func text(_ node: Int, _ effect: GroupEffect) -> String {
-        func name(_ value: Any) -> String { Mirror(reflecting: value).children.first?.label ?? "\(value)" }
-        return switch effect {
+        switch effect {
         case .reply: "\(node) replies"
-        case .ask(let question, let peer): "\(node) asks \(peer.low) \(name(question.kind))"
-        case .answer(let answer, _): "\(node) answers \(name(answer.kind))"
-        case .store(let call, _, _, _): "\(node) \(name(call))"
+        case .ask(let question, let peer): "\(node) asks \(peer.low) \(caseName(question.kind))"
+        case .answer(let answer, _): "\(node) answers \(caseName(answer.kind))"
+        case .store(let call, _, _, _): "\(node) \(caseName(call))"
         case .run(let batch): "\(node) runs \(batch.jobs.count)"
         }
     }
@@ -103,6 +106,7 @@ final class Nodes {
         case .readPage(_, isFromAll: true) where isOwnerDown: return .failed(.timeout, isCertain: true)
         case .readPage(let name, _): return .read(pages[name])
         case .listPages: return .listed(pages.keys.sorted { $0.number < $1.number }, next: nil)
+        case .swapHead where !swapResults.isEmpty: return swapResults.removeFirst()
         case .swapHead(head, let new): head = new
         case .swapHead: return .outdated
         case .writePage(let name, let bytes): pages[name] = bytes
@@ -111,7 +115,7 @@ final class Nodes {
         return .written
     }
 
-    private static func interpret(_ program: ByteBuffer, _ rows: GroupRows) throws(GroupFailure) -> ProgramEnd {
+    static func interpret(_ program: ByteBuffer, _ rows: GroupRows) throws(GroupFailure) -> ProgramEnd {
         var output = ByteBuffer()
         let steps = String(buffer: program).split(separator: ";", maxSplits: 1)
         for command in (steps.first ?? "").split(separator: ",") {
@@ -135,6 +139,12 @@ final class Nodes {
             case "fill": for row in 0..<number { try rows.set(bytes("\(row)"), to: bytes("0123456789")) }
             case "drain": for row in 0..<number { try rows.remove(bytes("\(row)")) }
             case "careless": _ = try? rows.set(name, to: ByteBuffer(repeating: 0, count: number))
+            case "echo": output = ByteBuffer(repeating: 0x78, count: number)
+            case "reserve":
+                var end = ProgramEnd(output)
+                end.usesReserve = true
+                return end
+            case "cut": try rows.remove(.all)
             case "clear": try rows.clear()
             case "pin": try rows.pin(as: UInt64(number))
             case "draft": try rows.beginDraft(as: UInt64(number))

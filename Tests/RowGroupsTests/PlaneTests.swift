@@ -173,7 +173,8 @@ import Testing
         ("nonsense", "invalid"), ("careless 2097153", "tooLarge"), ("fill 1000", "tooLarge"),
         ("set \(String(repeating: "k", count: 8193))", "tooLarge"), ("pin 1, select 1, set a 3", "invalid"),
         ("pin 1, install 1", "invalid"), ("pin 1, draft 1", "invalid"), ("select 1", "expired"),
-        ("pin 1, pin 2, pin 3, pin 4, pin 5", "busy"),
+        ("pin 1, pin 2, pin 3, pin 4, pin 5", "busy"), ("careless 2097153, nonsense", "tooLarge"),
+        ("echo 16777217", "tooLarge"),
     ])
     func `a program that fails has no effect`(program: String, failure: String) {
         var limits = GroupLimits.small
@@ -271,5 +272,36 @@ import Testing
             nodes.send("get a")
         }
         #expect(nodes.outcomes.allSatisfy { $0.text == "nil" })
+    }
+
+    @Test func `a node whose groups all have work refuses a further one`() {
+        nodes.tell(0, .placementChanged { _ in [] })
+        for number in 0...4096 {
+            nodes.group = key(number)
+            nodes.send("get a")
+        }
+        #expect(nodes.outcomes.suffix(2).map(\.text) == ["pending", "not applied: busy"])
+        #expect(nodes.send("get a", at: 1).text == "not applied: busy")
+    }
+
+    @Test func `a group that is in use keeps its ticket`() {
+        for _ in 0..<5 {
+            nodes.send("set a", at: 1)
+            nodes.wait(seconds: 4)
+        }
+        #expect(nodes.log.count { $0 == "1 asks 0 renew" } == 1)
+    }
+
+    @Test func `a request has limits on its program, its group's name and its times`() {
+        nodes.holding = ["0 runs"]
+        #expect(nodes.send(String(repeating: "x", count: GroupLimits.messageBytes + 1)).text == "not applied: tooLarge")
+        nodes.group = ByteBuffer(repeating: 0, count: GroupLimits.nameBytes + 1)
+        #expect(nodes.send("get a").text == "not applied: tooLarge")
+        let request = GroupRequest(program: ByteBuffer(), patience: .seconds(Int.max), timeout: .seconds(Int.max))
+        #expect(request.patience == GroupRequest.longestWait && request.timeout == GroupRequest.longestWait)
+    }
+
+    @Test func `a read that turns out to write gets a ticket`() {
+        #expect(nodes.send("get a, add a x").text == "x")
     }
 }

@@ -7,6 +7,10 @@ func bytes(_ text: String) -> ByteBuffer { ByteBuffer(string: text) }
 func key(_ number: Int) -> ByteBuffer { ByteBuffer(integer: UInt32(number)) }
 func keys(_ numbers: Range<Int>) -> KeyRange { KeyRange(start: key(numbers.lowerBound), end: key(numbers.upperBound)) }
 
+func reference(_ number: Int) -> PageReference {
+    PageReference(name: PageName(head: 1, version: 1, number: UInt64(number)), checksum: 0, height: 0)
+}
+
 extension GroupLimits {
     static var small: GroupLimits {
         var limits = GroupLimits()

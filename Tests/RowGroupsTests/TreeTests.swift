@@ -156,4 +156,73 @@ import Testing
             #expect(try rows.count(in: .all) == 60)
         }
     }
+
+    @Test func `neither a huge page, a repeated one nor a removed one pushes others out of the cache`() {
+        let cache = PageCache(byteLimit: 16 << 10)
+        let page = Page(rows: PackedRows(key: key(0), value: ByteBuffer(repeating: 0, count: 1000)))
+        let huge = Page(rows: PackedRows(key: key(0), value: ByteBuffer(repeating: 0, count: 9000)))
+        cache.insert(page, as: reference(0))
+        for _ in 0..<20 {
+            cache.insert(huge, as: reference(1))
+            for _ in 0..<2 { cache.insert(page, as: reference(2)) }
+            cache.remove(reference(2))
+        }
+        #expect((0..<3).map { cache.page(reference($0)) } == [page, nil, nil])
+    }
+
+    @Test func `a scan ends with the row that reaches a limit`() throws {
+        try StoredTree(rows: 9).run { rows in
+            let counts = try [0, 2, 9].map { try rows.rows(in: .all, limit: $0, byteLimit: 30).count }
+            #expect(counts == [0, 2, 3])
+        }
+    }
+
+    @Test func `the pages that a program rewrites take its room`() throws {
+        let tree = try StoredTree()
+        try tree.run { try $0.set(key(0), to: ByteBuffer(repeating: 1, count: 2000)) }
+        tree.limits.programBytes = 16_000
+        try tree.run { rows in
+            #expect(rows.hasRoom)
+            try rows.set(key(1), to: ByteBuffer(repeating: 1, count: 200))
+            #expect(!rows.hasRoom)
+        }
+    }
+
+    @Test func `the removal of a range pays neither for its rows nor for a large neighbour`() throws {
+        let tree = try StoredTree()
+        tree.limits.fanout = 16
+        try tree.run { rows in
+            for number in 0..<8 { try rows.set(key(10 * number), to: ByteBuffer(repeating: 1, count: 2000)) }
+        }
+        tree.limits.programBytes = 3000
+        try tree.run { for first in [1, 21, 41] { try $0.remove(keys(first..<first + 10)) } }
+        #expect(tree.storedBytes < 11_000)
+    }
+
+    @Test func `removals move down once they hide a quarter of a child`() throws {
+        let tree = try StoredTree()
+        for size in [300, 2000] { try tree.run { try $0.set(key(size), to: ByteBuffer(repeating: 1, count: size)) } }
+        try tree.run { try $0.remove(key(300)) }
+        #expect(tree.storedBytes < 2300)
+    }
+
+    @Test func `a program that ignores a failure can neither go on nor succeed`() {
+        var group = IdealGroup()
+        #expect(throws: GroupFailure.self) {
+            try group.run(seed: 0) { rows in
+                try? rows.select(1)
+                #expect((try? rows.count(in: .all)) == nil)
+                return ProgramEnd(ByteBuffer())
+            }
+        }
+    }
+
+    @Test func `a page counts as missing unless it has the checksum and the height that its parent names`() throws {
+        let tree = try StoredTree(rows: 10)
+        let top = try #require(tree.head.trees.tops.first)
+        var page = try #require(tree.pages[top.name])
+        #expect(Page(page, of: PageReference(name: top.name, checksum: top.checksum, height: 1)) == nil)
+        page.setString("x", at: page.writerIndex - 2)
+        #expect(try GroupCensus(head: tree.head.encoded) { _ in page }.missing == [top.name])
+    }
 }
