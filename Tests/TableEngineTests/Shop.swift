@@ -1,3 +1,4 @@
+import Causality
 import RowGroups
 import StateMachines
 import TableItems
@@ -17,6 +18,11 @@ func item(_ text: String) -> Item {
         })
 }
 
+func largeItem(_ text: String, bytes count: Int = 400_000) -> Item {
+    Item(item(text).attributes + [Item.Attribute(bytes("v"), .binary(ByteBuffer(repeating: 1, count: count)))])
+}
+
+func address(_ key: String) -> ItemAddress { ItemAddress(table: 0, key: ItemKey(partition: bytes(key))) }
 func put(_ text: String) -> ItemChange { ItemChange(.put, item(text)) }
 func delete(_ key: String) -> ItemChange { ItemChange(.delete, item("p=\(key)")) }
 
@@ -55,12 +61,7 @@ final class Shop {
     }
 
     func edit(_ change: @escaping @Sendable (inout Table) -> Void) {
-        _ = tables.perform(
-            .edit("t") { old throws(TableError) in
-                guard var table = old else { throw .validation("no table") }
-                change(&table)
-                return table
-            })
+        _ = tables.perform(.change(change))
     }
 
     func perform(at node: Int = 0, _ plan: @escaping @Sendable (TableSchema) throws(TableError) -> TableOperation)
@@ -100,6 +101,28 @@ final class Shop {
     func page(_ request: PageRequest) throws -> (items: [Item], isCut: Bool) {
         guard case .page(let rows, let isCut) = try perform({ _ in .page(request) }).get() else { return ([], false) }
         return (try rows.map { try Item(packed: $0.bytes) }, isCut)
+    }
+
+    func table() throws -> Table { try #require(try run(in: .catalogue, LookUp(names: ["t"]).run).tables.first) }
+
+    /// Runs a function as a step, by default at the time of the start.
+    func run<Value>(
+        in group: TableGroup = .shard(0), at time: CommonTime? = nil, seed: UInt64 = 0,
+        _ step: (StepContext) throws -> Value
+    ) throws -> Value {
+        let time = time ?? CommonTime(tables.epoch)
+        var result: Result<Value, any Error> = .failure(Self.fault)
+        _ = try tables.groups[group.name, default: IdealGroup()].run(seed: seed) { rows in
+            result = Result { try step(StepContext(rows, at: time, limits: TableLimits())) }
+            return ProgramEnd(ByteBuffer())
+        }
+        return try result.get()
+    }
+
+    /// Leaves the intent to delete an item, without a record.
+    func abandonIntent(on key: String, in shard: Int) throws {
+        let change = RowChange(address(key).row(in: [try table()]), next: .some(nil))
+        try run(in: .shard(shard)) { try $0.intents.add(change, of: Attempt(home: 0, id: 0)) }
     }
 
     func rows(of group: TableGroup) throws -> [GroupRows.Row] {
