@@ -102,4 +102,11 @@ import Testing
         for client in 1...GroupLimits.requests { sender.submit(request, of: UInt64(client), &context) }
         #expect(wait() == ["not applied: busy"])
     }
+
+    @Test func `requests that find no runner leave nothing behind`() {
+        sender.adopt(candidates: [])
+        wait()
+        wait(.seconds(10))
+        #expect(Mirror(reflecting: sender).descendant("held") as? [UInt64] == [])
+    }
 }

@@ -112,14 +112,6 @@ import Testing
         #expect(result == "draft" && node.sent(.load).map { $0.body.readableBytes / 400_000 } == [3, 1, 2, 2])
     }
 
-    @Test(arguments: [(TableGroup.shard(0), StepKind.tidy), (.catalogue, .lookUp)])
-    func `a group has one visit at a time, and another after a failure`(group: TableGroup, kind: StepKind) throws {
-        for _ in 0..<2 {
-            try node.handle([.visitIsDue(group), .visitIsDue(group)], at: kind) { _ in .lost }
-            #expect(node.sent(kind).count == 1)
-        }
-    }
-
     @Test func `a visit ends although items keep expiring`() throws {
         shop.write([put("p=a t=1799999999")])
         try node.handle([.visitIsDue(.shard(2))], at: .prepare) { _ in

@@ -6,6 +6,7 @@ import RedisCommands
 import RowGroups
 import StateMachines
 import Synchronization
+import TableEngine
 
 /// Drives the `GroupUpkeep` on the event loop of the ``GroupDriver``, which runs its programs.
 // Unchecked, because its variables are only used on that event loop, as it asserts.
