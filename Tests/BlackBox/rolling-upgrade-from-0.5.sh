@@ -43,10 +43,11 @@ advances() {
 }
 
 restores_in_place() {
-    "$toystore" restore backup --table orders --replace >out 2>&1 && fail "a mixed cluster has replaced a table" out
+    "$new/toystore" restore backup --table orders --replace >out 2>&1 &&
+        fail "a mixed cluster has replaced a table" out
     grep -q 'delete the table' out || fail "the refusal names no remedy" out
     succeeds "${copies[@]}" delete orders
-    prints 'orders was restored' "$toystore" restore backup --table orders --revive
+    prints 'orders was restored' "$new/toystore" restore backup --table orders
     succeeds "${copies[@]}" show orders
     cmp original out || fail "the restored table differs"
 }
