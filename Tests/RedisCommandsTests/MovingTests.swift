@@ -120,9 +120,10 @@ import Testing
         var rows = CopyRequest(.writeRows, in: 3, copy: 9)
         rows.bytes = try #require(database.answer(CopyRequest(.readRows, in: 3, copy: 8))).bytes
         var last = CopyRequest(.replace, in: 3, copy: 9)
-        last.number = .max
-        #expect(
-            [CopyRequest(.draft, in: 3, copy: 9), rows, last].map { database.answer($0)?.source } == [nil, nil, .max])
+        last.number = 0xFEDC_BA98_7654_3210
+        let sources = [CopyRequest(.draft, in: 3, copy: 9), rows, last].map { database.answer($0)?.source }
+        #expect(sources == [nil, nil, last.number])
+        #expect(database.rows.contains("0183 fedcba9876543210"))
         #expect(replay(from: 1, "SET k 5") == false && database.run(arguments("INCR k")) == .integer(2))
     }
 }
