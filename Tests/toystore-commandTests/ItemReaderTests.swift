@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct ItemReaderTests {
     private static let a: String = #"{"id":{"S":"a\"}]\\"}}"#
-    private static let b: String = #"{"Items":{"L":[]},"Count":{"N":"1.50"}}"#
+    private static let b: String = #"{"Item":{"S":"milk"},"Items":{"L":[]},"Count":{"N":"1.50"}}"#
     private static let scan: String = "{\n \"Items\": [\n  \(a),\n  \(b)\n ],\n \"Count\": 2,\n \"NextToken\": null\n}"
 
     private func read(_ text: String, inPiecesOf size: Int = 7) throws -> (items: [String], reader: ItemReader) {
@@ -24,6 +24,7 @@ import Testing
             ("{\"Item\":\(a)}\n{\"Item\":\(b)}", true), ("\u{FEFF}\(a)\r\n\r\n\u{FEFF}\(b)\r\n", true),
             ("\(a)\r\(b)\r", false), ("{\n\"Item\": \(a)\n}\n\(b)", false), (scan, false),
             (#"{"Count":1,"Items":[\#(a)],"LastEvaluatedKey":\#(a)}{"Items":[]}{"Items":[\#(b)]}"#, false),
+            (#"{"Items":[\#(a)],"Count":2,"NextToken":"x"}{"Items":[\#(b)],"Count":2}"#, false),
         ] as [(String, Bool)])
     func `each form gives the same items, however it arrives`(text: String, isLineByLine: Bool) throws {
         for size in [1, 2, 3, 1000] {

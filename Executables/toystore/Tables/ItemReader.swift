@@ -38,8 +38,8 @@ struct ItemReader {
     /// Completes a sentence about a scan that lacks items; `nil` if there is no sign of that.
     var shortfall: String? {
         continuation.map {
-            "is an incomplete scan: it ends with a \($0). Import its other pages too, or scan without --max-items, "
-                + "--limit and --no-paginate."
+            "is an incomplete scan: it ends with a \($0). Join all of its pages in one file, in their order, or "
+                + "scan without --max-items, --limit and --no-paginate."
         } ?? (lacksItems ? "has fewer items than its Count says. Scan the table again." : nil)
     }
 
@@ -96,14 +96,17 @@ struct ItemReader {
         guard let members = object.members else { throw JSONStream.malformed }
         let items = members.filter { $0.name == "Item" }
         if let pageCount, items.isEmpty {
+            let before = continuation
             continuation = ["LastEvaluatedKey", "NextToken"].first { ![nil, JSONSlice("null")].contains(object[$0]) }
-            if let count = object["Count"]?.wholeNumber, count > pageCount { lacksItems = true }
+            // The AWS CLI cuts a page at a NextToken, and gives each piece the Count of the whole.
+            let isCut = [before, continuation].contains("NextToken")
+            if !isCut, let count = object["Count"]?.wholeNumber, count > pageCount { lacksItems = true }
             return nil
         }
-        guard items.count == 1 else {
-            if items.isEmpty, ItemFormat.untypedAttribute(of: object) == nil { return object }
-            throw ItemFormat.flaw(ofObjectWith: Set(members.map(\.name)))
-        }
+        // An item by itself may have an attribute with the name Item, beside its key.
+        let isWrapped = items.contains { members.count == 1 || ItemFormat.untypedAttribute(of: $0.value) == nil }
+        if !isWrapped, ItemFormat.untypedAttribute(of: object) == nil { return object }
+        guard items.count == 1 else { throw ItemFormat.flaw(ofObjectWith: Set(members.map(\.name))) }
         for (name, _) in members where name != "Item" {
             let shown = String(name.unicodeScalars.prefix(64))
             guard unknownFields[shown] != nil || unknownFields.count < Self.unknownFieldLimit else { continue }
