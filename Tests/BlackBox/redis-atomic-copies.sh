@@ -102,6 +102,13 @@ succeeds other restore backup --atomic-db 1 --replace
 prints '^\+OK 3 \$-1$' ask 'SELECT 1' 'MGET k new'
 succeeds replace <<<'{"key":"k","type":"list","expiresMilliseconds":1,"items":["a"]}'
 prints '^\+OK :0 notify-keyspace-events AKE$' ask 'SELECT 1' 'EXISTS k' 'CONFIG GET notify-keyspace-events'
+# Keys from elsewhere do not complete a recovery.
+succeeds replace <small
+refused 1 '^toystore: atomic database 1 was left alone' other restore backup --revive
+# A key that is written during an import stays. The blank line exceeds the pipe, so the import has begun by its end.
+refused 2 'has keys' other import --atomic-db 11 - \
+    < <(cat small && printf '%300000s\n' '' && ask 'SELECT 11' 'SET new 1' >reply)
+prints '^\+OK new$' ask 'SELECT 11' 'KEYS *'
 
 succeeds "$toystore" backup backup --verify
 printf damage | dd of="${files[0]}" bs=1 seek=100 conv=notrunc status=none

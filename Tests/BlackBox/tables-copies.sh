@@ -31,13 +31,21 @@ files=(backup/segments/table-*)
 ((${#files[@]} == 3)) || fail "the files of the earlier backup are left"
 succeeds "${client[@]}" delete large
 prints 'large was left alone, because deleted items could return' "$toystore" restore backup
+prints 'large was left alone' "$toystore" restore backup --as-writes ''
+refused 1 'does not have the table absent' "$toystore" restore backup --table large --table absent
 kill_now "${pids[@]}"
 
 use_tables "$other_port"
-"$toystore" restore backup --table large --rate 128KiB --node "127.0.0.1:$other_port" >progress 2>&1 &
-started+=($!)
-eventually grep 'restoring table large' progress
-kill_now $!
+# suspends NAME: begins to restore the large table under a name, and stops that process, whose ID is in `pid`.
+suspends() {
+    "$toystore" restore backup --table large --as "$1" --rate 128KiB --node "127.0.0.1:$other_port" >"$1.log" 2>&1 &
+    pid=$!
+    started+=("$pid")
+    eventually grep 'restoring table' "$1.log"
+    kill -STOP "$pid"
+}
+suspends large
+kill_now "$pid"
 prints '^there are no tables$' other tables
 # The application has created one table, and a restore of release 0.5 has left a fragment of another.
 succeeds "${client[@]}" add orders
@@ -71,7 +79,11 @@ prints '^former +p, s +40 .*B +- +local, global$' other tables
 
 import() { other import --table copy "$@"; }
 refused 1 'there is no table copy' import orders.gz
+# A table that is created during a restore stays.
+suspends copy
 succeeds "${client[@]}" add copy
+kill -CONT "$pid"
+says copy 'left alone, because it exists' 120
 item 1 3 | gzip | cat orders.gz - >members.gz
 prints '^imported 41 items$' import members.gz
 # The last line of a key wins.
@@ -84,6 +96,10 @@ refused 1 'ends within its gzip' import - < <(head -c -4 orders.gz)
 refused 1 'something else after it' import - < <(cat orders.gz && item 4)
 refused 1 'is empty' import - < <(:)
 refused 2 'with --table' other import - < <(item 1)
+
+# A table from another backup does not complete a recovery.
+succeeds other restore second --table orders --replace
+refused 1 '^toystore: table orders was left alone' other restore backup
 
 succeeds "$toystore" backup backup --verify
 printf damage | dd of="${files[0]}" bs=1 seek=100 conv=notrunc status=none
@@ -102,4 +118,5 @@ start rows --port "$port" --data-dir rows
 says rows '^ready ' 60
 has orders orders.gz
 prints '^orders +p, s +40 .* ends +local, global$' other tables
+refused 1 '^toystore: the backup lacks these tables: large' other restore second --revive
 echo "tables are exported, imported, backed up and restored"

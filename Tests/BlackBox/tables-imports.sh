@@ -49,6 +49,9 @@ refused 0 '^2 of them replaced' import - < <(items d d d)
 cp -r $s3/data loose
 refused 0 'without manifests' import loose
 refused 2 'with --table' run import $s3
+cp -r $s3 $s3-later
+refused 2 'has several exports' import bucket
+rm -r $s3-later
 items a | gzip >$s3/data/x.json.gz
 for path in bucket $s3/data/ $s3/manifest-summary.json; do
     refused 1 'x.json.gz” has 1 item, but its manifest says 2' import "$path"
@@ -74,6 +77,8 @@ refused 2 '“id” lacks its type' import - <<<'{"Item":{"id":"a"}}'
 { echo '{"Item":{"id":{"S":"e"},"email":{"NULL":true}}}' && items f; } >misfit
 refused 1 'line 1 .*"e".* does not fit the index by-email' import misfit
 prints '"f"' run export --table users -
+# With --skip, the next run would pass for complete.
+refused 2 'correct the file first' import - < <(cat misfit && echo '{')
 succeeds call UpdateTable '{"TableName":"users","GlobalSecondaryIndexUpdates":[{"Delete":{"IndexName":"by-email"}}]}'
 refused 0 '^imported 2 items$' import misfit
 
