@@ -17,8 +17,6 @@ node_program=$old/toystore-node start_cluster 3 0
 use_tables "${ports[1]}"
 copies=("$venv/bin/python" "$root/Tests/BlackBox/tables/copies.py")
 succeeds "${copies[@]}" fill
-succeeds "${copies[@]}" show orders
-mv out original
 succeeds "$old/toystore" backup backup
 echo 0 >progress
 : >queues.log
@@ -43,6 +41,8 @@ advances() {
 }
 
 restores_in_place() {
+    succeeds "${copies[@]}" show orders
+    mv out original
     "$new/toystore" restore backup --table orders --replace >out 2>&1 &&
         fail "a mixed cluster has replaced a table" out
     grep -q 'delete the table' out || fail "the refusal names no remedy" out
