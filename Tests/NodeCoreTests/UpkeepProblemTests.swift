@@ -1,0 +1,11 @@
+import GroupKinds
+import Testing
+
+@testable import RowGroups
+
+@Suite struct UpkeepProblemTests {
+    @Test func `the status has one problem for each database, one for the catalogue, and one for all shards`() {
+        let troubles = GroupKind.all.map { UpkeepTrouble(group: $0.name, chore: .visit, failure: .timeout) }
+        #expect(UpkeepProblem.all(in: troubles).count == 18)
+    }
+}
