@@ -116,6 +116,13 @@ private final class Tended {
         #expect(node.troubles == [])
     }
 
+    @Test func `the minute begins with the first failure`() {
+        node.run(until: 100)
+        node.visits = [.failure(fault)]
+        node.run(until: 160)
+        #expect(node.troubles == [])
+    }
+
     @Test func `a pause between two failures is not a lasting failure`() {
         var streak = FailureStreak()
         for seconds in [0, 600] { streak.note(fault, at: Instant.zero.advanced(by: .seconds(seconds))) }
