@@ -52,6 +52,13 @@ import WireFormat
         }
     }
 
+    @Test func `a table that was busy long ago gives way`() {
+        call("early", times: 5)
+        for _ in 0..<300 { recorder.tick() }
+        call("late")
+        #expect(recorder.tables.busiestNames == ["late", "early"])
+    }
+
     @Test func `a reader gets only its own tables`() {
         call("shop")
         call("salaries")
