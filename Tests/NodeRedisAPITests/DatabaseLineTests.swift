@@ -189,6 +189,13 @@ private final class SlowShutdown: ChannelOutboundHandler {
         #expect(counted("command_duration_seconds_count") == ["0 1"])
     }
 
+    @Test func `a client may leave a blocked command without an error`() {
+        client.send("BLPOP q 0")
+        client.channel.close(promise: nil)
+        client.wait(.seconds(3))
+        #expect(counted() == ["0 ok 1"])
+    }
+
     @Test func `a refusal at the gate counts`() {
         client.api.gate.close()
         client.send("GET a")
