@@ -24,6 +24,7 @@ private final class SlowData: GroupService, TableService {
     {
         var survey = CopyAnswer()
         survey.keyCount = group == DatabaseStep.groups[3] ? 7 : 0
+        survey.bytes = ByteBuffer(bytes: [0, 0, 0, 0, 0, 0, 0, 0, 99])
         completion(.done(survey.encoded))
         return OpenQuery {}
     }
@@ -47,6 +48,7 @@ private final class SlowData: GroupService, TableService {
         loop.advanceTime(by: SizeCache.patience)
         let order = answered.withLock { $0 }
         #expect(order == [2, 1] && data.heldCount == 1)
+        #expect(cache.current.map(\.bytes) == [99])
         #expect(cache.current.map(\.items) == [7])
         data.answer(.failure(.noRoom))
         cache.refresh()
