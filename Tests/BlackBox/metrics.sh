@@ -110,6 +110,8 @@ accepts call UpdateTimeToLive orders '"TimeToLiveSpecification":{"Enabled":true,
 for table in orders orders missing; do
     accepts call PutItem "$table" '"Item":{"id":{"S":"a"}},"ConditionExpression":"attribute_not_exists(id)"'
 done
+# A later scrape would not show a label for the missing table, because each measurement removes such labels.
+expect 1 toystore_table_calls_total '== 2'
 accepts resp $((ports[1] + 3)) 'SELECT 2' 'RPUSH jobs a b' 'EXPIRE jobs 9999' 'INCR jobs'
 # The cluster is idle until its upkeep has made some rounds, and the sizes are measured.
 internal=$(has '1 2 3' toystore_internal_requests_total '> 0')
@@ -128,6 +130,10 @@ expect 1 'toystore_table_calls_total.table="orders",outcome="error"' '== 1'
 expect '1 2 3' 'toystore_database_commands_total.database="2"' '== 3'
 expect 1 'toystore_database_commands_total.database="2",outcome="error"' '== 1'
 accepts "$promtool" check metrics < <(curl -sf -m 10 "$(url 1)/metrics")
+accepts curl -sf -m 60 -H 'X-Amz-Target: DynamoDB_20120810.TransactWriteItems' "$(url 1)/" --data '{"TransactItems":[
+    {"Put":{"TableName":"orders","Item":{"id":{"S":"b"}}}},{"ConditionCheck":{"TableName":"orders",
+    "Key":{"id":{"S":"a"}},"ConditionExpression":"attribute_exists(id)"}}]}'
+expect 1 toystore_table_calls_total '== 3'
 is_busy_at_n2() { resp $((ports[2] + 3)) 'SELECT 2' 'LLEN jobs' && shows '^database 2 +[0-9.]*[1-9]' top; }
 eventually is_busy_at_n2
 echo "$(grep -c '^# TYPE' "$folder/text") metrics are valid in both formats, and follow the traffic, a kill and damage"
