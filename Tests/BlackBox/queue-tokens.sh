@@ -22,4 +22,6 @@ prints '^mail .*; channels mail:… news…$' admin token list
 refused 2 'needs --atomic-db' admin token create x --read '' --channel mail:
 succeeds "$venv/bin/python" "$root/Tests/BlackBox/security/queues.py" $((port + 3)) "$toystore"
 says node 'audit: operation denied.*token:mail channel=result' 5
+sees_usage() { curl -sf --cacert ca.pem --oauth2-bearer "$(<all)" "https://127.0.0.1:$((port + 1))/v1/cluster" | grep '"database"'; }
+eventually sees_usage
 echo "tokens keep to their channels, and a revoked one takes no job"
