@@ -13,6 +13,10 @@ prints OK resp $((ports[1] + 3)) 'SET job 1 EX 9999'
 succeeds curl -sf -m 60 -H 'X-Amz-Target: DynamoDB_20120810.CreateTable' "$(url 1)/" --data '{"TableName":"orders",
     "BillingMode":"PAY_PER_REQUEST","KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],
     "AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}]}'
+for id in {1..8}; do
+    succeeds curl -sf -m 60 -H 'X-Amz-Target: DynamoDB_20120810.PutItem' "$(url 1)/" \
+        --data '{"TableName":"orders","Item":{"id":{"S":"'"$id"'"}}}'
+done
 eventually "$toystore" verify
 
 kill_now "${pids[2]}" "${pids[3]}"

@@ -139,7 +139,7 @@ private final class Tended {
         #expect(node.run(until: 9000) == ["scrub 8000", "report 8000"] && node.troubles == [])
     }
 
-    @Test func `the failure of a sweep lasts until a full one has deleted all that it found`() {
+    @Test func `sweeps count as failing from the second one, until one has deleted all that it found`() {
         var limits = GroupLimits()
         limits.sweepTicks = 0
         var context = GroupContext(limits: limits, seed: 0)
@@ -155,6 +155,24 @@ private final class Tended {
         sweeper.requestFullSweep()
         sweeper.advance(&context)
         let listed = StoreResult.listed([PageName(head: 1, version: 1, number: 1)], next: nil)
-        #expect([listed, .failed(fault, isCertain: true), listed, .written].map(answer) == [nil, fault, fault, nil])
+        let failed = StoreResult.failed(fault, isCertain: true)
+        #expect([listed, failed, listed, failed, listed, .written].map(answer) == [nil, nil, nil, fault, fault, nil])
+    }
+
+    @Test func `sweeps also fail if the head cannot be swapped`() {
+        var plane = GroupPlane(own: Nodes.id(0), limits: .small, seed: 0)
+        var effects = Effects<GroupEffect>()
+        plane.receive(.sweepIsDue(group: Tended.group), at: .zero, into: &effects)
+        while plane.sweepFailure(of: Tended.group) == nil, let now = plane.nextDeadline,
+            now.nanoseconds < 60_000_000_000
+        {
+            plane.expire(at: now, into: &effects)
+            for case .store(let call, _, let number, _) in effects.takeAll() {
+                let result: StoreResult =
+                    call == .listPages(cursor: 0) ? .listed([], next: nil) : .failed(.timeout, isCertain: true)
+                plane.receive(.stored(result, call: number), at: now, into: &effects)
+            }
+        }
+        #expect(plane.sweepFailure(of: Tended.group) == .timeout)
     }
 }

@@ -36,7 +36,7 @@ package struct GroupPlane: StateMachine {
 
     package var nextDeadline: Instant? { deadlines.earliest }
 
-    /// Returns why this node has left some unused pages of a group behind, if it has.
+    /// Returns why the sweeps of a group keep failing at this node, if they do.
     package func sweepFailure(of name: ByteBuffer) -> GroupFailure? {
         slots[name].flatMap { groups[$0]?.runner.sweeper.setback }
     }

@@ -158,7 +158,10 @@ struct GroupRunner {
                 answer(job, isCertain ? .declined(failure) : .interrupted(failure), &context)
             }
             room = WaitingRoom()
-            if ended.batch.chores.isForSweep { sweeper.postpone() }
+            if ended.batch.chores.isForSweep {
+                sweeper.note(failure)
+                sweeper.postpone()
+            }
             if !isCertain { sweeper.requestFullSweep() }
         }
         if !ended.writtenPages.isEmpty { sweeper.requestFullSweep() }

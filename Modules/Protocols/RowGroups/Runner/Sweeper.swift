@@ -38,12 +38,11 @@ struct Sweeper {
     private var doomed: [PageName] = []
     private var calls: [UInt64: Call] = [:]
     private var isReading: Bool = false
-    /// The failure of a call since the last full sweep began, and that of the sweep before it.
-    private var failure: GroupFailure?
-    private var earlierFailure: GroupFailure?
-
-    /// Why pages were left behind, until a full sweep has ended without a failure.
-    var setback: GroupFailure? { failure ?? earlierFailure }
+    /// Whether anything has failed since the last full sweep began, and whether that sweep makes up for a failure.
+    private var hasFailed: Bool = false
+    private var isRepeating: Bool = false
+    /// Why such a sweep has failed too, until one has ended without a failure.
+    private(set) var setback: GroupFailure?
 
     var isIdle: Bool { calls.isEmpty && !needsSwap && firstCursor == 0 }
 
@@ -54,6 +53,11 @@ struct Sweeper {
     mutating func requestFullSweep() { overdueTicks = overdueTicks ?? 0 }
 
     mutating func tick() { overdueTicks? += 1 }
+
+    mutating func note(_ failure: GroupFailure) {
+        hasFailed = true
+        if isRepeating { setback = failure }
+    }
 
     /// Gives up the current round of a full sweep, for a later one.
     mutating func postpone() {
@@ -82,7 +86,7 @@ struct Sweeper {
 
     mutating func handle(_ result: StoreResult, of number: UInt64) {
         guard let call = calls.removeValue(forKey: number) else { return }
-        if case .failed(let cause, _) = result { failure = cause }
+        if case .failed(let failure, _) = result { note(failure) }
         switch call {
         case .deleting:
             if result != .written { requestFullSweep() }
@@ -111,7 +115,10 @@ struct Sweeper {
         while calls.count < GroupLimits.pagesInFlight, let name = doomed.popLast() {
             calls[context.call(.deletePage(name))] = .deleting
         }
-        if case .none = sweep, calls.isEmpty { earlierFailure = nil }
+        if case .none = sweep, calls.isEmpty, !hasFailed {
+            isRepeating = false
+            setback = nil
+        }
     }
 
     private mutating func beginRead(_ context: inout GroupContext) {
@@ -135,7 +142,7 @@ struct Sweeper {
                 read(.readPage(top.name, isFromAll: false), for: .opening(top, pinned: pinned), &context)
             } else if let ticks = overdueTicks, ticks >= context.limits.sweepTicks {
                 (sweep, overdueTicks) = (.listing, nil)
-                earlierFailure = failure.take()
+                isRepeating = exchange(&hasFailed, with: false)
                 beginRead(&context)
             }
         }
