@@ -15,6 +15,8 @@ import Testing
 private final class SlowData: GroupService, TableService {
     private let held = Mutex<[@Sendable (TableOutcome) -> Void]>([])
 
+    let isDown = Atomic(false)
+
     var heldCount: Int { held.withLock { $0.count } }
 
     func answer(_ outcome: TableOutcome) { held.withLock { $0.popLast() }?(outcome) }
@@ -25,7 +27,7 @@ private final class SlowData: GroupService, TableService {
         var survey = CopyAnswer()
         survey.keyCount = group == DatabaseStep.groups[3] ? 7 : 0
         survey.bytes = ByteBuffer(bytes: [0, 0, 0, 0, 0, 0, 0, 0, 99])
-        completion(.done(survey.encoded))
+        completion(isDown.load(ordering: .relaxed) ? .unknown(GroupDriver.stopped) : .done(survey.encoded))
         return OpenQuery {}
     }
 
@@ -73,5 +75,18 @@ private final class SlowData: GroupService, TableService {
         cache.refresh()
         #expect(cache.current.map(\.name) == ["3"])
         data.answer(.failure(.noRoom))
+    }
+
+    @Test func `what cannot be measured stays, without a size`() {
+        let loop = EmbeddedEventLoop()
+        let cache = SizeCache(groups: data, tables: data, meters: meters, on: loop)
+        cache.refresh()
+        data.answer(.success(.names(["t"])))
+        data.answer(.failure(.noRoom))
+        loop.advanceTime(by: .minutes(1))
+        data.isDown.store(true, ordering: .relaxed)
+        cache.refresh()
+        data.answer(.failure(.noRoom))
+        #expect(cache.current == [DataUsage(.database, name: "3"), DataUsage(.table, name: "t")])
     }
 }

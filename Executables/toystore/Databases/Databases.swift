@@ -9,7 +9,7 @@ struct Databases: Verb {
         abstract: "List the databases of the atomic Redis port.", usage: "toystore databases [<options>]",
         discussion: """
             It lists those that have keys, or have had commands in the last ten seconds. ITEMS is the number of keys, \
-            and the size is an estimate. A token sees only the databases that it may read.
+            and the size is an estimate. It lists only those that the token may read.
             """)
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions

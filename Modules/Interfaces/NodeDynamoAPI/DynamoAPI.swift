@@ -61,8 +61,7 @@ package struct DynamoAPI: Sendable {
         let outcome = metrics.record(
             tableCall: operation, isWrite: accesses.contains(where: \.writes), errorType: reply.errorType,
             status: reply.status, nanoseconds: time.nanoseconds)
-        for (index, access) in accesses.enumerated() {
-            guard accesses.firstIndex(where: { $0.table == access.table }) == index else { continue }
+        for access in accesses {
             metrics.tables.record(outcome, nanoseconds: time.nanoseconds, for: access.table, exists: tablesExist)
         }
     }

@@ -73,19 +73,24 @@ final class SizeCache: Sendable {
                 size?.items = survey.keyCount
                 size?.bytes = survey.surveyedByteCount
             }
-            self.state.withLock { $0.databases[number] = size }
+            self.state.withLock { state in
+                // A database that cannot be read still exists.
+                let isKnown = outcome.failure != nil && state.databases[number] != nil
+                state.databases[number] = isKnown ? DataUsage(.database, name: String(number)) : size
+            }
             round.countDown()
         }
     }
 
     private func chooseTables(preferring busiest: [String], in round: CountdownLatch) {
         tables.perform(.list, on: eventLoop) { outcome in
-            var chosen: [String] = []
-            if case .success(.names(let names)) = outcome {
-                var rest = Set(names)
-                for name in busiest where !rest.contains(name) { self.meters.close(name) }
-                chosen = Array((busiest + names).filter { rest.remove($0) != nil }.prefix(DataUsage.tableLimit))
+            guard case .success(.names(let names)) = outcome else {
+                self.state.withLock { $0.tables = $0.tables.mapValues { DataUsage(.table, name: $0.name) } }
+                return round.countDown()
             }
+            var rest = Set(names)
+            for name in busiest where !rest.contains(name) { self.meters.close(name) }
+            let chosen = Array((busiest + names).filter { rest.remove($0) != nil }.prefix(DataUsage.tableLimit))
             self.state.withLock { state in
                 let earlier = exchange(&state.tables, with: [:])
                 for name in chosen { state.tables[name] = earlier[name] ?? DataUsage(.table, name: name) }
