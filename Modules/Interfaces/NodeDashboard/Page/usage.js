@@ -1,3 +1,4 @@
+// @ts-check
 // The atomic databases and the busiest tables in the overview.
 
 import { byId, html, render, table } from "./dom.js";
