@@ -70,7 +70,10 @@ private final class RecordingPolicy: Sendable {
             #expect(try await node.redis("SET k 1") == "-NOPERM not today\r\n+OK\r\n")
             policy.refusal.withLock { $0 = nil }
             #expect(try await node.embedded.get("k").values.map(\.text) == ["old"])
-            #expect(try await node.embedded.status().members[0].load?.puts == 1)
+            let metrics = try await node.http("GET /metrics").split(separator: "\n")
+            let puts = metrics.filter { $0.hasPrefix(#"toystore_requests_total{operation="put""#) }
+            #expect(puts.compactMap { Int($0.split(separator: " ")[1]) }.reduce(0, +) == 1)
+            #expect(metrics.contains("toystore_internal_requests_total 0"))
         }
     }
 
