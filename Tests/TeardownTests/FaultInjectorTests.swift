@@ -49,6 +49,17 @@ import Testing
         }
     }
 
+    @Test func `the syncs of a node wait while its disk hangs`() async throws {
+        let script = "echo ready; while :; do timeout 0.2 sync /dev/null 2>&-; echo status $?; sleep 0.05; done"
+        try await ShellCluster.run(script) { cluster in
+            _ = try await inject(fault(.pause, [0], 1, milliseconds: 60_000), into: cluster) {
+                await cluster.output().contains("status 124\nstatus 124\nstatus 124")
+            }
+            await cluster.wait { await !cluster.output().hasSuffix("status 124\n") }
+            #expect(cluster.lives.last == "n1 started 2")
+        }
+    }
+
     @Test func `a node is restarted with a low limit of open files, and again without it`() async throws {
         try await ShellCluster.run("ulimit -Sn; ulimit -Hn; \(ShellSystem.idle)") { cluster in
             _ = try await inject(fault(.fewDescriptors, milliseconds: 60_000), into: cluster) {

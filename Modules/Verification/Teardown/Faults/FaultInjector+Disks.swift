@@ -15,6 +15,19 @@ extension FaultInjector {
         finish(fault, "\(names([host])): the disk has space again")
     }
 
+    /// Lets the syncs of some nodes wait, while their processes and their network go on.
+    func hangDisks(_ fault: PlannedFault) async throws {
+        var gates: [SyncGate] = []
+        defer { for gate in gates { gate.open() } }
+        for host in fault.hosts where await bed.hasJoined(host) {
+            if let gate = try await bed.closeGate(of: host) { gates.append(gate) }
+        }
+        guard !gates.isEmpty else { return }
+        begin(fault, "\(names(fault.hosts)): the disk hangs for \(fault.durationText)")
+        await last(fault)
+        finish(fault, "\(names(fault.hosts)): the disk answers again")
+    }
+
     /// Flips bits in the files of a node that has been killed.
     func flipBits(_ fault: PlannedFault) async throws {
         guard let host = fault.hosts.first, !isReplacingData else { return }

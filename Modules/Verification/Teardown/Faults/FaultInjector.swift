@@ -115,6 +115,7 @@ actor FaultInjector {
             switch fault.kind {
             case .kill, .killAll: await restart(fault, by: .kill)
             case .stop: await restart(fault, by: .terminate)
+            case .pause where fault.parameter == 1 && bed.system.faults.contains(.fullDisk): try await hangDisks(fault)
             case .pause: await pause(fault)
             case .fewDescriptors: await limitDescriptors(fault)
             case .unreadOutput: await leaveOutputUnread(fault)

@@ -8,7 +8,7 @@ public enum FaultKind: String, CaseIterable, Sendable {
     case killAll
     /// SIGTERM to some nodes, which start again up to 10 s later.
     case stop
-    /// SIGSTOP for 0.1 s to 60 s.
+    /// SIGSTOP for 0.1 s to 60 s. In a system that is meant to survive ``fullDisk``, sometimes only the disk hangs.
     case pause
     /// A node runs with a low limit of open files, and more clients connect than it allows.
     case fewDescriptors

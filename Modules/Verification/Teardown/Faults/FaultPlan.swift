@@ -105,8 +105,11 @@ extension FaultPlan {
             return [hosts + Int(generator.below(UInt64(laterHosts)))]
         }
         switch kind {
-        case .kill, .stop, .pause:
+        case .kill, .stop:
             return (some() + joining(), 0)
+        case .pause:
+            // Whether only their disks hang.
+            return (some() + joining(), generator.chance(1, in: 3) ? 1 : 0)
         case .killAll:
             return (all + (hosts..<hosts + laterHosts), 0)
         case .fewDescriptors:

@@ -1,5 +1,3 @@
-import Glibc
-
 /// The wall clock of a host, which can be wrong.
 ///
 /// The node loads a small library that adds a number of nanoseconds to the time of day, which it reads from a file in
@@ -14,28 +12,8 @@ struct HostClock: Sendable {
 
     /// Compiles the library in a folder, and creates the clock of a host there. It is right at first.
     init(of host: String, in folder: String) async throws(HostFailure) {
-        library = "\(folder)/wall-clock.so"
+        library = try await HostTool.compile(Self.source, as: "wall-clock", for: host, in: folder)
         file = "\(folder)/\(host)-clock"
-        if access(library, F_OK) != 0 {
-            let source = "\(folder)/wall-clock.c"
-            try FileContents.write(Array(Self.source.utf8), to: source)
-            var failure: HostFailure?
-            for compiler in ["cc", "clang"] {
-                do {
-                    // Another clock may do the same, so the file gets its name when it is complete.
-                    let result = "\(library).\(host)"
-                    try await HostTool.run(compiler, ["-shared", "-fPIC", "-O2", "-o", result, source, "-ldl"])
-                    rename(result, library)
-                    failure = nil
-                    break
-                } catch {
-                    failure = error
-                }
-            }
-            if let failure {
-                throw HostFailure("clocks cannot be changed, because that takes a C compiler: \(failure)")
-            }
-        }
         try set(0)
     }
 

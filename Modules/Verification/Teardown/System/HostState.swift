@@ -23,8 +23,10 @@ extension TestBed {
         var fileLimit: Int?
         var clock: HostClock?
         var disk: SmallDisk?
-        /// Gives the host its clock and its small disk, once for all faults that need them.
+        var gate: SyncGate?
+        /// Gives the host its clock, its small disk and its gate, once for all faults that need them.
         var clockPreparation: Task<HostClock, any Error>?
         var diskPreparation: Task<SmallDisk, any Error>?
+        var gatePreparation: Task<Void, any Error>?
     }
 }

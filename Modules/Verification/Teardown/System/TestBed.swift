@@ -195,6 +195,23 @@ actor TestBed {
         return clock
     }
 
+    /// Lets the syncs of a running node wait, until the gate is opened or the node is ended. The first time, the node
+    /// is stopped and started again.
+    func closeGate(of host: Int) async throws -> SyncGate? {
+        let preparation = states[host].gatePreparation ?? Task { try await prepareGate(of: host) }
+        states[host].gatePreparation = preparation
+        try await preparation.value
+        guard let process = states[host].process, process.isReady, !isHeld(host) else { return nil }
+        try states[host].gate?.close()
+        return states[host].gate
+    }
+
+    private func prepareGate(of host: Int) async throws {
+        states[host].gate = try await SyncGate(of: hosts[host].name, in: directory)
+        await hold(host, by: .terminate)
+        try await release(host)
+    }
+
     /// Returns the small disk of a host. If its data is still on the system's disk, the node is stopped, and started
     /// again when the data has been moved.
     func disk(of host: Int) async throws -> SmallDisk {
@@ -242,6 +259,7 @@ actor TestBed {
         if let clock = states[host].clock {
             command.environment.merge(clock.environment) { $1 }
         }
+        command.environment.merge(states[host].gate?.environment ?? [:]) { "\($0):\($1)" }
         if let limit = states[host].fileLimit {
             command.arguments = ["prlimit", "--nofile=\(limit)", command.program] + command.arguments
             command.program = "/usr/bin/env"
@@ -299,6 +317,7 @@ actor TestBed {
     }
 
     private func stop(_ host: Int, by signal: EndSignal) async {
+        states[host].gate?.open()
         guard let process = states[host].process, let observation = states[host].observation else { return }
         if reported.contains(host) { report(.ending(host: host)) }
         let isInTime = await process.end(by: signal == .kill ? SIGKILL : SIGTERM, within: patience)
