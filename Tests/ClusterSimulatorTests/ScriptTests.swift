@@ -9,4 +9,9 @@ import Testing
         let violation = script.run(seed: seed)
         #expect(violation == nil, "\(violation?.what ?? "") after \(violation?.story ?? [])")
     }
+
+    @Test(arguments: [3, 4, 5] as [UInt64])
+    func `a member is passed over for a broken link and for a hanging disk too`(seed: UInt64) {
+        `a script breaks no rule`(script: .sickMember, seed: seed)
+    }
 }

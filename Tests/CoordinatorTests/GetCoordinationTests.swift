@@ -49,6 +49,32 @@ import Testing
         #expect(alone.damaged == [0, 2])
     }
 
+    @Test func `a holder that is passed over is asked only if the others are not enough`() {
+        var get = coordination(World(), reach: .enough(first: 0))
+        get.passOver([0])
+        #expect(get.begin() == GetStep(ask: [1, 2]))
+        #expect(get.fail(1) == GetStep(ask: [0]))
+        var short = coordination(World(), reach: .enough(first: 0))
+        short.passOver([0, 1])
+        #expect(short.begin() == GetStep(ask: [0, 1]))
+    }
+
+    @Test(arguments: [Copies.new, nil])
+    func `three of five holders serve a sloppy read of a value, but do not prove absence`(copy: Object?) {
+        var get = coordination(World(extras: 2, holders: [0, 1, 2, 3, 4], unreachable: [0, 1]))
+        #expect(get.begin() == GetStep(ask: [2, 3, 4]))
+        #expect(get.receive(copy, from: 2) == GetStep())
+        #expect(get.receive(copy, from: 3) == GetStep())
+        #expect(get.receive(copy, from: 4).reply == copy.map { .found($0) } ?? .unavailable(required: 4, available: 3))
+    }
+
+    @Test func `new owners stand in for dead holders in a sloppy read`() {
+        var get = coordination(World(extras: 2, holders: [2, 3, 4], unreachable: [3, 4]))
+        #expect(get.begin() == GetStep(ask: [0, 1, 2]))
+        #expect(get.receive(Copies.old, from: 2) == GetStep())
+        #expect(get.receive(Copies.new, from: 0).reply == .found(Copies.new))
+    }
+
     @Test func `an absent key is a definite answer`() {
         var get = coordination(World())
         _ = get.begin()

@@ -301,6 +301,16 @@
     case staleRunIsCast
     /// A node reports that it is ready while it catches up.
     case nonVoterIsReady
+    /// A disk is judged by the commits that it has finished, so one that hangs looks well.
+    case onlyFinishedCommitsCount
+    /// A slow disk is sick, whatever those of the other members do.
+    case diskIsJudgedAlone
+    /// A sick member still coordinates writes.
+    case sickMemberCoordinates
+    /// The ends of a broken link stay coordinators and runners.
+    case brokenLinkIsIgnored
+    /// The far end of a link that fails in one direction is not told.
+    case sickNoteIsNotPassedOn
     /// A node reports a quorum that includes a member which does not vote.
     case quorumCountsNonVoters
     /// The promises of refused writes fill the part of a disk that is kept for deletes.

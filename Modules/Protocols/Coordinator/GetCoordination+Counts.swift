@@ -53,8 +53,13 @@ extension GetCoordination {
     private var counted: Int {
         if PlantedBug.fallbackSaysAbsent.isPlanted { return countedWithFallbacks }
         // A copy may have nothing but a promise.
-        return merged?.context.isEmpty ?? true ? (answered & map.holders).count : countedWithFallbacks
+        guard merged?.context.isEmpty == false else { return (answered & map.holders).count }
+        return countedWithFallbacks + ((outstanding | reserve).isEmpty ? dispensable : 0)
     }
+
+    /// The answers that a handover adds to R, and that a sloppy read can do without. The former holders would otherwise
+    /// be its fallbacks, so a handover would make it less available.
+    var dispensable: Int { isSloppy && !map.owners.isEmpty ? max(map.holders.count - map.owners.count, 0) : 0 }
 
     /// The number of answers that count if there is a value. A fallback's value counts like a holder's, and a fallback
     /// without a copy counts once no holder can still answer.

@@ -18,7 +18,8 @@ public import Causality
 /// - A value counts from any replica that was asked. "Not found" needs R *holders*, because a fallback without a copy
 ///   proves nothing.
 /// - Owners that do not hold the partition yet are only asked if ``QuorumRequirement`` needs answers of owners as well,
-///   or by a strict read of a majority.
+///   or by a strict read of a majority. For other sloppy reads, they are the first fallbacks.
+/// - During a handover, a sloppy read that has found a value does without the extra answers once nobody is left to ask.
 /// - A fallback without a copy only counts if another replica has a value and no holder can still answer, so it never
 ///   displaces a holder.
 /// - A replica that cannot be reached, or does not answer within the fallback delay, is replaced by the next fallback
@@ -48,10 +49,11 @@ public struct GetCoordination: Sendable {
 
     var map: ReplicaMap
     let requirement: QuorumRequirement
-    private let isSloppy: Bool
+    let isSloppy: Bool
     private let reach: GetReach
     let writesBack: Bool
 
+    private var passedOver: PositionSet = []
     var asked: PositionSet = []
     /// The replicas that have answered.
     public private(set) var answered: PositionSet = []
@@ -97,6 +99,9 @@ public struct GetCoordination: Sendable {
         self.isSloppy = isSloppy
         self.reach = reach
         self.writesBack = writesBack && !isSloppy
+        if isSloppy, requirement.owners == 0, requirement.primaries == 0 {
+            self.map.fallbacks = map.fallbacks | (map.owners - map.holders)
+        }
     }
 
     /// The current phase.
@@ -111,12 +116,15 @@ public struct GetCoordination: Sendable {
     /// Asks all reachable holders, and a fallback for each unreachable one; or just enough of the holders.
     public mutating func begin() -> GetStep { begin(preferring: nil) }
 
+    /// Keeps some holders in reserve if the others are enough. Call it before the get begins.
+    package mutating func passOver(_ holders: PositionSet) { passedOver = holders }
+
     /// Begins like ``begin()``. If not all holders are asked, this owner comes after the first one.
     package mutating func begin(preferring second: Int?) -> GetStep {
         let wanted = asksOwners ? map.replicas : map.holders
         let available = wanted & map.reachable
         let fallbackCount = isSloppy ? (map.fallbacks & map.reachable).count : 0
-        let counted = min((available & map.holders).count + fallbackCount, map.holders.count)
+        let counted = min((available & map.holders).count + fallbackCount + dispensable, map.holders.count)
         if let (required, available) = shortfall(counted: counted, among: available) {
             hasReplied = true
             return GetStep(reply: .unavailable(required: required, available: available), isFinished: true)
@@ -226,13 +234,15 @@ public struct GetCoordination: Sendable {
         let count = max(requirement.holders, 1)
         guard available.count > count else { return nil }
         var chosen = PositionSet()
-        if let first, available.contains(first) {
+        let well: PositionSet = available - passedOver
+        let candidates = well.count >= count && (well & map.owners).count >= requirement.primaries ? well : available
+        if let first, candidates.contains(first) {
             chosen.insert(first)
         }
-        if let second, chosen.count < count, (available & map.owners).contains(second) { chosen.insert(second) }
+        if let second, chosen.count < count, (candidates & map.owners).contains(second) { chosen.insert(second) }
         // Owners have the lowest positions, so they are chosen first.
         var primaries = (chosen & map.owners).count
-        for position in available - chosen {
+        for position in candidates - chosen {
             let isOwner = map.owners.contains(position)
             guard chosen.count < count || (isOwner && primaries < requirement.primaries) else { break }
             chosen.insert(position)

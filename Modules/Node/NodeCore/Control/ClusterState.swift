@@ -99,10 +99,13 @@ final class ClusterState {
     }
 
     /// Exchanges memberships with a node, unless that is under way.
-    func exchange(with node: NodeID, at now: Instant, into effects: inout Effects<ControlEffect>) {
+    func exchange(
+        with node: NodeID, carrying note: SickNote? = nil, at now: Instant, into effects: inout Effects<ControlEffect>
+    ) {
         guard node != own, membership[node] != nil, exchanges.begin(with: node, at: now) else { return }
-        effects.emit(
-            .exchange(MembershipExchange(configuration: configuration.ring, membership: membership), with: node))
+        var request = MembershipExchange(configuration: configuration.ring, membership: membership)
+        request.sickNote = note
+        effects.emit(.exchange(request, with: node))
     }
 
     /// Exchanges memberships with a few random members, and with some to which there has been no connection yet.

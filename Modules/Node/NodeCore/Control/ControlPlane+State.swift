@@ -132,6 +132,9 @@ extension ControlPlane {
     /// The other one: the clocks disagree, and too few are known to outvote one.
     package var clockProblem: HealthProblem? { nodeProblems.clock }
 
+    /// Why this node is passed over and not ready, in a sentence; `nil` if it is well.
+    package var ailment: String? { condition.ailment }
+
     /// Whether this node reaches a majority of the replicas of every partition, and enough of them vote.
     package var hasQuorum: Bool { cluster.hasQuorum }
 

@@ -25,7 +25,7 @@ import WireFormat
 ///         ▼                                       ▼
 ///   BackgroundWork   runs the TransferMachines    ListingService
 ///
-///   ReapResponder, Commits, Eviction, RollbackRecovery, MemberNotices
+///   ReapResponder, Commits, Eviction, RollbackRecovery, MemberNotices, SickWatch
 /// ```
 /// Use it from one thread at a time.
 public final class ControlPlane: StateMachine {
@@ -43,6 +43,7 @@ public final class ControlPlane: StateMachine {
     private let listing: ListingService
     private let commits: Commits
     private let rollback: RollbackRecovery
+    private let sickness: SickWatch
 
     /// The earliest deadline of all state machines here. Stored, because the driver reads it more often than it
     /// changes.
@@ -74,6 +75,7 @@ public final class ControlPlane: StateMachine {
         eviction = Eviction(cluster)
         rollback = RollbackRecovery(cluster, machines: machines)
         notices = MemberNotices(cluster)
+        sickness = SickWatch(cluster)
         listing = ListingService(cluster)
         reapingWatch = ReapingWatch(period: configuration.reaping.period)
         reapResponder = ReapResponder(cluster, seed: seed &+ 1)
@@ -82,19 +84,23 @@ public final class ControlPlane: StateMachine {
         responder = PeerResponder(
             cluster: cluster, background: background, reapResponder: reapResponder, listing: listing)
         publication = Publication(
-            cluster: cluster, background: background, listing: listing, eviction: eviction, notices: notices)
+            cluster: cluster, background: background, listing: listing, eviction: eviction, notices: notices,
+            sickness: sickness)
         liveness = Liveness(
             cluster, publication: publication, background: background, rollback: rollback, notices: notices)
         sync = MembershipSync(
             cluster: cluster, liveness: liveness, publication: publication, background: background,
             generations: GenerationFollower(cluster, background: background), rollback: rollback, commits: commits,
-            notices: notices)
+            notices: notices, sickness: sickness)
     }
 
     /// Sets this node's wall clock, in milliseconds since 1970. The driver calls this before each event.
     public func set(wall: UInt64, at now: Instant) {
         cluster.clocks.clock.set(wall: wall, at: now)
     }
+
+    /// Sets how long this node's disk takes. The driver calls this before each event.
+    package func set(disk reading: DiskMeter.Reading) { sickness.check.disk = reading }
 
     /// Handles one event. O(partitions × members) if it changes the ring.
     public func receive(
@@ -197,6 +203,7 @@ public final class ControlPlane: StateMachine {
 
     /// Handles the deadlines of all state machines here.
     public func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        sickness.expire(at: now, into: &effects)
         sync.expire(at: now, into: &effects)
         liveness.expire(at: now, into: &effects)
         eviction.expire(at: now, into: &effects)
@@ -213,7 +220,7 @@ public final class ControlPlane: StateMachine {
 
     /// Ends each event and each timeout: does what follows from the state of several parts, whichever has changed it.
     private func settle(at now: Instant, into effects: inout Effects<ControlEffect>) {
-        if view.generation != background.machines.generations.generation {
+        if view.generation != background.machines.generations.generation || view.sick != sickness.list {
             publication.publish(at: now, into: &effects)
         }
         // The view says for which partitions the node is catching up, and a new one can end that for further ones.
@@ -226,7 +233,7 @@ public final class ControlPlane: StateMachine {
         advanceDeparture(into: &effects)
         nextDeadline = cluster.nextDeadline.orEarlier(background.machines.nextDeadline).orEarlier(rollback.nextDeadline)
             .orEarlier(eviction.watch.nextDeadline).orEarlier(pauseEnd).orEarlier(listing.nextDeadline)
-            .orEarlier(earlyExpiry?.machine.nextDeadline)
+            .orEarlier(earlyExpiry?.machine.nextDeadline).orEarlier(sickness.nextDeadline)
     }
 
     /// Changes this node's state from `joining` to `up` if it holds all partitions that it owns.

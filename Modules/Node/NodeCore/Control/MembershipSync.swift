@@ -19,6 +19,7 @@ struct MembershipSync {
     let rollback: RollbackRecovery
     let commits: Commits
     let notices: MemberNotices
+    let sickness: SickWatch
 
     // MARK: - Start
 
@@ -80,6 +81,7 @@ struct MembershipSync {
         // A node that is about to join sends an empty membership to get the cluster's parameters.
         if !exchange.membership.records.isEmpty, isOfThisCluster(exchange, at: now, into: &effects) {
             merge(exchange.membership, at: now, into: &effects)
+            if let note = exchange.sickNote { sickness.receive(note, at: now, into: &effects) }
         }
         let clock = cluster.clocks.clock
         var answer = MembershipExchange(
@@ -87,6 +89,7 @@ struct MembershipSync {
             commonTime: clock.hasMajority ? clock.time(at: now) : 0, generation: generations.storedGeneration,
             membership: cluster.membership)
         answer.isCatchingUp = cluster.view.hasAtomicOperations && !background.machines.catchUp.doubted.isEmpty
+        answer.vitals = sickness.vitals
         effects.emit(.answerExchange(answer, caller))
     }
 
@@ -111,6 +114,7 @@ struct MembershipSync {
         guard !theirs.records.isEmpty else { return false }
         merge(theirs, at: now, into: &effects)
         cluster.voters.heard(from: node, isCatchingUp: exchange.isCatchingUp, at: now)
+        if let vitals = exchange.vitals { sickness.check.heard(vitals, from: node, at: now) }
         generations.noteGeneration(in: exchange, of: node, at: now, into: &effects)
         if cluster.startup.received(from: node, cluster.merged, own: cluster.own) {
             startBackgroundWork(at: now, into: &effects)

@@ -13,6 +13,7 @@ struct Publication {
     let listing: ListingService
     let eviction: Eviction
     let notices: MemberNotices
+    let sickness: SickWatch
 
     /// Publishes the ring of the current membership, and which members can be reached.
     func publish(at now: Instant, into effects: inout Effects<ControlEffect>) {
@@ -29,7 +30,8 @@ struct Publication {
         }
         let next = ClusterView(
             ring: ring, own: cluster.own, unreachable: unreachable, gossipAddresses: relocatedMembers(in: ring),
-            generation: background.machines.generations.generation, standing: background.machines.standing)
+            generation: background.machines.generations.generation, standing: background.machines.standing,
+            sick: sickness.list)
         cluster.clocks.clock.expect(others: ring.members.count - (next.ownIndex == nil ? 0 : 1))
         cluster.publisher.publish(next, into: &effects)
         listing.notify(.viewChanged(next), at: now, into: &effects)

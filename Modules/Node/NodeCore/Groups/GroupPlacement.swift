@@ -9,9 +9,9 @@ extension ClusterView {
     package func runners(forHead key: ByteBuffer) -> [NodeID] {
         let replicas: ReplicaSet = ring.replicas(of: ring.partition(of: ring.tokenSpace.token(of: key)))
         let reachable: [Int] = replicas.indices.filter { isReachable(replicas[$0]) }
-        return (reachable.filter(replicas.holds) + reachable.filter { !replicas.holds(at: $0) }).map {
-            id(of: replicas[$0])
-        }
+        let holders: [NodeID] = reachable.filter(replicas.holds).map { id(of: replicas[$0]) }
+        let others: [NodeID] = reachable.filter { !replicas.holds(at: $0) }.map { id(of: replicas[$0]) }
+        return holders.filter { !sick.passesOver($0) } + holders.filter(sick.passesOver) + others
     }
 
     /// Returns those of some groups that this node runs, with the boot IDs of their replicas. A removal changes the

@@ -128,7 +128,8 @@ struct PageCoordination<Draft: ListingDraft> {
 
     /// Ends the round if it has nothing more to wait for.
     private mutating func advance(at now: Instant, into effects: inout Effects<Lister<Draft>.Effect>) {
-        guard outstanding.isEmpty || isOverdue else { return }
+        let view = draft.view
+        guard isOverdue || outstanding.allSatisfy({ view.sick.hasSlowDisk(view.id(of: $0)) }) else { return }
         guard phase != .scanning(.strays) else { return scan(.replicas, at: now, into: &effects) }
         let gap = draft.gap
         // Slow members may still close a gap. But if another attempt may close it too, it does not wait for them.

@@ -64,6 +64,8 @@ public struct KeyExplanation: Hashable, Sendable, Codable {
         package var register: RegisterExplanation?
         /// `true` if its copy has all versions, but another member has a later register; otherwise `nil`.
         package var isRegisterBehind: Bool?
+        /// `true` if the node that explains cannot reach the member; otherwise `nil`.
+        package var isDown: Bool?
     }
 
     /// The key as text, with invalid UTF-8 replaced; `nil` if only the token was given, and no copy was found.
@@ -132,6 +134,14 @@ public struct KeyExplanation: Hashable, Sendable, Codable {
                 ? $0.state != .current || $0.isRegisterBehind == true : !$0.versions.isEmpty || $0.register != nil
         }
         reapBlockedBy = Set(lagging.map(\.name) + ring.members.filter { answers[$0.id] == nil }.map(\.name)).sorted()
+    }
+
+    /// Marks the silent replicas that cannot be reached.
+    package mutating func markMembersDown(in view: ClusterView) {
+        let down: [String] = view.ring.members.filter { !view.isReachable($0.id) }.map(\.name)
+        for index in replicas.indices where replicas[index].state == .unknown && down.contains(replicas[index].name) {
+            replicas[index].isDown = true
+        }
     }
 }
 

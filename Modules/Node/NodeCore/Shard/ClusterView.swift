@@ -26,6 +26,7 @@ public final class ClusterView: Sendable {
     /// Why groups cannot be used, in a sentence that names the members to upgrade; `nil` if all members have them.
     package let refusalOfGroups: String?
     let standing: Standing
+    let sick: SickList
 
     private let reachable: [Bool]
     private let usesLeases: [Bool]
@@ -48,8 +49,9 @@ public final class ClusterView: Sendable {
 
     init(
         ring: HashRing, own: NodeID, unreachable: Set<NodeID>, gossipAddresses: [NodeID: GossipAddress],
-        generation: ReapGeneration, standing: Standing
+        generation: ReapGeneration, standing: Standing, sick: SickList = SickList()
     ) {
+        self.sick = sick
         self.standing = standing
         hasAtomicOperations = ring.members.allSatisfy { $0.supports(.atomicOperations) }
         hasPrograms = ring.members.allSatisfy { $0.supports(.programs) }
@@ -73,6 +75,9 @@ public final class ClusterView: Sendable {
     public func isReachable(_ member: MemberIndex) -> Bool {
         isReachable(at: Int(member))
     }
+
+    /// Returns whether a member is not ready because of its disk or a broken link (<doc:SickMembers>).
+    package func isSick(_ node: NodeID) -> Bool { sick.hasSlowDisk(node) || sick.memberCutOff(from: node) != nil }
 
     /// Returns why an atomic operation cannot begin, or `nil` if it can.
     func refusal(of operation: AtomicOperation) -> KeyFailure? {

@@ -15,6 +15,7 @@ struct ReadPartner {
 
     /// Begins a read, which asks the partner if that is an owner of its key.
     mutating func begin(_ read: inout GetCoordination, under plan: ReplicaPlan, at now: Instant) -> GetStep {
+        read.passOver(plan.passedOver)
         guard end <= now else { return read.begin(preferring: plan.position(of: member)) }
         let step: GetStep = read.begin()
         if let other = (step.ask & plan.map.owners).first(where: { $0 != plan.ownPosition }) {

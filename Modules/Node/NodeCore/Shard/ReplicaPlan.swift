@@ -38,6 +38,14 @@ struct ReplicaPlan {
     /// The position of this node, or `nil` if it is neither a replica nor a fallback that was added.
     var ownPosition: Int? { view.ownIndex.flatMap { position(of: $0) } }
 
+    /// The members that should take part only if the others are not enough.
+    var passedOver: PositionSet {
+        guard !view.sick.notes.isEmpty else { return [] }
+        return (map.replicas | map.fallbacks).reduce(into: PositionSet()) {
+            if view.sick.passesOver(node(at: $1)) { $0.insert($1) }
+        }
+    }
+
     /// Adds the fallbacks if they are not there yet, and returns those that can be reached.
     @discardableResult
     mutating func addFallbacks(down: DownNodes) -> PositionSet {

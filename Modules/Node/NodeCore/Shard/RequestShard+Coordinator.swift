@@ -1,11 +1,12 @@
 import Coordinator
+import PlantedBugs
 import StateMachines
 
 /// The choice of the node that coordinates a write.
 extension RequestShard {
-    /// Returns the position of the coordinator for a write: the first holder that is not marked as silent, or else a
-    /// silent one. If no holder is left, it is another owner or, for a sloppy write, a fallback. The plan gets its
-    /// fallbacks when they are needed.
+    /// Returns the position of the coordinator for a write: the first holder that is neither sick nor marked as silent,
+    /// or else a silent one, or else a sick one. If no holder is left, it is another owner or, for a sloppy write, a
+    /// fallback. The plan gets its fallbacks when they are needed.
     ///
     /// This node is not preferred. All nodes choose in the same order, so that concurrent writes of a key usually have
     /// the same coordinator.
@@ -13,13 +14,17 @@ extension RequestShard {
         of plan: inout ReplicaPlan, besides tried: PositionSet, isSloppy: Bool, at now: Instant
     ) -> Int? {
         let silent = positions(ofSilentNodesIn: plan, at: now)
-        if let holder = plan.map.coordinatingHolder(besides: tried | silent)
+        let sick: PositionSet = PlantedBug.sickMemberCoordinates.isPlanted ? [] : plan.passedOver
+        if let holder = plan.map.coordinatingHolder(besides: tried | silent | sick)
+            ?? plan.map.coordinatingHolder(besides: tried | sick)
+            ?? plan.map.coordinatingHolder(besides: tried | silent)
             ?? plan.map.coordinatingHolder(besides: tried)
         {
             return holder
         }
         if plan.map.coordinator(besides: tried, isSloppy: false) == nil { plan.addFallbacks(down: down) }
-        return plan.map.coordinator(besides: tried | positions(ofSilentNodesIn: plan, at: now), isSloppy: isSloppy)
+        let avoided: PositionSet = positions(ofSilentNodesIn: plan, at: now) | plan.passedOver
+        return plan.map.coordinator(besides: tried | avoided, isSloppy: isSloppy)
             ?? plan.map.coordinator(besides: tried, isSloppy: isSloppy)
     }
 

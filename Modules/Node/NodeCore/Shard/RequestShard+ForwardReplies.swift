@@ -195,7 +195,8 @@ extension RequestShard {
         let node = work.plan.node(at: work.current)
         var delivery = delivery
         var next = min(now.advanced(byNanoseconds: configuration.fallbackDelay), work.put.deadline)
-        if clocks.hasReplied(node, since: delivery.checked) {
+        let hasFallenSick = view.sick.hasSlowDisk(node) && !work.plan.view.sick.hasSlowDisk(node)
+        if clocks.hasReplied(node, since: delivery.checked), !hasFallenSick {
             // It is running, but its disk or its replicas are slow. Check again later.
             delivery.checked = now
             delivery.missedChecks = 0

@@ -46,6 +46,7 @@ struct NodeCondition {
             let names: String = cluster.names(of: expectedHolders).prefix(8).joined(separator: ", ")
             return .notReady("this node does not vote in atomic operations until it has the copies of \(names)")
         }
+        if isServing, let ailment { return .notReady(ailment) }
         if isServing {
             return .ready(hasQuorum: cluster.hasQuorum, writeFailure: writeFailure)
         }
@@ -66,6 +67,16 @@ struct NodeCondition {
             return .notReady("this node has just started, and is still asking the other members for its record")
         }
         return .notReady(joiningProgress)
+    }
+
+    var ailment: String? {
+        guard !cluster.view.sick.hasSlowDisk(cluster.own) else {
+            return "the disk of this node hangs, or is far slower than those of the other members: "
+                + "check it and the system log"
+        }
+        return cluster.view.sick.memberCutOff(from: cluster.own).map {
+            "the link between this node and \(cluster.names(of: [$0]).joined()) is broken: check the network"
+        }
     }
 
     /// What to do with a node that has left or was removed. Only the store knows whether it has a quarantine.

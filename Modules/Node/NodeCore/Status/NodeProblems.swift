@@ -98,6 +98,12 @@ struct NodeProblems {
             return HealthProblem(
                 .storage, "the disk of \(name) hangs: check it and the system log, or replace the member")
         }
+        if cluster.view.sick.hasSlowDisk(cluster.own) {
+            return HealthProblem(
+                .storage,
+                "\(name) is passed over, because its disk hangs or is far slower than the others: "
+                    + "check it and the system log, or replace the member")
+        }
         if let failure {
             return HealthProblem(.storage, "\(name) cannot accept writes: \(failure); \(failure.advice)")
         }

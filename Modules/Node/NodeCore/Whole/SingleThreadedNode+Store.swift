@@ -63,6 +63,10 @@ extension SingleThreadedNode {
     public func commit(at now: Instant, into effects: inout Effects<NodeEffect>) -> StorageFailure? {
         readClock(at: now)
         prepareOperations()
+        if let began = commitBegan.take() {
+            disk.endWork(since: began)
+            if !store.isBatchEmpty { disk.noteCommit(of: store.batchByteCount, since: began, at: now) }
+        }
         let failure = maintenance.commit(into: &storeObservations)
         // Taken, because a copy that stays behind would make each change copy the arrays.
         if var pass = pass.take() {

@@ -69,6 +69,9 @@ public final class SingleThreadedNode: StateMachine {
     /// The operations that wait for the store, and those that it is storing.
     var queue: StoreQueue
     var pass: StorePass?
+    var disk: DiskMeter = DiskMeter()
+    /// Since when the node has waited for the next commit.
+    var commitBegan: Instant?
     let mailbox = StoreMailbox()
     let ports: [StoreMailbox.Port]
     var calls = ControlCalls()
@@ -242,6 +245,11 @@ public final class SingleThreadedNode: StateMachine {
     // MARK: - Events
 
     func readClock(at now: Instant) {
+        if commitBegan == nil, hasUncommitted {
+            commitBegan = self.now
+            disk.beginWork(at: self.now)
+        }
+        control.set(disk: disk.reading(at: now))
         control.set(wall: wall, at: now)
         commonTime = control.clock.commonTime(at: now)
         self.now = now

@@ -55,6 +55,7 @@ final class ControlRunner: @unchecked Sendable {
     private var servingCallbacks: [@Sendable () -> Void] = []
     private var isStopped = false
     private var loggedCatchUpProblem: HealthProblem?
+    private var loggedAilment: String?
     private var isTimeDisputed: Bool = false
     /// Whether the store coordinates writes. This is set only after the store was told to.
     var acceptsWrites = false
@@ -206,6 +207,7 @@ final class ControlRunner: @unchecked Sendable {
 
     func readClock() -> Instant {
         let now = Clock.now()
+        machine.set(disk: storage.disk.reading(at: now))
         machine.set(wall: Clock.wallMilliseconds(), at: now)
         return now
     }
@@ -220,6 +222,8 @@ final class ControlRunner: @unchecked Sendable {
         let clockProblem: HealthProblem? = machine.clockProblem
         if (clockProblem != nil) != isTimeDisputed { observers.log?.note(clock: clockProblem) }
         isTimeDisputed = clockProblem != nil
+        let ailment: String? = machine.ailment
+        if exchange(&loggedAilment, with: ailment) != ailment { observers.log?.note(ailment: ailment) }
         peers?.flush()
         guard !isStopped else { return }
         if let expiry = machine.earlyExpiry { expiryRunner.run(expiry, in: self) }

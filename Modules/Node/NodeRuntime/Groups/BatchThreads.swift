@@ -46,7 +46,7 @@ struct BatchThreads: Sendable {
             return try interpreters.run(program, on: rows, of: kind, at: storage.time.read())
         } load: { name in
             let key: ByteBuffer = GroupKeys.standard.page(name, of: batch.group)
-            return (try? storage.reader.read(token: view.ring.tokenSpace.token(of: key).value, key: key)).flatMap(
+            return (try? storage.read(token: view.ring.tokenSpace.token(of: key).value, key: key)).flatMap(
                 GroupKeys.slice)
         } isOver: {
             Clock.now() >= end

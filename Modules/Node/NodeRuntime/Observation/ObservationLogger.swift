@@ -34,6 +34,14 @@ struct ObservationLogger: Sendable {
         logger.warning("\(problem.message)")
     }
 
+    /// Logs that the node has fallen sick, or with `nil` that it has recovered.
+    func note(ailment: String?) {
+        guard let ailment else {
+            return logger.notice("this node has recovered, and takes its share of the work again")
+        }
+        logger.warning("\(ailment); meanwhile it is passed over, and not ready")
+    }
+
     /// Logs that two calls of DynamoDB's interface had the same invocation ID and the same body.
     func noteCollision(in table: String) {
         logger.warning(

@@ -39,8 +39,10 @@ extension LocalNodeService {
             let asked = view.ring.members.filter { isOpen && view.isReachable($0.id) && $0.supports(.explanation) }
             let reports = Mutex([NodeID: CopyReport]())
             let countdown = CountdownLatch(asked.count) {
-                completion(
-                    KeyExplanation(key: key, token: token, in: view.ring, reports: reports.withLock { $0 }, at: time))
+                var explanation = KeyExplanation(
+                    key: key, token: token, in: view.ring, reports: reports.withLock { $0 }, at: time)
+                explanation.markMembersDown(in: view)
+                completion(explanation)
             }
             for member in asked {
                 self.control.ask(member.id, .describe(token: token)) { report in

@@ -40,6 +40,7 @@ final class StorageRunner: Sendable {
     let reader: ObjectReader
     /// The time by which writes are stamped and values expire.
     let time = ClusterTime()
+    let disk: DiskTimer = DiskTimer()
     let programs: ProgramThreads
     /// The admission of clients' requests, which follows how busy the threads are.
     let traffic: Traffic?
@@ -179,11 +180,16 @@ final class StorageRunner: Sendable {
             defer { self.waitingReads.wrappingSubtract(1, ordering: .relaxed) }
             guard case .active = state else { return completion(.failure(.closed)) }
             do throws(StorageFailure) {
-                completion(.success(try self.reader.read(token: token, key: key)))
+                completion(.success(try self.read(token: token, key: key)))
             } catch {
                 completion(.failure(error))
             }
         }
+    }
+
+    /// Reads a key on this thread, which may wait for the disk.
+    func read(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> Object? {
+        try disk.watch { (_) throws(StorageFailure) in try reader.read(token: token, key: key) }
     }
 
     /// Writes the membership to the disk, and whether a peer has received this node's current record. `completion` gets
@@ -253,7 +259,7 @@ final class StorageRunner: Sendable {
         guard wasOpen else { return }
         await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
             writeThread.submit { _ in
-                self.drain()
+                self.drain {}
                 self.writer.close()
                 done.resume()
             }
@@ -276,11 +282,11 @@ final class StorageRunner: Sendable {
     }
 
     private func schedule() {
-        writeThread.submit { _ in self.drain() }
+        writeThread.submit { _ in self.disk.watch { self.drain(endStep: $0) } }
     }
 
     /// Performs all pending work, including what is added in the meantime.
-    private func drain() {
+    private func drain(endStep: () -> Void) {
         while true {
             let gathered = queue.withLock { queue -> StorePass? in
                 guard !queue.work.isEmpty else {
@@ -291,7 +297,10 @@ final class StorageRunner: Sendable {
             }
             guard var pass = gathered else {
                 // Reclaims space until there is new work or the store is closed.
-                writer.idle { queue.withLock { !$0.work.isEmpty || $0.work.isClosed } }
+                writer.idle {
+                    endStep()
+                    return queue.withLock { !$0.work.isEmpty || $0.work.isClosed }
+                }
                 return
             }
             while case let began = Clock.now(),
@@ -299,7 +308,10 @@ final class StorageRunner: Sendable {
             {
                 let (prepared, byteCount): (Instant, Int) = (Clock.now(), writer.store.batchByteCount)
                 traffic?.end(.store, lasting: began.nanoseconds(to: prepared))
+                let hasBatch = !writer.store.isBatchEmpty
                 let failure = writer.commitAndMeasure()
+                if hasBatch { disk.noteCommit(of: byteCount, since: prepared) }
+                endStep()
                 traffic?.end(.disk(byteCount: byteCount), lasting: prepared.nanoseconds(to: Clock.now()))
                 let admitted = pass.admitted
                 if queue.withLock({ $0.work.release(admitted) }) {

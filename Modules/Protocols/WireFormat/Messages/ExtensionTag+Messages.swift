@@ -65,4 +65,8 @@ extension ExtensionTag {
     static let expiredEarly: ExtensionTag = ExtensionTag(rawValue: 31)
     /// In ``NodeStatistics``: the recent requests for each database and for the busiest tables.
     static let usage: ExtensionTag = ExtensionTag(rawValue: 32)
+    /// In the reply to a ``MembershipExchange``: the sender's `Vitals`.
+    static let vitals: ExtensionTag = ExtensionTag(rawValue: 33)
+    /// In the request of a ``MembershipExchange``: a `SickNote`.
+    static let sickNote: ExtensionTag = ExtensionTag(rawValue: 34)
 }

@@ -21,6 +21,10 @@ public struct MembershipExchange: Hashable, Sendable {
     public var generation: ReapGeneration
     /// Whether the node that replies does not vote in some of its partitions yet.
     package var isCatchingUp: Bool = false
+    /// How the node that replies fares.
+    package var vitals: Vitals?
+    /// In a request, which has one only if all members read extension fields.
+    package var sickNote: SickNote?
     /// All member records that the sender knows.
     public var membership: Membership
 
@@ -45,6 +49,8 @@ public struct MembershipExchange: Hashable, Sendable {
         }
         if isExtended { generation.encodeField(into: &buffer) }
         if isExtended, isCatchingUp { buffer.writeExtension(.catchingUp) { _ in } }
+        if isExtended, let vitals { buffer.writeExtension(.vitals) { vitals.encode(into: &$0) } }
+        if let sickNote { buffer.writeExtension(.sickNote) { sickNote.encode(into: &$0) } }
     }
 
     /// Decodes an exchange that fills the buffer.
@@ -61,6 +67,8 @@ public struct MembershipExchange: Hashable, Sendable {
         try buffer.decodeExtensions("membership") { (tag, field) throws(DecodingFailure) in
             if tag == .generation { generation = try ReapGeneration(decoding: &field) }
             if tag == .catchingUp { isCatchingUp = true }
+            if tag == .vitals { vitals = try Vitals(decoding: &field) }
+            if tag == .sickNote { sickNote = try SickNote(decoding: &field) }
             guard tag == .clocks else { return }
             clock = try field.decodeInteger("clock")
             commonTime = try field.decodeInteger("common time")

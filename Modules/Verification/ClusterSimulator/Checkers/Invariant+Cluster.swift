@@ -14,7 +14,7 @@ extension Invariant {
             .backupsKeepWrites, .restoresReviveNothing, .votesAreUnique, .ballotsOutliveReaping, .accessIsOnAMajority,
             .tokensAreKept, .revocationsHold, .plaintextStaysOff, .nobodyIsLockedOut, .ledgersComeToRest,
             .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds, .stopsFailNoWrite,
-            .feedsAreComplete, .feedsResume,
+            .feedsAreComplete, .feedsResume, .sickMembersArePassedOver,
         ] + ofGroups + ofTables + ofCaches
 
     static let ofGroups: [Invariant] = [
@@ -149,6 +149,9 @@ extension Invariant {
         "nobodyIsLockedOut", "during the switch to TLS and a rotation of the secret, any two members can connect")
     package static let ledgersComeToRest: Invariant = Invariant(
         "ledgersComeToRest", "in the end all members have the same ledger on disk, and stop sending it")
+    package static let sickMembersArePassedOver: Invariant = Invariant(
+        "sickMembersArePassedOver",
+        "soon after a disk hangs or slows down, or a link breaks, all nodes serve quickly, and one is not ready")
     package static let goodputHolds: Invariant = Invariant(
         "goodputHolds",
         "a flood gets at least 0.7 of the puts that the peak gets, and at most 1 % fail without a refusal")

@@ -110,8 +110,13 @@ extension FaultInjector {
         switch kind {
         case .slowDisk:
             world.marks.count(.slowDisk)
-            host.commitFactor = draw(2...300)
+            host.commitFactor = draw(2...1000)
             time = draw(Self.second...30 * Self.second)
+            if generator.chance(1, in: 3) {
+                world.report("the disk of host \(host.index) hangs")
+                host.isDiskStuck = true
+            }
+            if generator.chance(1, in: 4) { disturbDisk(kind, in: world) }
         case .diskError:
             world.marks.count(.diskError)
             let rarity = UInt64(draw(1...100))

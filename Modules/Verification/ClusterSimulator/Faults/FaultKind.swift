@@ -62,7 +62,7 @@ public enum FaultKind: String, CaseIterable, Sendable {
 
     // MARK: Disks
 
-    /// The commits of a disk take 2 to 300 times as long, for 1 s to 30 s.
+    /// The commits of a disk take 2 to 1,000 times as long, or hang, for 1 s to 30 s. Other disks may do the same.
     case slowDisk
     /// Calls to a disk fail for 100 ms to 10 s. A failed write may have stored a part of its data.
     case diskError

@@ -124,6 +124,9 @@ extension PlantedBug {
         case .restartForgetsReaping, .feedIgnoresReaping: .longPause
         case .startVouchesForOwnClock, .disputedTimeIsTrusted: .disputedTime
         case .nonVoterIsReady, .quorumCountsNonVoters: .rollingRestart
+        case .onlyFinishedCommitsCount, .diskIsJudgedAlone, .sickMemberCoordinates, .brokenLinkIsIgnored,
+            .sickNoteIsNotPassedOn:
+            .sickMember
         case .promiseUsesRoomForDeletes: .fullDisks
         case .replicaGuessesIntent: .fullReplicas
         case .expiryUndoesLaterWrite: .fallingBack

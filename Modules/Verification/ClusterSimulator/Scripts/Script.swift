@@ -56,6 +56,8 @@ package enum Script: String, CaseIterable, Sendable {
     case disputedTime
     /// The nodes restart one after the other, each as soon as the last one is ready.
     case rollingRestart
+    /// A disk hangs or is slow, or a link breaks, under requests at every node (``SickMemberDrill``).
+    case sickMember
     /// Clients go on with atomic operations while all disks are full.
     case fullDisks
     /// The same, while only the proposer has room.
@@ -92,6 +94,7 @@ package enum Script: String, CaseIterable, Sendable {
     /// Returns the first rule that is broken, if any.
     package func run(seed: UInt64) -> Violation? {
         guard self != .backup else { return BackupDrill(seed: seed).run() }
+        guard self != .sickMember else { return SickMemberDrill(seed: seed).run() }
         guard self != .security else { return SecurityDrill(seed: seed).run() }
         guard self != .load else { return LoadDrill(seed: seed).run() }
         guard self != .groups else { return GroupDrill(seed: seed).run() }
@@ -164,7 +167,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .restoredFeed: try FeedScript(key: key).restoreAll()
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
-        case .backup, .security, .load, .groups, .tables, .earlyExpiry, .cache: break
+        case .backup, .sickMember, .security, .load, .groups, .tables, .earlyExpiry, .cache: break
         }
     }
 

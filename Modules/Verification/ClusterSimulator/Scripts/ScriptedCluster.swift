@@ -3,6 +3,7 @@ import Histories
 import KeyQueries
 import NodeCore
 import Ring
+import RowGroups
 import StateMachines
 import Storage
 import VirtualDisk
@@ -16,6 +17,8 @@ final class ScriptedCluster {
     private(set) var responses: [Int: Response] = [:]
     private var requestCount = 0
     private(set) var answers: [Int: QueryAnswer] = [:]
+    private(set) var listings: [Int: ListResponse] = [:]
+    private(set) var outcomes: [Int: GroupOutcome] = [:]
 
     init(options: WorldOptions, seed: UInt64) {
         world = World(options: options, seed: seed)
@@ -54,6 +57,8 @@ final class ScriptedCluster {
         case .cluster(let event): if !holds.keep(event) { world.handleClusterEvent(event) }
         case .client(.reply(let operation, let response)): responses[operation] = response
         case .client(.queried(let number, let answer)): answers[number] = answer
+        case .client(.listed(let number, let listing)): listings[number] = listing
+        case .client(.groupOutcome(let outcome, let number)): outcomes[number] = outcome
         case .client, .fault, .remedy, .check: break
         }
         return true
@@ -63,6 +68,20 @@ final class ScriptedCluster {
     func submit(_ request: KeyRequest, to host: Int) -> Int {
         requestCount += 1
         world.submit(request, operation: requestCount, to: host)
+        return requestCount
+    }
+
+    func submit(_ request: ListRequest, to host: Int) -> Int {
+        requestCount += 1
+        let event: NodeEvent = .list(request, client: UInt64(requestCount))
+        world.deliver(.node(event), to: world.hosts[host], life: world.life(of: host))
+        return requestCount
+    }
+
+    func submit(_ request: GroupRequest, for group: ByteBuffer, to host: Int) -> Int {
+        requestCount += 1
+        let event: GroupEvent = .requested(request, group: group, client: UInt64(requestCount))
+        world.deliver(.group(event), to: world.hosts[host], life: world.life(of: host))
         return requestCount
     }
 

@@ -285,7 +285,7 @@ final class Connections {
             return
         }
         guard home?.isFound ?? false, !network.isBlocked(link / laneCount), world.hosts[responder].node != nil,
-            world.hosts[responder].busyUntil <= world.now + 1_000_000_000
+            world.hosts[responder].busyUntil <= world.now + 1_000_000_000, !network.refused.contains(link / laneCount)
         else {
             retry(link)
             return

@@ -15,6 +15,8 @@ final class Network {
     var cloggedUntil = [Int64](repeating: 0, count: World.hostLimit * World.hostLimit)
     /// The number of faults that hold back the control lane of each directed pair, requests and responses.
     private(set) var stalledControl = [UInt8](repeating: 0, count: World.hostLimit * World.hostLimit)
+    /// The directed pairs whose first host cannot connect to the second.
+    private(set) var refused: [Int] = []
     private unowned let world: World
 
     init(in world: World) {
@@ -123,8 +125,16 @@ final class Network {
         }
     }
 
+    /// Ends and refuses the connections that one host opens to another, as a firewall can. Those of the other stay.
+    func refuseConnections(of pair: Int) {
+        refused.append(pair)
+        world.connections.openAll()
+        world.connections.breakLinks(of: pair) { packetDelay() }
+    }
+
     /// Unblocks all pairs, and releases all packets that are held back.
     func unblockAll() {
+        refused = []
         for from in world.hosts.indices {
             for to in world.hosts.indices where blocked[World.pair(from, to)] > 0 {
                 blocked[World.pair(from, to)] = 1

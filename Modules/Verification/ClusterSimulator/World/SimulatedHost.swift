@@ -115,6 +115,7 @@ final class SimulatedHost {
         diskFaults.endAll()
         fileSystem.setCapacity(.max)
         commitFactor = 1
+        isDiskStuck = false
     }
 
     private func connectFaults() {

@@ -1,0 +1,27 @@
+import PlantedBugs
+import StateMachines
+import WireFormat
+
+/// The members that run, but whose work others should do (<doc:SickMembers>).
+struct SickList: Equatable, Sendable {
+    /// At most one for each member.
+    var notes: [SickNote] = []
+
+    /// Returns whether a member comes last as a coordinator and as a runner. Both ends of a broken link do, so that all
+    /// nodes agree on a third member.
+    func passesOver(_ node: NodeID) -> Bool {
+        if PlantedBug.brokenLinkIsIgnored.isPlanted { return hasSlowDisk(node) }
+        return notes.contains { $0.member == node || $0.unreached.contains(node) }
+    }
+
+    func hasSlowDisk(_ node: NodeID) -> Bool { notes.contains { $0.member == node && $0.isDiskSlow } }
+
+    /// Returns the far end of a broken link because of which a member is not ready. Only the end with the greater ID
+    /// gives way, so that broken links always leave a member ready.
+    func memberCutOff(from node: NodeID) -> NodeID? {
+        let farEnds: [NodeID] = notes.flatMap {
+            $0.member == node ? $0.unreached : $0.unreached.contains(node) ? [$0.member] : []
+        }
+        return farEnds.first { $0 < node }
+    }
+}
