@@ -16,7 +16,8 @@ struct StatusReport {
     /// Returns the members, what an operator should know, the databases and tables, and the transfers.
     func text(for screen: Screen) -> String {
         let warnings = (notes + problems + clocks).split(separator: "\n")
-        let rest: String = UsageReport(rows: status.usage ?? []).section(for: screen) + transfers(for: screen)
+        let usage = UsageReport(rows: status.usage ?? [])
+        let rest: String = usage.section(for: screen) + usage.omission + transfers(for: screen)
         return screen.wrapped(header) + "\n" + members(for: isWide ? Screen(hasColours: screen.hasColours) : screen)
             + screen.wrapped(warnings.map { screen.styled(String($0), .warning) + "\n" }.joined())
             + rest

@@ -22,6 +22,12 @@ struct UsageReport {
         return table.text(for: screen)
     }
 
+    /// A line that says that there may be further tables, if a node would not report them.
+    var omission: String {
+        guard rows.count(where: { $0.kind == .table }) >= DataUsage.tableLimit else { return "" }
+        return "Only the \(DataUsage.tableLimit) busiest tables are shown: toystore tables lists all.\n"
+    }
+
     /// Returns an empty line and as much of the table as fits into `lines`; nothing if that has no row.
     func section(for screen: Screen, lines: Int = .max) -> String {
         let shown = Array(rows.prefix(max(lines - 2, 0)))

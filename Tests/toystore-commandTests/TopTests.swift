@@ -74,6 +74,12 @@ extension MemberStatus {
         #expect(text.contains("n10 ") && text.contains("table t5 ") && !text.contains("table t6 "))
     }
 
+    @Test(arguments: [19, 20]) func `the status says when it may leave out tables`(count: Int) {
+        var cluster = status([MemberStatus(named: "n1", gets: 1)])
+        cluster.usage = (0..<count).map { DataUsage(.table, name: "t\($0)") } + [DataUsage(.database, name: "0")]
+        #expect(StatusReport(cluster).text(for: Screen()).contains("toystore tables lists all") == (count == 20))
+    }
+
     @Test func `in a pipe, top prints its measurements without codes, and ends`() async throws {
         try await StoringNode.run(json: status([.init(named: "a", gets: 1)]).json) { node in
             let text = await node.toystore("top", "--every", "100ms").text
