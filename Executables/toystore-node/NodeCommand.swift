@@ -64,6 +64,7 @@ struct NodeCommand: AsyncParsableCommand {
             print(configuration.yaml, terminator: "")
         } else {
             try configuration.checkSecurityFiles()
+            try configuration.checkSentinel()
             try await serve(configuration)
         }
     }

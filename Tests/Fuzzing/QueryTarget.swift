@@ -57,7 +57,7 @@ extension FuzzTarget {
             ]),
             message([MemberAnswer.scanned(scanned), .read(page), .tail([key], position), .differentView(.zero), .busy]),
             message([ChannelMessage(channel: key, payload: key)]),
-            message([RedisQuestion.channels(prefix: key), .subscribers(of: [key]), .patterns, .host]),
+            message([RedisQuestion.channels(prefix: key), .subscribers(of: [key]), .patterns, .host, .candidate]),
             message([RedisAnswer([RedisAnswer.Entry(name: key, count: 2)])]),
             FuzzTarget(texts: [cursor.text, next.text], run: readCursor),
             // The bytes of a cursor, which get a valid checksum.

@@ -151,6 +151,7 @@ enum Samples {
         (RedisQuestion.channels(prefix: a), "01 0161"), (RedisQuestion.subscribers(of: [a, b]), "02 02 0161 0162"),
         (RedisQuestion.patterns, "03"), (RedisQuestion.host, "04"),
         (RedisQuestion.script(digest: a), "05 0161"), (RedisQuestion.flushScripts, "06"),
+        (RedisQuestion.candidate, "09"),
         (RedisAnswer([RedisAnswer.Entry(name: a, count: 3)]), "01 01 0161 03"),
         (RedisAnswer(Array(repeating: RedisAnswer.Entry(name: a, count: 1), count: 1 << 17)), "00"),
     ]

@@ -19,7 +19,7 @@ import Testing
         node.areMembersFrozen = true
     }
 
-    private static func members(_ count: Int) -> [MemberStatus] {
+    static func members(_ count: Int) -> [MemberStatus] {
         (1...count).map { number in
             var member = MemberStatus(
                 id: "0\(number)", name: "", address: "", http: "", zone: "", weight: 100, state: "up", reachable: true,

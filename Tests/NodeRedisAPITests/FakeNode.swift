@@ -131,6 +131,10 @@ final class FakeNode: NodeService, KeyService, QueryService, PollService, @unche
                 cluster: "toys", epoch: 1, partitions: 8, replicas: 3, self: "01", members: members, transfers: []))
     }
 
+    func readiness(completion: @escaping @Sendable (Readiness) -> Void) {
+        completion(.ready(hasQuorum: hasMajority))
+    }
+
     func addRespondent(_ respondent: @escaping Respondent) {
         respondents.append(respondent)
     }
@@ -168,5 +172,4 @@ final class FakeNode: NodeService, KeyService, QueryService, PollService, @unche
     func commit(_ request: CommitRequest, completion: @escaping @Sendable (MembershipAnswer) -> Void) {}
     func repair(_ request: RepairRequest, completion: @escaping @Sendable (RepairStatus) -> Void) {}
     func quarantine(_ request: QuarantineRequest, completion: @escaping @Sendable (QuarantinePage) -> Void) {}
-    func readiness(completion: @escaping @Sendable (Readiness) -> Void) {}
 }

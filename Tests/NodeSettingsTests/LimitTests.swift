@@ -31,6 +31,8 @@ import Testing
         Limit("http-port", accepted: ["0", "1", "65535"], rejected: ports),
         Limit("resp-port", accepted: ["0", "1", "65535"], rejected: ports),
         Limit("redis-atomic-port", accepted: ["0", "1", "65535"], rejected: ports),
+        Limit("redis-sentinel-port", accepted: ["0", "1", "65535"], rejected: ports),
+        Limit("redis-sentinel-name", accepted: ["m", name64], rejected: ["", name64 + "n", "a b"]),
         Limit("resp-advertise", accepted: ["a:1", "[::1]:65535"], rejected: ["", "a", "a:0", "::1", ":1"]),
         Limit(
             "seed", accepted: ["a", "a:1", "a:65535", "[::1]:1", "[::1]", "::1"],
@@ -190,6 +192,12 @@ import Testing
     }
 
     // MARK: - Combinations
+
+    @Test func `a Sentinel needs the atomic port`() throws {
+        let alone = try load(["redis-sentinel-port": ["26379"]])
+        #expect(throws: ConfigurationFailure.self) { try alone.checkSentinel() }
+        try load(["redis-sentinel-port": ["26379"], "redis-atomic-port": ["6379"]]).checkSentinel()
+    }
 
     @Test func `listeners do not share a port`() throws {
         #expect(

@@ -16,6 +16,8 @@ import Testing
                 http-port: 7401
                 resp-port: 7402
                 # redis-atomic-port: none
+                # redis-sentinel-port: none
+                redis-sentinel-name: mymaster
                 # resp-advertise: none
                 seed: []
                 # expect: none
@@ -77,6 +79,8 @@ import Testing
                 http-port: 80
                 resp-port: 0
                 redis-atomic-port: 6380
+                redis-sentinel-port: 26379
+                redis-sentinel-name: jobs
                 resp-advertise: "a.example:6379"
                 seed:
                   - "10.0.0.9:7400"

@@ -76,6 +76,8 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("http-port", "80", "0") { $0.server.httpPort == 80 && $0.server.respPort == 7402 },
         Sample("resp-port", "0", "6379") { $0.server.respPort == 0 && $0.server.httpPort == 7401 },
         Sample("redis-atomic-port", "6380", "0") { $0.server.atomicRedisPort == 6380 },
+        Sample("redis-sentinel-port", "26379", "0") { $0.server.sentinelPort == 26379 },
+        Sample("redis-sentinel-name", "jobs", "mail") { $0.sentinelName == "jobs" },
         Sample("resp-advertise", "a.example:6379", "b.example:1") {
             $0.advertisedRedisEndpoint == Endpoint(host: "a.example", port: 6379)
         },

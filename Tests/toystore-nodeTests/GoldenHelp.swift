@@ -37,6 +37,10 @@ let goldenHelp = """
       --resp-port <port>      The port of the Redis protocol; 0 disables it. (default: port + 2)
       --redis-atomic-port <port>
                               The port that is one standalone Redis, for job queues. (default: none)
+      --redis-sentinel-port <port>
+                              The port of Redis Sentinel, for the atomic port. (default: none)
+      --redis-sentinel-name <name>
+                              The master's name at the Sentinel port. (default: mymaster)
       --resp-advertise <host:port>
                               The only address that clients of Redis Cluster are given, behind a port
                               mapping or a proxy. (default: none)

@@ -36,7 +36,7 @@ extension Gate {
         case .clients, .atomic(.clients): try admit(ClientOperation(.connections), in: context)
         case .atomic: try admit(ClientOperation(.subscribe, of: .atomicDatabase(nil)), in: context)
         // Of the patterns, clients only get the number. All that have logged in share the scripts.
-        case .patterns, .host, .script, .flushScripts: try admit(ClientOperation(.status), in: context)
+        case .patterns, .host, .script, .flushScripts, .candidate: try admit(ClientOperation(.status), in: context)
         }
         guard let service = node as? any PollService else {
             throw .unsupported("the service behind this port does not have channels")

@@ -76,6 +76,7 @@ public final class RedisAPI: Sendable {
             ? AtomicPort(
                 behind: gate, monitors: SubscriptionTable(byteLimit: 1 << 20, within: waitingMessages),
                 wallClock: wallClock) : nil
+        if configuration.isSentinel { configuration.failover?.publishEvents(to: subscriptions) }
         gate.addReceiver { [subscriptions, audience, weak atomic] message in
             if message.audience == .atomicPorts { return atomic?.receive(message) ?? 0 }
             return message.audience == audience ? subscriptions.deliver(message) : 0
@@ -92,7 +93,13 @@ public final class RedisAPI: Sendable {
     }
 
     /// Who gets the messages of its clients.
-    var audience: ChannelMessage.Audience { atomic == nil ? .shared : .atomic }
+    var audience: ChannelMessage.Audience { configuration.isSentinel ? .sentinel : atomic == nil ? .shared : .atomic }
+
+    /// The kind of server, as `HELLO` and `INFO` name it.
+    var mode: String { configuration.isSentinel ? "sentinel" : "standalone" }
+
+    /// Whether this is the atomic port of a node that reaches too few members to serve it.
+    var isCutOff: Bool { atomic != nil && configuration.failover?.own.fitness == .cutOff }
 
     /// Creates a server for this interface.
     ///

@@ -29,6 +29,10 @@ public struct RedisAPIConfiguration: Sendable {
     package var host: String?
     /// Whether this is the atomic port, whose databases are groups.
     package var isAtomic: Bool = false
+    /// Whether this is the Sentinel port, which needs ``failover``.
+    package var isSentinel: Bool = false
+    /// What the atomic port and the Sentinel port know about who can serve.
+    package var failover: FailoverWatch?
     /// Whether every write is an atomic operation that never gives way, and every read is strict.
     package var isStrict = false
     /// Whether any transaction may have several keys, and is then atomic only for each.

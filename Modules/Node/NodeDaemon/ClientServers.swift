@@ -13,6 +13,21 @@ struct ClientServers {
     let configuration: DaemonConfiguration
     let events: EventFeed
     let logger: Logger
+    /// `nil` without an atomic port.
+    let failover: FailoverWatch?
+
+    init(node: NodeServer, configuration: DaemonConfiguration, events: EventFeed, logger: Logger) {
+        self.node = node
+        self.configuration = configuration
+        self.events = events
+        self.logger = logger
+        failover = configuration.atomicRedisEndpoint.map { bound in
+            FailoverWatch(
+                of: node.service, at: Endpoint(host: configuration.server.reachableHost, port: bound.port),
+                sentinelPort: configuration.server.sentinelPort ?? 0, masterName: configuration.sentinelName,
+                wallClock: { node.clusterTime() })
+        }
+    }
 
     /// Returns the server for HTTP. `onListening` gets the bound port.
     func http(at endpoint: Endpoint, onListening: @escaping @Sendable (Int) -> Void) -> HTTPApplication {
@@ -53,6 +68,24 @@ struct ClientServers {
         if configuration.server.whenFull == .expireEarly, !isAtomic {
             settings.expiredEarly = { [node] in node.expiredEarly }
         }
+        return redis(at: endpoint, with: settings, onListening: onListening)
+    }
+
+    /// Returns the server for the protocol of Redis Sentinel. `onListening` gets the bound port.
+    func sentinel(at endpoint: Endpoint, onListening: @escaping @Sendable (Int) -> Void) -> RedisApplication {
+        var settings = RedisAPIConfiguration()
+        settings.isSentinel = true
+        // Its commands are short. A quarter of this is for subscriptions, of which each client has one or two.
+        settings.inputByteLimit = configuration.server.bufferBytes(atMost: 32 << 20)
+        settings.commandByteLimit = 64 << 10
+        return redis(at: endpoint, with: settings, onListening: onListening)
+    }
+
+    private func redis(
+        at endpoint: Endpoint, with settings: RedisAPIConfiguration, onListening: @escaping @Sendable (Int) -> Void
+    ) -> RedisApplication {
+        var settings = settings
+        settings.failover = failover
         settings.warn = { [logger] in logger.warning("\($0)") }
         settings.prepareChannel = configuration.server.prepareChannel
         let api = RedisAPI(

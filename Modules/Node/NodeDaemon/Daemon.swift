@@ -2,6 +2,7 @@ import CSystemMemory
 import Logging
 import NodeCore
 import NodeHTTPAPI
+import NodeRedisAPI
 import NodeRuntime
 public import NodeSettings
 import RequestTracing
@@ -98,7 +99,8 @@ private struct NodeProcess: Service {
         server.onStopRequest {
             Task { await group.triggerGracefulShutdown() }
         }
-        let listeners = await addListeners(of: server)
+        let servers = ClientServers(node: server, configuration: configuration, events: events, logger: log.logger)
+        let listeners = await addListeners(of: servers)
         let listening = Task {
             for listener in listeners {
                 for await _ in listener {}
@@ -107,6 +109,8 @@ private struct NodeProcess: Service {
         let announcement = Task {
             await listening.value
             await server.whenServing()
+            // A program that waits for the announcement may ask for the master at once.
+            await servers.failover?.refresh()
             if !Task.isCancelled {
                 await announce(server)
             }
@@ -125,10 +129,9 @@ private struct NodeProcess: Service {
     }
 
     /// Adds the servers for clients to the group. Returns a stream for each, which ends when the server listens.
-    private func addListeners(of server: NodeServer) async -> [AsyncStream<Never>] {
+    private func addListeners(of servers: ClientServers) async -> [AsyncStream<Never>] {
         var streams: [AsyncStream<Never>] = []
         var services: [any Service] = []
-        let servers = ClientServers(node: server, configuration: configuration, events: events, logger: log.logger)
         if let endpoint = configuration.httpEndpoint {
             let (listening, report) = AsyncStream.makeStream(of: Never.self)
             streams.append(listening)
@@ -141,6 +144,12 @@ private struct NodeProcess: Service {
             streams.append(listening)
             services.append(servers.redis(at: endpoint, isAtomic: isAtomic) { _ in report.finish() })
         }
+        if let endpoint = configuration.sentinelEndpoint {
+            let (listening, report) = AsyncStream.makeStream(of: Never.self)
+            streams.append(listening)
+            services.append(servers.sentinel(at: endpoint) { _ in report.finish() })
+        }
+        if let failover = servers.failover { services.append(failover) }
         await group.addServiceUnlessShutdown(
             .init(
                 service: ConcurrentServices(services: services), successTerminationBehavior: .ignore,
@@ -170,6 +179,7 @@ private struct NodeProcess: Service {
             "resp": "\(configuration.redisEndpoint?.description ?? "off")", "members": .stringConvertible(members),
             // Last, because programs may read the others by their positions.
             "atomic": configuration.atomicRedisEndpoint.map { "\($0)" },
+            "sentinel": configuration.sentinelEndpoint.map { "\($0)" },
         ])
     }
 }
@@ -181,7 +191,11 @@ extension DaemonConfiguration {
         return port == 0 ? nil : Endpoint(host: server.host, port: port)
     }
 
-    fileprivate var atomicRedisEndpoint: Endpoint? {
+    fileprivate var sentinelEndpoint: Endpoint? {
+        server.sentinelPort.flatMap { $0 == 0 ? nil : Endpoint(host: server.host, port: $0) }
+    }
+
+    var atomicRedisEndpoint: Endpoint? {
         server.atomicRedisPort.flatMap { $0 == 0 ? nil : Endpoint(host: server.host, port: $0) }
     }
 

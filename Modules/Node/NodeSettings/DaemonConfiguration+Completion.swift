@@ -18,6 +18,7 @@ extension DaemonConfiguration {
         server.certificateNames = allowedHosts + [advertisedRedisEndpoint?.host].compactMap(\.self)
         if let origin = given.all("secret-file").first?.origin { secretFileOrigin = origin }
         if let origin = given.all("tls-cert").first?.origin { certificateOrigin = origin }
+        if let origin = given.all("redis-sentinel-port").first?.origin { sentinelOrigin = origin }
         // The command line reads this variable too, so it may be set in the shell that starts a node.
         if server.certificateFile == nil, given.all("tls-ca").allSatisfy(\.origin.isVariable) {
             server.certificateAuthorityFile = nil
@@ -77,6 +78,15 @@ extension DaemonConfiguration {
         }
     }
 
+    /// Throws if the Sentinel port lacks the atomic one. Such settings can still be printed, because the launcher of
+    /// the packages reads them before it adds that port.
+    package func checkSentinel() throws(ConfigurationFailure) {
+        guard (server.sentinelPort ?? 0) != 0, (server.atomicRedisPort ?? 0) == 0 else { return }
+        throw ConfigurationFailure(
+            origin: sentinelOrigin,
+            problem: .conflict("a Sentinel sends clients to the atomic Redis port: set redis-atomic-port too"))
+    }
+
     private func checkAddress(_ given: GivenSettings) throws(ConfigurationFailure) {
         // An address of zeros stands for all interfaces, in any spelling. A node can only listen on it.
         guard !server.reachableHost.allSatisfy({ "0.:".contains($0) }) else {
@@ -100,7 +110,7 @@ extension DaemonConfiguration {
     private func checkPorts(_ given: GivenSettings) throws(ConfigurationFailure) {
         let ports = [
             ("port", server.port), ("http-port", server.httpPort ?? 0), ("resp-port", server.respPort ?? 0),
-            ("redis-atomic-port", server.atomicRedisPort ?? 0),
+            ("redis-atomic-port", server.atomicRedisPort ?? 0), ("redis-sentinel-port", server.sentinelPort ?? 0),
         ]
         for (index, (key, port)) in ports.enumerated() where port != 0 {
             if let (other, _) = ports[..<index].first(where: { $0.1 == port }) {

@@ -36,6 +36,12 @@ extension DaemonConfiguration: Configurable {
                 "redis-atomic-port", \.server.atomicRedisPort, .port(from: 0), default: "none",
                 "The port that is one standalone Redis, for job queues."),
             Setting(
+                "redis-sentinel-port", \.server.sentinelPort, .port(from: 0), default: "none",
+                "The port of Redis Sentinel, for the atomic port."),
+            Setting(
+                "redis-sentinel-name", \.sentinelName, .name(ofByteCount: 1...Member.nameByteLimit),
+                "The master's name at the Sentinel port."),
+            Setting(
                 "resp-advertise", \.advertisedRedisEndpoint, .hostAndPort, default: "none",
                 "The only address that clients of Redis Cluster are given, behind a port mapping or a proxy."),
             Setting(

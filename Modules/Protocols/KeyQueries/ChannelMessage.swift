@@ -12,6 +12,8 @@ package struct ChannelMessage: Equatable, Sendable {
         case atomic = 1
         /// The atomic Redis ports themselves.
         case atomicPorts = 2
+        /// The subscribers at the Sentinel port. Such a message stays at its node.
+        case sentinel = 3
     }
 
     private static let audienceTag: ExtensionTag = ExtensionTag(rawValue: 1)
@@ -38,7 +40,7 @@ package struct ChannelMessage: Equatable, Sendable {
         payload = try buffer.decodePrefixed(limit: .max, "message")
         try buffer.decodeExtensions("message") { (tag, field) throws(DecodingFailure) in
             guard tag == Self.audienceTag else { return }
-            guard let known = Audience(rawValue: try field.decodeInteger("audience")) else {
+            guard let known = Audience(rawValue: try field.decodeInteger("audience")), known != .sentinel else {
                 throw .invalid("audience")
             }
             audience = known

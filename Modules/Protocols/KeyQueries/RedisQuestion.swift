@@ -17,6 +17,8 @@ package enum RedisQuestion: Equatable, Sendable {
     case flushScripts
     /// The lines of `CLIENT LIST`.
     case clients
+    /// The member's atomic Redis port, and whether it can serve. It needs the capability `sentinels`.
+    case candidate
     /// One of the others, for the atomic Redis port.
     indirect case atomic(RedisQuestion)
 
@@ -41,6 +43,7 @@ package enum RedisQuestion: Equatable, Sendable {
         case .atomic(let question):
             buffer.writeInteger(UInt8(8))
             question.encode(into: &buffer)
+        case .candidate: buffer.writeInteger(UInt8(9))
         }
     }
 
@@ -59,6 +62,7 @@ package enum RedisQuestion: Equatable, Sendable {
         case 6: self = .flushScripts
         case 7: self = .clients
         case 8 where buffer.getInteger(at: buffer.readerIndex) != UInt8(8): self = .atomic(try Self(decoding: &buffer))
+        case 9: self = .candidate
         default: throw .invalid("question")
         }
         try buffer.decodeExtensions("question")

@@ -60,6 +60,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let countedAttempts: Self = Self(rawValue: 1 << 21)
     /// Reads the grants that are limited to some channels.
     package static let channelGrants: Self = Self(rawValue: 1 << 22)
+    /// Tells Sentinels whether it can serve its atomic Redis port.
+    package static let sentinels: Self = Self(rawValue: 1 << 23)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -70,7 +72,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// What this build can do. A new capability is added here, and not to what a release implies.
     package static let own: Self = [
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
-        .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants,
+        .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
     ]
 }
 

@@ -20,6 +20,12 @@ package struct ProcessReadings: Sendable {
     /// Reads only the resident memory in bytes, which takes constant time.
     package static func readResidentBytes() -> Int? { residentBytes(in: status()) }
 
+    /// Returns the most memory that has been resident, in bytes.
+    package static func readPeakResidentBytes() -> Int {
+        var usage = rusage()
+        return getrusage(__rusage_who_t(RUSAGE_SELF.rawValue), &usage) == 0 ? usage.ru_maxrss << 10 : 0
+    }
+
     private static func residentBytes(in status: [Int: Int]) -> Int? {
         status[24].map { $0 * sysconf(Int32(_SC_PAGESIZE)) }
     }

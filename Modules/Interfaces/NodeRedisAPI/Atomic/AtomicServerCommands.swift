@@ -20,11 +20,12 @@ struct AtomicServerCommands {
         case (.info, _):
             info(ServerInfo.sections(in: arguments), isForKeys: arguments.contains { $0.keyword == "keyspace" })
         case (.wait, _): .reply(try wait(arguments))
+        case (.role, _): .reply(role)
         case (.monitor, _): try notify(.monitor) { .query(.change(.monitor)) }
         case (.config, "get"): try parameters(arguments)
         case (.config, "set"): try configure(arguments[2...])
         case (.slowlog, _): try slowLog(arguments)
-        case (.client, "list") where arguments.count == 2: clients()
+        case (.client, "list"): clients(where: try ClientList.selection(arguments[2...]))
         case (.client, "reply"):
             throw CommandError(.refused, "CLIENT REPLY is not supported: only its reply shows that a write is kept")
         case (.client, "unblock"): try unblock(arguments)
@@ -32,6 +33,12 @@ struct AtomicServerCommands {
             throw CommandError("This instance has cluster support disabled")
         default: nil
         }
+    }
+
+    /// `ROLE`. A node that is cut off answers as a replica without a master, so clients ask their Sentinels again.
+    private var role: Reply {
+        guard api.isCutOff else { return .array([.string("master"), .integer(0), .array([])]) }
+        return .array([.string("slave"), .string("?"), .integer(0), .string("connect"), .integer(-1)])
     }
 
     // MARK: All databases
@@ -156,7 +163,7 @@ struct AtomicServerCommands {
     }
 
     /// `CLIENT LIST`, with the clients of all members that answer. Queues find their workers in it.
-    private func clients() -> Command {
+    private func clients(where isWanted: @escaping (String) -> Bool) -> Command {
         .query(
             .poll(.clients) { result in
                 if result.answers.isEmpty, let failure = result.failure { return .reply(Reply(failure)) }
@@ -164,7 +171,8 @@ struct AtomicServerCommands {
                 guard lists.count == result.answers.count else {
                     return .reply(Reply(.refused, "there are too many clients for one answer"))
                 }
-                return .reply(.text(lists.joined().map { String(buffer: $0.name) }.sorted().joined()))
+                let lines: [String] = lists.joined().map { String(buffer: $0.name) }
+                return .reply(.text(lines.filter(isWanted).sorted().joined()))
             })
     }
 

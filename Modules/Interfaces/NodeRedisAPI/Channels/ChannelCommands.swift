@@ -37,7 +37,7 @@ struct ChannelCommands {
         var topics: [Topic] = []
         for name in arguments.dropFirst().lazy.map(\.detached) {
             let topic: Topic = try arePatterns ? .pattern(ChannelPattern(name)) : .channel(Self.channel(name))
-            try admit(api.atomic == nil ? topic.operation : api.audience.operation(.subscribe, on: topic.prefix))
+            try admit(api.audience == .shared ? topic.operation : api.audience.operation(.subscribe, on: topic.prefix))
             topics.append(topic)
         }
         return topics
@@ -75,6 +75,7 @@ extension ChannelMessage.Audience {
                 kind, of: KeyEvents.database(ofChannel: channel).map { .atomicDatabase($0) } ?? .atomicChannels(channel)
             )
         case .atomicPorts: ClientOperation(.connections)
+        case .sentinel: ClientOperation(.status)
         }
     }
 }

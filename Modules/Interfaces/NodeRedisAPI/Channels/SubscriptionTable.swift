@@ -75,7 +75,7 @@ final class SubscriptionTable: Sendable {
             case .channels(let prefix): channels = state.channels.keys.filter { $0.begins(with: prefix) }
             case .subscribers(let names): channels = names
             case .patterns: return state.patterns.entries
-            case .host, .script, .flushScripts, .clients, .atomic: return []
+            case .host, .script, .flushScripts, .clients, .candidate, .atomic: return []
             }
             return channels.compactMap { name in
                 state.channels[name].map { RedisAnswer.Entry(name: name, count: $0.count) }

@@ -11,12 +11,14 @@ enum CommandName: String, CaseIterable {
     case cluster, readonly, readwrite
     case publish, subscribe, unsubscribe, psubscribe, punsubscribe, pubsub
     /// Only at the atomic port.
-    case wait, monitor
+    case wait, monitor, role
 
     /// The number of arguments, including the name. A negative number stands for at least that many.
     var arity: Int {
         switch self {
-        case .randomkey, .dbsize, .multi, .exec, .discard, .unwatch, .time, .reset, .readonly, .readwrite, .monitor: 1
+        case .randomkey, .dbsize, .multi, .exec, .discard, .unwatch, .time, .reset, .readonly, .readwrite, .monitor,
+            .role:
+            1
         case .siblings, .keys, .echo, .select: 2
         case .publish, .wait: 3
         case .flushdb, .flushall, .info, .command, .ping, .hello, .quit, .unsubscribe, .punsubscribe: -1
@@ -32,7 +34,8 @@ enum CommandName: String, CaseIterable {
         case .siblings, .scan, .keys, .randomkey, .wait: "generic"
         case .multi, .exec, .discard, .watch, .unwatch: "transactions"
         case .eval, .evalsha, .evalReadOnly, .evalshaReadOnly, .script: "scripting"
-        case .dbsize, .flushdb, .flushall, .info, .time, .config, .memory, .slowlog, .latency, .command, .monitor:
+        case .dbsize, .flushdb, .flushall, .info, .time, .config, .memory, .slowlog, .latency, .command, .monitor,
+            .role:
             "server"
         case .ping, .echo, .hello, .auth, .select, .quit, .reset, .client: "connection"
         case .cluster, .readonly, .readwrite: "cluster"
@@ -71,5 +74,5 @@ enum CommandName: String, CaseIterable {
     var isImmediate: Bool { [.ping, .echo, .time, .unwatch, .config].contains(self) }
 
     /// Whether a transaction at the atomic port can have it too, in the forms that need no other node.
-    var isImmediateAtAtomicPort: Bool { [.select, .wait, .info, .command, .script].contains(self) }
+    var isImmediateAtAtomicPort: Bool { [.select, .wait, .role, .info, .command, .script].contains(self) }
 }

@@ -11,7 +11,7 @@ enum KnownCommand {
 
     static let all: [KnownCommand] =
         ValueCommand.all.map { .value($0, KeyRouter.Shortcut(rawValue: $0.name)) }
-        + CommandName.allCases.filter { $0 != .wait && $0 != .monitor }.map(other)
+        + CommandName.allCases.filter { ![CommandName.wait, .monitor, .role].contains($0) }.map(other)
 
     /// The commands of the atomic port. A connection serves some of a database's by itself.
     static let atomic: [KnownCommand] = {

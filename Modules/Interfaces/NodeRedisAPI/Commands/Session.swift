@@ -44,6 +44,11 @@ struct Session {
     }
 
     private mutating func command(of arguments: [ByteBuffer], hasFetchedScripts: Bool = false) -> Command {
+        if api.configuration.isSentinel, !isOnlySubscriber, let watch = api.configuration.failover,
+            let reply = SentinelCommands(at: api, watch: watch).reply(to: arguments, by: login)
+        {
+            return .reply(reply)
+        }
         router.isWatching = transaction.isWatching
         let keyword = arguments[0].keyword
         guard let known = KnownCommand.named(keyword, isAtomic: isAtomic) else {
@@ -95,7 +100,7 @@ struct Session {
             return own
         }
         return switch name {
-        case .wait, .monitor: throw .unknownCommand(arguments)
+        case .wait, .monitor, .role: throw .unknownCommand(arguments)
         case .siblings: try router.read(.siblings, of: arguments[1])
         case .memory: try memory(arguments)
 
@@ -317,7 +322,7 @@ struct Session {
 
     private mutating func hello(_ arguments: [ByteBuffer]) throws(CommandError) -> Reply {
         var greeted: Client = client
-        let reply: Reply = try greeted.hello(arguments, at: &login)
+        let reply: Reply = try greeted.hello(arguments, to: api, at: &login)
         client = greeted
         return reply
     }

@@ -45,7 +45,9 @@ struct Client: Sendable {
     }
 
     /// `HELLO [version [AUTH user password] [SETNAME name]]`
-    mutating func hello(_ arguments: [ByteBuffer], at login: inout RedisLogin) throws(CommandError) -> Reply {
+    mutating func hello(_ arguments: [ByteBuffer], to api: RedisAPI, at login: inout RedisLogin) throws(CommandError)
+        -> Reply
+    {
         var rest = arguments.dropFirst()
         var (newVersion, newName) = (version, name)
         if let argument = rest.popFirst() {
@@ -71,8 +73,8 @@ struct Client: Sendable {
         (version, name) = (newVersion, newName)
         return .fields([
             "server": .string("redis"), "version": .string(ServerInfo.redisVersion),
-            "proto": .integer(version.rawValue), "id": .integer(id), "mode": .string("standalone"),
-            "role": .string("master"), "modules": .array([]),
+            "proto": .integer(version.rawValue), "id": .integer(id), "mode": .string(api.mode),
+            "role": .string(api.isCutOff ? "replica" : "master"), "modules": .array([]),
         ])
     }
 

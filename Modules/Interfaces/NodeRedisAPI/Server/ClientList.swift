@@ -25,22 +25,30 @@ final class ClientList: Sendable {
 
     /// Returns the reply to the options of `CLIENT LIST [TYPE type | ID id …]`.
     func reply(to options: ArraySlice<ByteBuffer>) throws(CommandError) -> Reply {
-        var chosen = clients.withLock { Array($0.values) }
+        let isWanted = try Self.selection(options)
+        let all = clients.withLock { Array($0.values) }
+        return .text(all.sorted { $0.id < $1.id }.map(\.line).filter(isWanted).joined())
+    }
+
+    /// Returns the test for the lines that these options select. Other members send only the lines of their clients.
+    static func selection(_ options: ArraySlice<ByteBuffer>) throws(CommandError) -> (String) -> Bool {
         switch (options.first?.keyword, options.last) {
         case (nil, _):
-            break
+            return { _ in true }
         case ("type", let type?) where options.count == 2:
             guard ["normal", "master", "replica", "slave", "pubsub"].contains(type.keyword) else {
                 throw CommandError("Unknown client type '\(type.excerpt)'")
             }
-            chosen.removeAll { type.keyword != ($0.isSubscriber ? "pubsub" : "normal") }
+            return { line in
+                let fields: [Substring] = line.split(separator: " ")
+                return type.keyword == (fields.contains("flags=P") ? "pubsub" : "normal")
+            }
         case ("id", _) where options.count > 1:
             let ids = Set(options.dropFirst().map(\.decimal))
             guard !ids.contains(nil) else { throw CommandError("Invalid client ID") }
-            chosen.removeAll { !ids.contains($0.id) }
+            return { line in ids.contains(Int(line.dropFirst("id=".count).prefix { $0 != " " })) }
         default:
             throw .syntax
         }
-        return .text(chosen.sorted { $0.id < $1.id }.map(\.line).joined())
     }
 }

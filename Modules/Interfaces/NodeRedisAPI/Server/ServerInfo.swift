@@ -12,7 +12,7 @@ struct ServerInfo {
     typealias Size = (database: Int, keys: Int, expiring: Int)
 
     enum Section: String, CaseIterable {
-        case server, clients, memory, persistence, stats, replication, cluster, keyspace
+        case server, clients, memory, persistence, stats, replication, cluster, keyspace, sentinel
     }
 
     /// The release of Redis whose replies these are. Clients choose their commands by it.
@@ -21,12 +21,15 @@ struct ServerInfo {
     let api: RedisAPI
     let port: Int
     let sizes: [Size]
+    var sentinelLines: [String] = []
 
     /// Returns the sections that the arguments of `INFO` name.
-    static func sections(in arguments: [ByteBuffer]) -> [Section] {
+    static func sections(
+        in arguments: [ByteBuffer], among offered: [Section] = Section.allCases.filter { $0 != .sentinel }
+    ) -> [Section] {
         let names = arguments.dropFirst().map(\.keyword)
         let wantsAll = names.isEmpty || names.contains { ["all", "default", "everything"].contains($0) }
-        return Section.allCases.filter { wantsAll || names.contains($0.rawValue) }
+        return offered.filter { wantsAll || names.contains($0.rawValue) }
     }
 
     /// `INFO [section …]`
@@ -59,8 +62,9 @@ struct ServerInfo {
         switch section {
         case .server:
             return [
-                "redis_version:\(Self.redisVersion)", "redis_mode:standalone", "toystore_version:\(Release.version)",
+                "redis_version:\(Self.redisVersion)", "redis_mode:\(api.mode)", "toystore_version:\(Release.version)",
                 "tcp_port:\(port)", "uptime_in_seconds:\(api.created.secondsAgo)",
+                "uptime_in_days:\(api.created.secondsAgo / 86_400)",
             ]
         case .clients:
             return [
@@ -69,10 +73,13 @@ struct ServerInfo {
             ]
         case .memory:
             let bytes = ProcessReadings.readResidentBytes() ?? 0
+            let peak = max(bytes, ProcessReadings.readPeakResidentBytes())
             return [
                 "used_memory:\(bytes)", "used_memory_rss:\(bytes)", "number_of_cached_scripts:\(api.scripts.count)",
                 "maxmemory:0", "maxmemory_policy:\(api.configuration.memoryPolicy)",
-            ] + (api.atomic == nil ? [] : ["used_memory_human:\(bytes >> 20)M"])
+                "used_memory_human:\(bytes >> 20)M", "used_memory_peak:\(peak)",
+                "used_memory_peak_human:\(peak >> 20)M",
+            ]
         case .persistence:
             return ["loading:0", "rdb_bgsave_in_progress:0", "aof_rewrite_in_progress:0"]
         case .stats:
@@ -86,7 +93,9 @@ struct ServerInfo {
                 "pubsub_patterns:\(api.subscriptions.patternCount)",
             ]
         case .replication:
-            return ["role:master", "connected_slaves:0"]
+            return (api.isCutOff ? ["role:slave", "master_link_status:down"] : ["role:master"]) + ["connected_slaves:0"]
+        case .sentinel:
+            return sentinelLines
         case .cluster:
             // The cluster client of redis-py 4 insists on it.
             return ["cluster_enabled:\(api.atomic == nil ? 1 : 0)"]

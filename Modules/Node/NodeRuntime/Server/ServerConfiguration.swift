@@ -53,6 +53,8 @@ public struct ServerConfiguration: Sendable {
     public var respPort: Int?
     /// The atomic Redis port of the process; 0 or `nil` if it has none.
     package var atomicRedisPort: Int?
+    /// The Sentinel port of the process; 0 or `nil` if it has none.
+    package var sentinelPort: Int?
     /// Members of the cluster to join. A new node without seeds creates a cluster.
     public var seeds: [Endpoint] = []
     /// The number of new nodes that create a cluster together if no seed belongs to one, 2 to 64. If it is `nil`, a new

@@ -45,7 +45,12 @@ struct NodeLaunch {
         do throws(StartFailure) {
             try checkIsFree(configuration.httpPort, for: .http, at: bindHost)
             try checkIsFree(configuration.respPort, for: .redis, at: bindHost)
-            try checkIsFree(configuration.atomicRedisPort, for: .redis, at: bindHost, isAtomic: true)
+            try checkIsFree(
+                configuration.atomicRedisPort, for: .redis, at: bindHost,
+                as: ("serve the atomic Redis port", "--redis-atomic-port"))
+            try checkIsFree(
+                configuration.sentinelPort, for: .redis, at: bindHost,
+                as: ("serve the Sentinel port", "--redis-sentinel-port"))
             let address: OwnAddress = try await OwnAddress(
                 bound: bindHost, advertising: configuration.reachableHost, observers: environment.observers)
             nameWatch = Task { [observers = environment.observers] in await address.watch(reportingTo: observers) }
@@ -108,7 +113,7 @@ struct NodeLaunch {
 
     /// Checks that the port of a listener is free, if it has one. These listeners start last.
     private func checkIsFree(
-        _ port: Int?, for kind: ListenFailure.Listener, at host: String, isAtomic: Bool = false
+        _ port: Int?, for kind: ListenFailure.Listener, at host: String, as use: (purpose: String, flag: String)? = nil
     ) throws(StartFailure) {
         guard let port, port != 0 else { return }
         let endpoint: Endpoint = Endpoint(host: host, port: port)
@@ -116,9 +121,7 @@ struct NodeLaunch {
             try bindOnce(to: SocketAddress.makeAddressResolvingHost(host, port: port))
         } catch {
             let error = ListenFailure(error, of: kind, at: endpoint)
-            throw .port(
-                isAtomic
-                    ? error.description(of: "serve the atomic Redis port", flag: "--redis-atomic-port") : "\(error)")
+            throw .port(use.map { error.description(of: $0.purpose, flag: $0.flag) } ?? "\(error)")
         }
     }
 
