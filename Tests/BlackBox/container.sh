@@ -91,6 +91,7 @@ mv "$volume/secret" "$folder/secret" && ln -s ..data/secret "$volume/secret" && 
 
 run_node TOYSTORE_NAME=toystore-0 TOYSTORE_ALLOW_HOST=toystore.shop.svc
 says node '^ready .* rpc=127.0.0.2:7400' 60
+port_taken 7404 || fail "the Sentinel port is off" "$folder/node.log"
 port_taken 7403 || fail "the atomic Redis port is off" "$folder/node.log"
 [[ $(stat -c %u "/proc/$pid") != 0 ]] || fail "the node runs as root"
 inside sh -c "$health" >/dev/null || fail "the health check fails" "$folder/node.log"

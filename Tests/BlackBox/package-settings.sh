@@ -30,7 +30,10 @@ systemctl() {
 warning='open despite its secret.*toystore security require'
 
 systemctl start
-says node "^ready .* members=1 atomic=127.0.0.1:$((port + 3))\$" 0
+says node "^ready .* members=1 atomic=127.0.0.1:$((port + 3)) sentinel=127.0.0.1:$((port + 4))\$" 0
+# That node now has the port.
+(launch --print-config) 2>&1 | grep -c 'Sentinel port stays off\|redis-sentinel-port: none' | grep -qx 2 ||
+    fail "the launcher takes a Sentinel port that is in use"
 succeeds toystore put greeting hello
 mapfile -t commands < <(sed -n 's/^#   //p' toystore-node.env)
 for command in "${commands[@]::${#commands[@]}-1}"; do succeeds eval "$command"; done

@@ -5,11 +5,12 @@
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 launcher=$root/tools/lib/release/with-atomic-port
 
-# gets PORT OPTION…: a node with these options has this atomic port.
+# gets PORT OPTION…: a node with these options has this atomic port, or this port of the `kind`.
+kind=atomic
 gets() {
     "$launcher" "$node_program" --print-config "${@:2}" >"$folder/config.log" 2>&1
-    grep -q "redis-atomic-port: $1\$" "$folder/config.log" ||
-        fail "with the options ${*:2}, the atomic port is not $1" "$folder/config.log"
+    grep -q "redis-$kind-port: $1\$" "$folder/config.log" ||
+        fail "with the options ${*:2}, the $kind port is not $1" "$folder/config.log"
 }
 gets 7403
 gets 8003 --port 8000
@@ -22,6 +23,18 @@ gets 6379 --redis-atomic-port=6379
 TOYSTORE_REDIS_ATOMIC_PORT=0 gets 0
 gets none --http-port 7403
 gets none --port 65533
+gets 7403 --redis-sentinel-port 26379
+
+kind=sentinel
+new_port
+export TOYSTORE_PORT=$port
+gets none
+export WITH_SENTINEL_PORT=yes
+gets $((port + 4))
+gets $((port + 4)) --redis-atomic-port 6379
+gets 0 --redis-sentinel-port 0
+gets none --redis-atomic-port 0
+gets none --redis-atomic-port $((port + 4))
 
 "$launcher" "$node_program" --port none >"$folder/node.log" 2>&1
 (($? == 2)) || fail "invalid settings do not give the status 2" "$folder/node.log"

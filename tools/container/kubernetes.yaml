@@ -23,6 +23,7 @@ spec:
     - {name: http, port: 7401}
     - {name: redis, port: 7402}
     - {name: redis-atomic, port: 7403}
+    - {name: redis-sentinel, port: 7404}
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -54,10 +54,11 @@ port_taken() {
         END { exit !found }' /proc/net/tcp /proc/net/tcp6 /proc/net/udp /proc/net/udp6 2>/dev/null
 }
 
-# free_port FIRST: prints the first port from FIRST upwards, in steps of 10, that is free together with the next three.
+# free_port FIRST: prints the first port from FIRST upwards, in steps of 10, that is free together with the next four.
 free_port() {
     local port=$1
-    while port_taken "$port" || port_taken $((port + 1)) || port_taken $((port + 2)) || port_taken $((port + 3)); do
+    while port_taken "$port" || port_taken $((port + 1)) || port_taken $((port + 2)) || port_taken $((port + 3)) ||
+        port_taken $((port + 4)); do
         port=$((port + 10))
         if ((port > 65000)); then return 1; fi
     done

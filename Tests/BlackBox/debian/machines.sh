@@ -68,6 +68,7 @@ prints 'hello 1' near curl -sS --noproxy '*' http://127.0.0.1:7401/v1/kv/greetin
 for port in 7402 7403; do
     prints '[3,"da39"]' near redis-cli -p "$port" eval 'return cjson.encode{bit.bor(1, 2), redis.sha1hex(""):sub(1, 4)}' 0
 done
+prints $'127.0.0.1\n7403' near redis-cli -p 7404 sentinel get-master-addr-by-name mymaster
 near ss -Hlntu | grep -v ' 127\.0\.0\.1:' && fail "the node listens beyond the loopback address"
 prints toystore on 1 stat -c %U "/proc/$(node_pid)"
 prints enabled on 1 systemctl is-enabled toystore-node
@@ -125,7 +126,7 @@ must on 3 timeout 60 systemctl enable --now toystore-node
 eventually admin 3:7500 get cart
 
 # The command for other supervisors, with the settings as installed: the single node's data is still there.
-on 3 tee /etc/toystore-node.env </run/next/etc/toystore-node.env >/dev/null
+on 3 tee /etc/toystore-node.env </run/next/usr/share/toystore/toystore-node.env >/dev/null
 : >"$folder/own.log"
 on 3 sh -c "$(grep setpriv /run/next/usr/share/doc/toystore/README.Debian)" >"$folder/own.log" 2>&1 &
 says own '^ready ' 60

@@ -17,7 +17,7 @@ table inet firewall {
     chain input {
         type filter hook input priority 0; policy drop;
         tcp flags & (syn | ack) != syn accept
-        tcp dport 7400-7403 accept
+        tcp dport 7400-7404 accept
         udp dport 7400 accept
     }
 }

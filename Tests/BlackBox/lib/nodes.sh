@@ -30,7 +30,7 @@ fail() {
     exit 1
 }
 
-# Ports that two concurrent scripts are unlikely to share, below those that the system assigns. A node takes up to four
+# Ports that two concurrent scripts are unlikely to share, below those that the system assigns. A node takes up to five
 # in a row, so the base ports end with 0 or 5.
 next_port=$((12000 + (BASHPID % 1500) * 10 + (RANDOM % 2) * 5))
 # tools/test gives each lane of scripts a range of their own.
@@ -42,10 +42,12 @@ new_port() {
 
 # start NAME ARGUMENT…: starts a node with these arguments; its pid is in `pid`, its output in $folder/NAME.log.
 # If `with_atomic_port` is set, the node has the atomic Redis port at its base port + 3.
+# `with_sentinel_port` adds the Sentinel port at + 4.
 start() {
     local name=$1
     shift
     [[ -n ${with_atomic_port-} && " $* " =~ \ --port\ ([0-9]+) ]] && set -- "$@" --redis-atomic-port $((BASH_REMATCH[1] + 3))
+    [[ -n ${with_sentinel_port-} && " $* " =~ \ --port\ ([0-9]+) ]] && set -- "$@" --redis-sentinel-port $((BASH_REMATCH[1] + 4))
     # Emptied first, so that the log of an earlier run is not taken for that of this one.
     : >"$folder/$name.log"
     "$node_program" --name "$name" "$@" >>"$folder/$name.log" 2>&1 </dev/null &
