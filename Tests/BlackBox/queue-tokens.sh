@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # runs: promise
 # At the atomic Redis port, a token with --channel reaches only its channels, and a revoked worker takes no job.
+# The Sentinel port needs TLS and a token too.
 # shellcheck source=Tests/BlackBox/lib/secure.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/secure.sh"
 venv=$root/.build/venv-redis
@@ -11,7 +12,7 @@ succeeds tar xf "$root/Tests/EarlierReleases/channel-grants.tar.gz"
 succeeds "$toystore" secret secret
 admin ca >ca.pem || fail "there is no CA"
 new_port
-with_atomic_port=1 start node --port "$port" --data-dir data --secret-file secret --timeout 30s
+with_atomic_port=1 with_sentinel_port=1 start node --port "$port" --data-dir data --secret-file secret --timeout 30s
 says node '^ready ' 60
 export TOYSTORE_NODE=127.0.0.1:$port
 
@@ -20,6 +21,7 @@ new_token all --atomic-db 2
 new_token worker --atomic-db 2
 prints '^mail .*; channels mail:… news…$' admin token list
 refused 2 'needs --atomic-db' admin token create x --read '' --channel mail:
+succeeds "$venv/bin/python" "$root/Tests/BlackBox/security/sentinel.py" $((port + 4))
 succeeds "$venv/bin/python" "$root/Tests/BlackBox/security/queues.py" $((port + 3)) "$toystore"
 says node 'audit: operation denied.*token:mail channel=result' 5
 sees_usage() { curl -sf --cacert ca.pem --oauth2-bearer "$(<all)" "https://127.0.0.1:$((port + 1))/v1/cluster" | grep '"database"'; }
