@@ -257,7 +257,7 @@ let package = Package(
             "NodeDynamoAPI", in: "Interfaces",
             ["Coordinator", "DynamoProtocol", "TableEngine", "NodeGate", "NodeMetrics", nioCore]),
         module("ConnectionAdmission", in: "Interfaces", ["StateMachines", nioCore, nioPosix, serviceLifecycle]),
-        tests("ConnectionAdmission", ["StateMachines", nioCore, nioEmbedded]),
+        tests("ConnectionAdmission", ["StateMachines", nioCore, nioPosix, nioEmbedded]),
         module(
             "RPC", in: "Interfaces", ["StateMachines", "WireFormat", "ConnectionAdmission", nioCore, nioPosix, logging]),
         tests("RPC", ["StateMachines", "WireFormat", "ConnectionAdmission", nioCore, nioPosix, nioEmbedded]),

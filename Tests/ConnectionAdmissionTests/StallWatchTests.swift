@@ -1,5 +1,7 @@
 import ConnectionAdmission
+import Glibc
 import NIOCore
+import NIOPosix
 import Testing
 
 @Suite struct StallWatchTests {
@@ -34,5 +36,35 @@ import Testing
         watch.observe(buffered: 1, at: time(0))
         answers.change(by: 51)
         #expect(deadline(of: watch) == time(2))
+    }
+
+    @Test func `a remote end is not blamed while the event loop is too busy to look at the socket`() async throws {
+        var ends: [Int32] = [0, 0]
+        let status = socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &ends)
+        try #require(status == 0)
+        let remote = ends[1]
+        defer { close(remote) }
+        let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .withConnectedSocket(ends[0]).get()
+        // The loop does not poll during a task.
+        let seen = try await channel.eventLoop.submit { [answers] () -> (stalled: [Bool], input: [Bool]) in
+            var bytes = [UInt8](repeating: 0, count: 8 << 20)
+            var watch = StallWatch()
+            var seen: (stalled: [Bool], input: [Bool]) = ([], [])
+            func look() {
+                watch.observe(buffered: channel.bufferedByteCount, at: channel.eventLoop.now)
+                seen.stalled.append(watch.hasStalled(channel, timeout: .zero, pressedTimeout: .zero, among: answers))
+                seen.input.append(channel.socketHasInput)
+            }
+            watch.wrote(bytes.count)
+            channel.writeAndFlush(ByteBuffer(bytes: bytes), promise: nil)
+            look()
+            while recv(remote, &bytes, 1 << 20, Int32(MSG_DONTWAIT)) > 0 {}
+            _ = send(remote, bytes, 1, 0)
+            look()
+            return seen
+        }.get()
+        try await channel.close().get()
+        #expect(seen.stalled == [true, false] && seen.input == [false, true])
     }
 }

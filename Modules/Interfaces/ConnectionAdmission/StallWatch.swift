@@ -46,9 +46,12 @@ package struct StallWatch {
     package func deadline(timeout: Duration, pressedTimeout: Duration, among answers: UnreadAnswers) -> NIODeadline? {
         progress.map { $0.time + TimeAmount(answers.arePressing ? min(pressedTimeout, timeout) : timeout) }
     }
-}
 
-extension Channel {
-    /// The number of written bytes that the system has not taken yet. Use it only on the channel's event loop.
-    package var bufferedByteCount: Int { (try? syncOptions?.getOption(.bufferedWritableBytes)) ?? 0 }
+    /// Returns whether the remote end has missed its deadline. If it has made room in the socket, the delay is ours.
+    package func hasStalled(
+        _ channel: any Channel, timeout: Duration, pressedTimeout: Duration, among answers: UnreadAnswers
+    ) -> Bool {
+        guard let end = deadline(timeout: timeout, pressedTimeout: pressedTimeout, among: answers) else { return false }
+        return end <= channel.eventLoop.now && !channel.socketHasRoom
+    }
 }

@@ -116,7 +116,7 @@ extension RPCConnection {
         }
         heardSinceTick = false
         place?.tick(at: Instant(eventLoop.now))
-        guard silentIntervals < configuration.silentIntervalLimit else {
+        guard silentIntervals < configuration.silentIntervalLimit || waitsForEventLoop else {
             abort(.unresponsive)
             return
         }
@@ -133,6 +133,12 @@ extension RPCConnection {
     private func drainedSinceTick() -> Bool {
         guard readsPaused, let context else { return false }
         return stall.observe(buffered: context.channel.bufferedByteCount, at: eventLoop.now)
+    }
+
+    /// Whether the socket has a sign of life that the event loop has not seen yet.
+    private var waitsForEventLoop: Bool {
+        guard let channel = context?.channel else { return false }
+        return readsPaused ? channel.socketHasRoom : channel.socketHasInput
     }
 
     /// Whether this end has paused reading because the remote end does not take its bytes, or for its delegate.

@@ -50,13 +50,13 @@ final class ClientWatch {
     }
 
     private func checkProgress() {
-        guard let eventLoop = channel?.eventLoop, let report else { return }
+        guard let channel, let report else { return }
         countUnread()
-        let limits: HTTPServer.Limits = server.limits
-        if let deadline = stall.deadline(
-            timeout: limits.stallTimeout, pressedTimeout: limits.pressedStallTimeout, among: account.unreadAnswers)
-        {
-            return eventLoop.now < deadline ? armTimer(on: eventLoop) : report(.stalled)
+        if stall.isBehind {
+            let hasStalled = stall.hasStalled(
+                channel, timeout: server.limits.stallTimeout, pressedTimeout: server.limits.pressedStallTimeout,
+                among: account.unreadAnswers)
+            return hasStalled ? report(.stalled) : armTimer(on: channel.eventLoop)
         }
         timer = nil
         report(.caughtUp)

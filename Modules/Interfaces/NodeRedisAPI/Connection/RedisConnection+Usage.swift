@@ -43,7 +43,7 @@ extension RedisConnection {
     func updateUsage(hasAcceptedCommand: Bool, at now: NIODeadline) {
         guard context != nil else { return }
         chargeInput()
-        chargeReplies(at: now)
+        chargeReplies()
         guard !account.isIdle else { return }
         if pipeline.isEmpty, parser.byteCount == 0, !usage.stall.isBehind, session.subscriber == nil {
             account.becomeIdle(at: .init(now))
@@ -57,9 +57,7 @@ extension RedisConnection {
     func chargeLargeAmounts() {
         guard context != nil else { return }
         if pipeline.requestBytes > Self.inputAllowance { chargeInput() }
-        if pipeline.replyBytes > ReplyBudget.smallValueBytes, let now = context?.eventLoop.now {
-            chargeReplies(at: now)
-        }
+        if pipeline.replyBytes > ReplyBudget.smallValueBytes { chargeReplies() }
     }
 
     /// Returns the error for a command whose operations do not fit into the budget. They can take a hundred times the
@@ -97,13 +95,14 @@ extension RedisConnection {
         }
     }
 
-    private func chargeReplies(at now: NIODeadline) {
+    private func chargeReplies() {
         // Asking the channel takes time, and below its high watermark it holds little.
         let wasBehind = usage.stall.isBehind
         let mayBeBehind = wasBehind || !isWritable || writingBytes > 0 || phase == .closing
         let buffered = mayBeBehind ? context?.channel.bufferedByteCount ?? 0 : 0
         account.setUnread(max(buffered, writingBytes) + pipeline.replyBytes)
-        usage.stall.observe(buffered: buffered, at: now)
+        // The turn may have begun long before this connection has written.
+        if mayBeBehind, let now = context?.eventLoop.now { usage.stall.observe(buffered: buffered, at: now) }
         if usage.stall.isBehind, !wasBehind { armTimer() }
     }
 
@@ -119,8 +118,8 @@ extension RedisConnection {
         usage.timer = nil
         guard let now = context?.eventLoop.now else { return }
         updateUsage(hasAcceptedCommand: false, at: now)
-        guard context != nil else { return }
-        guard let deadline, deadline <= now else { return armTimer() }
+        guard let channel = context?.channel else { return }
+        guard isOverdue(channel, at: now) else { return armTimer() }
         if !usage.hasOverrun { api.observer?(.dropped(.timeout)) }
         guard phase == .open, usage.stall.isBehind, parser.byteCount >= api.configuration.commandByteLimit else {
             return close()
@@ -136,15 +135,15 @@ extension RedisConnection {
         armTimer()
     }
 
-    /// The time at which the client has kept the connection waiting for too long; `nil` while it waits for the node.
-    private var deadline: NIODeadline? {
+    /// Returns whether the client has kept the connection waiting for too long.
+    private func isOverdue(_ channel: any Channel, at now: NIODeadline) -> Bool {
         let limits = api.configuration
-        if let deadline = usage.stall.deadline(
-            timeout: limits.stallTimeout, pressedTimeout: limits.pressedStallTimeout, among: account.unreadAnswers)
-        {
-            return deadline
+        if usage.stall.isBehind {
+            return usage.stall.hasStalled(
+                channel, timeout: limits.stallTimeout, pressedTimeout: limits.pressedStallTimeout,
+                among: account.unreadAnswers)
         }
-        guard pipeline.isEmpty, !isListening else { return nil }
-        return usage.since + TimeAmount(account.isIdle ? limits.idleTimeout : limits.commandTimeout)
+        guard pipeline.isEmpty, !isListening else { return false }
+        return now >= usage.since + TimeAmount(account.isIdle ? limits.idleTimeout : limits.commandTimeout)
     }
 }

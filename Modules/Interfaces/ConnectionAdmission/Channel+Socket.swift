@@ -1,0 +1,24 @@
+import Glibc
+import NIOCore
+
+// An event loop runs all tasks and timers that are due before it polls its sockets. On a slow node that takes seconds,
+// so a timer has to ask the system before it blames the remote end. Use these only on the channel's event loop.
+extension Channel {
+    /// The number of written bytes that the system has not taken yet.
+    package var bufferedByteCount: Int { (try? syncOptions?.getOption(.bufferedWritableBytes)) ?? 0 }
+
+    /// Whether the system would take further bytes now.
+    package var socketHasRoom: Bool { isSocketReady(for: Int16(POLLOUT)) }
+
+    /// Whether the system has bytes that the channel has not read.
+    package var socketHasInput: Bool { isSocketReady(for: Int16(POLLIN)) }
+
+    private func isSocketReady(for event: Int16) -> Bool {
+        let isReady = try? pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) {
+            socket -> Bool in
+            var request = pollfd(fd: socket, events: event, revents: 0)
+            return poll(&request, 1, 0) == 1 && request.revents == event
+        }
+        return isReady == true
+    }
+}
