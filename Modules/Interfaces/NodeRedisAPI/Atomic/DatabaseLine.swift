@@ -37,7 +37,7 @@ final class DatabaseLine {
     /// Sends the next operations of a connection's pipeline, if there are any and none are in progress.
     func advance(_ connection: RedisConnection, on loop: any EventLoop) {
         if connection.isLeaving { interrupt(.disconnected) }
-        guard !isBusy, connection.unsentBytes < Pipeline.byteTarget else { return }
+        guard !isBusy, connection.output.unsentBytes < Pipeline.byteTarget else { return }
         let flight: Flight = Flight(
             connection: connection, commands: connection.pipeline.nextDatabaseOperations(), sent: loop.now)
         guard let (pending, first) = flight.commands.first else { return }

@@ -126,7 +126,7 @@ extension RedisConnection {
             guard (try? api.gate.admit(message.audience.operation(.subscribe, on: message.channel), in: client)) != nil
             else { continue }
             guard message.audience != .atomicPorts else {
-                Reply.status(String(buffer: message.payload)).encode(as: pipeline.writtenVersion, into: &output)
+                Reply.status(String(buffer: message.payload)).encode(as: pipeline.writtenVersion, into: &output.buffer)
                 continue
             }
             let head: [Reply] = delivery.pattern.map { [Self.patternMessage, .bulk($0)] } ?? [Self.channelMessage]
@@ -140,9 +140,9 @@ extension RedisConnection {
 
     /// Writes a push of RESP3, which is an array in RESP2.
     private func push(_ elements: [Reply]) {
-        let (start, version): (Int, ProtocolVersion) = (output.writerIndex, pipeline.writtenVersion)
-        Reply.array(elements).encode(as: version, into: &output)
-        if version == .resp3 { output.setInteger(UInt8(ascii: ">"), at: start) }
+        let (start, version): (Int, ProtocolVersion) = (output.buffer.writerIndex, pipeline.writtenVersion)
+        Reply.array(elements).encode(as: version, into: &output.buffer)
+        if version == .resp3 { output.buffer.setInteger(UInt8(ascii: ">"), at: start) }
     }
 
     private func makeSubscriber(in table: SubscriptionTable, on eventLoop: any EventLoop) -> Subscriber {

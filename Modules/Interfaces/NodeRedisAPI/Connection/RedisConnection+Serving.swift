@@ -150,7 +150,7 @@ extension RedisConnection {
     private func finish(_ call: Call, with response: KeyResponse) {
         guard let context else { return }
         let next = pipeline.receive(
-            response, for: call.step, sentAt: call.sent, now: api.wallClock, unsentBytes: unsentBytes)
+            response, for: call.step, sentAt: call.sent, now: api.wallClock, unsentBytes: output.unsentBytes)
         chargeLargeAmounts()
         if let next { startWork(.serve(next), on: context.eventLoop) }
         advanceSoon()

@@ -10,7 +10,6 @@ extension RedisConnection {
     struct Usage {
         /// The connection's part of ``RedisAPI/inputBytes``.
         fileprivate var inputBytes = 0
-        var stall = StallWatch()
         /// Since when the connection waits for the current command, or is idle.
         fileprivate var since = NIODeadline.uptimeNanoseconds(0)
         /// Whether the client has sent too far ahead of reading, and has one more period to read its replies.
@@ -45,7 +44,7 @@ extension RedisConnection {
         chargeInput()
         chargeReplies()
         guard !account.isIdle else { return }
-        if pipeline.isEmpty, parser.byteCount == 0, !usage.stall.isBehind, session.subscriber == nil {
+        if pipeline.isEmpty, parser.byteCount == 0, !output.stall.isBehind, session.subscriber == nil {
             account.becomeIdle(at: .init(now))
         }
         if account.isIdle || hasAcceptedCommand || !needsInput {
@@ -97,19 +96,19 @@ extension RedisConnection {
 
     private func chargeReplies() {
         // Asking the channel takes time, and below its high watermark it holds little.
-        let wasBehind = usage.stall.isBehind
-        let mayBeBehind = wasBehind || !isWritable || writingBytes > 0 || phase == .closing
+        let wasBehind = output.stall.isBehind
+        let mayBeBehind = wasBehind || !isWritable || output.writingBytes > 0 || phase == .closing
         let buffered = mayBeBehind ? context?.channel.bufferedByteCount ?? 0 : 0
-        account.setUnread(max(buffered, writingBytes) + pipeline.replyBytes)
+        account.setUnread(max(buffered, output.writingBytes) + pipeline.replyBytes)
         // The turn may have begun long before this connection has written.
-        if mayBeBehind, let now = context?.eventLoop.now { usage.stall.observe(buffered: buffered, at: now) }
-        if usage.stall.isBehind, !wasBehind { armTimer() }
+        if mayBeBehind, let now = context?.eventLoop.now { output.stall.observe(buffered: buffered, at: now) }
+        if output.stall.isBehind, !wasBehind { armTimer() }
     }
 
     /// Starts the one timer for all timeouts. It checks the time periodically, so that a command needs no timer.
     private func armTimer() {
         let limits = api.configuration
-        let period = usage.stall.isBehind ? .seconds(1) : min(limits.idleTimeout, limits.commandTimeout) / 4
+        let period = output.stall.isBehind ? .seconds(1) : min(limits.idleTimeout, limits.commandTimeout) / 4
         usage.timer?.cancel()
         usage.timer = context?.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(period)) { self.checkTime() }
     }
@@ -121,7 +120,7 @@ extension RedisConnection {
         guard let channel = context?.channel else { return }
         guard isOverdue(channel, at: now) else { return armTimer() }
         if !usage.hasOverrun { api.observer?(.dropped(.timeout)) }
-        guard phase == .open, usage.stall.isBehind, parser.byteCount >= api.configuration.commandByteLimit else {
+        guard phase == .open, output.stall.isBehind, parser.byteCount >= api.configuration.commandByteLimit else {
             return close()
         }
         // The client is blocked in sending. Once the rest is discarded, it can read which commands were executed.
@@ -130,7 +129,7 @@ extension RedisConnection {
             + "read, so the rest of it was not executed: send smaller pipelines"
         api.configuration.warn("a Redis connection is closed: \(reason)")
         usage.hasOverrun = true
-        usage.stall.restart(at: now)
+        output.stall.restart(at: now)
         fail(with: Reply(.refused, reason))
         armTimer()
     }
@@ -138,8 +137,8 @@ extension RedisConnection {
     /// Returns whether the client has kept the connection waiting for too long.
     private func isOverdue(_ channel: any Channel, at now: NIODeadline) -> Bool {
         let limits = api.configuration
-        if usage.stall.isBehind {
-            return usage.stall.hasStalled(
+        if output.stall.isBehind {
+            return output.stall.hasStalled(
                 channel, timeout: limits.stallTimeout, pressedTimeout: limits.pressedStallTimeout,
                 among: account.unreadAnswers)
         }

@@ -32,11 +32,6 @@ final class RedisConnection: ChannelDuplexHandler {
     static let inputAllowance = 64 << 10
     /// The work after which a connection pauses, unless its socket was read meanwhile: about a MiB of commands.
     static let burstLimit = 16_384
-    /// The largest buffer for replies that a connection keeps while it has none, in bytes.
-    private static let keptOutputBytes: Int = 2 << 10
-    /// The size from which a buffer of replies counts as a whole until the socket has taken its last byte.
-    private static let largeOutputBytes: Int = 64 << 10
-    private static let noOutput: ByteBuffer = ByteBuffer()
 
     let api: RedisAPI
     var account: ClientAccount
@@ -52,9 +47,7 @@ final class RedisConnection: ChannelDuplexHandler {
     /// `nil` unless this is the atomic port.
     let databaseLine: DatabaseLine?
     private let turns: ConnectionTurns
-    var output = ByteBuffer()
-    /// The memory of the large buffers that the channel has not finished writing, in bytes.
-    private(set) var writingBytes: Int = 0
+    let output: ReplyOutput = ReplyOutput()
     /// Whether the parser has returned all complete commands.
     private(set) var needsInput = true
     /// The error that follows the last reply.
@@ -84,9 +77,6 @@ final class RedisConnection: ChannelDuplexHandler {
         session = Session(of: client, at: api, visitor: visitor)
     }
 
-    /// The size of the large replies that the socket has not taken, in bytes. There is a turn when it gets less.
-    var unsentBytes: Int { writingBytes + (output.readableBytes > Self.largeOutputBytes ? output.readableBytes : 0) }
-
     /// Whether the connection is about to end, so that no command may wait for a value.
     var isLeaving: Bool { inputIsClosed || isQuiescing || finalError != nil }
 
@@ -108,7 +98,9 @@ final class RedisConnection: ChannelDuplexHandler {
         if let subscriber = session.subscriber { deliverMessages(to: subscriber, on: context.eventLoop) }
         var accepted = 0
         while self.context != nil, phase != .closing, !pipeline.isCutShort {
-            if output.readableBytes < Pipeline.byteTarget, let reply = pipeline.writeNextReply(into: &output) {
+            if output.buffer.readableBytes < Pipeline.byteTarget,
+                let reply = pipeline.writeNextReply(into: &output.buffer)
+            {
                 if case .error = reply { api.observer?(.failed) }
                 continue
             }
@@ -118,10 +110,11 @@ final class RedisConnection: ChannelDuplexHandler {
             } else if largeCommand == .waiting || line?.isFull == true {
                 // It goes on when a request that waits has its response.
                 break
-            } else if let work = pipeline.nextWork(unsentBytes: unsentBytes) {
+            } else if let work = pipeline.nextWork(unsentBytes: output.unsentBytes) {
                 burst += 1
                 startWork(work, on: context.eventLoop)
-            } else if accepted == Pipeline.windowLimits.upperBound || output.readableBytes >= Pipeline.byteTarget {
+            } else if accepted == Pipeline.windowLimits.upperBound || output.buffer.readableBytes >= Pipeline.byteTarget
+            {
                 // Commands that need no request would otherwise keep the event loop from other connections.
                 advanceSoon()
                 break
@@ -138,7 +131,7 @@ final class RedisConnection: ChannelDuplexHandler {
         }
         reportLookups()
         // Large replies count towards the budget before another connection makes more of them.
-        if output.readableBytes > Self.keptOutputBytes { endTurn(at: context.eventLoop.now) }
+        if output.buffer.readableBytes > ReplyOutput.keptBytes { endTurn(at: context.eventLoop.now) }
     }
 
     /// Sends the replies, and reads on if there is room.
@@ -276,41 +269,13 @@ final class RedisConnection: ChannelDuplexHandler {
     private func flush(_ context: ChannelHandlerContext) {
         guard self.context != nil else { return }
         guard phase == .draining && pipeline.isEmpty || pipeline.isCutShort else {
-            guard output.readableBytes > 0 else { return }
-            var sent: ByteBuffer = takeOutput()
-            guard sent.readableBytes <= Self.largeOutputBytes else { return write(large: sent, to: context) }
-            context.writeAndFlush(NIOAny(sent), promise: nil)
-            // The socket has normally taken all of it, so that its memory can be used again.
-            if sent.capacity <= Self.keptOutputBytes {
-                sent.clear()
-                output = sent
-            }
-            return
+            return output.flush(to: context, of: self)
         }
         phase = .closing
-        if !pipeline.isCutShort { finalError?.encode(as: session.client.version, into: &output) }
+        if !pipeline.isCutShort { finalError?.encode(as: session.client.version, into: &output.buffer) }
         // Closing a socket with unread input resets it, and the client may lose its last replies.
         let lingers = !inputIsClosed && (finalError != nil || pipeline.isCutShort || parser.byteCount > 0)
-        let channel = context.channel
-        context.writeAndFlush(NIOAny(takeOutput())).whenComplete { _ in
-            guard lingers else { return channel.close(promise: nil) }
-            channel.close(mode: .output, promise: nil)
-            channel.eventLoop.scheduleTask(in: .seconds(1)) { channel.close(promise: nil) }
-        }
-    }
-
-    private func write(large buffer: ByteBuffer, to context: ChannelHandlerContext) {
-        let byteCount: Int = buffer.capacity
-        writingBytes += byteCount
-        context.writeAndFlush(NIOAny(buffer)).assumeIsolatedUnsafeUnchecked().whenComplete { _ in
-            self.writingBytes -= byteCount
-            self.advanceSoon()
-        }
-    }
-
-    private func takeOutput() -> ByteBuffer {
-        usage.stall.wrote(output.readableBytes)
-        return exchange(&output, with: Self.noOutput)
+        output.flushAndClose(context, lingers: lingers)
     }
 
     /// Whether to read from the socket. Many clients send a whole pipeline before they read its first reply, so a
@@ -319,7 +284,7 @@ final class RedisConnection: ChannelDuplexHandler {
         guard phase == .open, !needsInput else { return phase != .open || largeCommand != .waiting }
         // A channel is writable again before its last bytes have left, and a deferred read waits for those.
         return parser.byteCount
-            < (isWritable && writingBytes == 0 ? Self.inputAllowance : api.configuration.commandByteLimit)
+            < (isWritable && output.writingBytes == 0 ? Self.inputAllowance : api.configuration.commandByteLimit)
     }
 }
 
