@@ -37,9 +37,11 @@ final class Nodes {
 
     /// Sends a request, and returns its outcome if it has one at once.
     @discardableResult
-    func send(_ program: String, at node: Int = 0, patience: Int = 0) -> GroupOutcome? {
+    func send(_ program: String, at node: Int = 0, patience: Int = 0, outlasts: GroupRequest.Endurance = .nothing)
+        -> GroupOutcome?
+    {
         let request = GroupRequest(
-            program: bytes(program), isRead: program.hasPrefix("get"), patience: .seconds(patience))
+            program: bytes(program), isRead: program.hasPrefix("get"), patience: .seconds(patience), outlasts: outlasts)
         outcomes.append(nil)
         tell(node, .requested(request, group: group, client: UInt64(outcomes.count - 1)))
         settle()
@@ -70,6 +72,13 @@ final class Nodes {
         var effects = Effects<GroupEffect>()
         planes[node].receive(event, at: now, into: &effects)
         waiting += effects.takeAll().map { (node, $0) }
+    }
+
+    /// Performs the first of the effects that are held back, which has to be a call to the store.
+    func releaseFirst() {
+        let first = waiting.removeFirst()
+        guard case .store(let call, _, let number, _) = first.effect else { preconditionFailure("\(first)") }
+        tell(first.node, .stored(perform(call), call: number))
     }
 
     private func settle() {

@@ -39,7 +39,7 @@ import Testing
         context.now = context.now.advanced(by: .seconds(5))
         runner.tick(&context)
         runner.advance(&context)
-        #expect(answers == [.declined(.timeout)] && runner.isIdle)
+        #expect(answers == [.declined(.occupied)] && runner.isIdle)
     }
 
     @Test mutating func `a commit writes sixteen pages at a time, with the reserve if the disks are full`() {

@@ -403,6 +403,12 @@
     case lostSessionIsIgnored
     /// A waiter is not woken by the write of another runner.
     case foreignWriteWakesNobody
+    /// A waiter fails if its group has no majority for as long as its timeout.
+    case waiterGivesUpInOutage
+    /// The session of a sender that is cut off ends, so that it cannot tell whether its waiters have taken a row.
+    case sessionEndsInOutage
+    /// A runner does not tell its senders that a long program is running.
+    case longProgramTimesOut
 
     // MARK: Tables
 

@@ -27,6 +27,8 @@ package enum GroupEvent: Sendable {
     case ran(BatchResult)
     /// From now on, this function gives the nodes that can run a group, the best first.
     case placementChanged(@Sendable (_ group: ByteBuffer) -> [NodeID])
+    /// Whether any member of the cluster cannot be reached from now on.
+    case reachChanged(isMemberMissing: Bool)
     /// A group may have pages or sessions that no runner knows of.
     case sweepIsDue(group: ByteBuffer)
 }
@@ -50,6 +52,7 @@ struct GroupContext {
     var generator: SeededGenerator
     var now: Instant = .zero
     var group: ByteBuffer = ByteBuffer()
+    var isMemberMissing: Bool = false
     var effects: [GroupEffect] = []
     private var lastCall: UInt64
 

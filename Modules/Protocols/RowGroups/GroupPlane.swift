@@ -85,6 +85,8 @@ package struct GroupPlane: StateMachine {
             change(calls.removeValue(forKey: call)) { $0.runner.handle(result, of: call, &$1) }
         case .ran(let result):
             change(slots[result.group]) { $0.runner.handle(result, &$1) }
+        case .reachChanged(let isMemberMissing):
+            context.isMemberMissing = isMemberMissing
         case .sweepIsDue(let name):
             change(use(name)) { group, _ in group.runner.sweeper.requestFullSweep() }
         case .lost(let node):

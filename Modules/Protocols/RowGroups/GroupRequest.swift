@@ -2,6 +2,15 @@ import StateMachines
 
 /// A program to run on the rows of a group, at most once.
 package struct GroupRequest: Equatable, Sendable {
+    /// What a request waits for beyond its timeout.
+    package enum Endurance: Sendable {
+        case nothing
+        /// A runner that is at work, on this program or on earlier ones.
+        case busyRunner
+        /// That, and any time without a runner or a majority, until the request is withdrawn.
+        case outage
+    }
+
     /// Bytes for the ``GroupInterpreter``.
     package let program: ByteBuffer
     /// Whether the program probably writes nothing, and so needs no session. A wrong guess costs a round trip.
@@ -10,15 +19,21 @@ package struct GroupRequest: Equatable, Sendable {
     package let patience: Duration
     /// How long the request may take besides that.
     package let timeout: Duration
+    package let outlasts: Endurance
 
     package static let longestWait: Duration = .seconds(10 * 365 * 86_400)
+    /// How long beyond its timeout a request that outlasts a busy runner can still begin.
+    static let longestQueueing: Duration = .seconds(120)
 
-    package init(program: ByteBuffer, isRead: Bool = false, patience: Duration = .zero, timeout: Duration = .seconds(5))
-    {
+    package init(
+        program: ByteBuffer, isRead: Bool = false, patience: Duration = .zero, timeout: Duration = .seconds(5),
+        outlasts: Endurance = .nothing
+    ) {
         self.program = program
         self.isRead = isRead && patience <= .zero
         self.patience = min(max(patience, .zero), Self.longestWait)
         self.timeout = min(max(timeout, .zero), Self.longestWait)
+        self.outlasts = outlasts
     }
 }
 
@@ -62,7 +77,11 @@ package struct GroupFailure: Error, Equatable, Sendable {
         self.reason = reason
     }
 
+    /// Whether it is not about the program, so that a client may repeat that.
+    package var isTransient: Bool { kind == .unavailable || kind == .busy || kind == .expired }
+
     static let busy: Self = Self(.busy, "too many requests wait for the group: try again later")
+    static let occupied: Self = Self(.busy, "the database or table was busy with long requests")
     static let timeout: Self = Self(.unavailable, "no owner of the group has answered in time")
     static let rowsAreElsewhere: Self = Self(.unavailable, "the node lacks many of the group's rows: try again later")
     static let rowsAreLost: Self = Self(.damaged, "no owner has some of the group's rows: restore it, or clear it")

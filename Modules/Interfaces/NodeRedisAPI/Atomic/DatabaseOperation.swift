@@ -53,8 +53,3 @@ final class DatabaseOperation {
         return Reply(failure.kind == .busy ? .tryAgain : .clusterDown, "not applied: \(failure.reason)")
     }
 }
-
-extension GroupFailure {
-    /// Whether it is not about the program, so that a client may repeat that.
-    var isTransient: Bool { kind == .unavailable || kind == .busy || kind == .expired }
-}

@@ -14,6 +14,9 @@ extension ClusterView {
         return holders.filter { !sick.passesOver($0) } + holders.filter(sick.passesOver) + others
     }
 
+    /// Whether any member cannot be reached.
+    package var isMemberMissing: Bool { !ring.members.indices.allSatisfy(isReachable(at:)) }
+
     /// Returns those of some groups that this node runs, with the boot IDs of their replicas. A removal changes the
     /// replicas, and `--accept-loss` takes a start, so these change whenever copies may have been given up.
     package func placements(of groups: [ByteBuffer]) -> [ByteBuffer: [UInt64]] {

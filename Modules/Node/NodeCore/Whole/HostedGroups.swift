@@ -76,6 +76,7 @@ package final class HostedGroups {
     }
 
     func adopt(_ view: ClusterView) {
+        post(.reachChanged(isMemberMissing: view.isMemberMissing))
         post(.placementChanged { [keys = configuration.keys] in view.runners(forHead: keys.head(of: $0)) })
     }
 

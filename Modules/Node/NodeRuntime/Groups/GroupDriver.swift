@@ -165,6 +165,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
             endpoints.update(from: next, on: peers)
             plane.receive(
                 .placementChanged { next.runners(forHead: GroupKeys.standard.head(of: $0)) }, at: now, into: &effects)
+            plane.receive(.reachChanged(isMemberMissing: next.isMemberMissing), at: now, into: &effects)
             upkeep.adopt(next)
         case .reconnect(let node):
             peers?.retry(node)

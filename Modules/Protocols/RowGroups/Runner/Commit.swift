@@ -37,6 +37,12 @@ struct Commit {
         if isHeadKnown { context.emit(.run(batch)) } else { enter(.loading, .readHead(isAtomic: false), &context) }
     }
 
+    var isRunning: Bool {
+        if case .running = phase { true } else { false }
+    }
+
+    func awaits(_ call: UInt64) -> Bool { calls.contains(call) }
+
     mutating func handle(_ result: BatchResult, _ context: inout GroupContext) -> Outcome? {
         switch result.kind {
         case .needsPage(let page):

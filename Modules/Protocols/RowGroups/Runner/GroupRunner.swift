@@ -22,6 +22,7 @@ struct GroupRunner {
     private var lastSerial: UInt64 = 0
     private var load: (jobs: Int, bytes: Int) = (0, 0)
 
+    private var activity: Activity = Activity()
     private var leases: Leases = Leases()
     private var acknowledged: Set<RequestID> = []
     private var withdrawn: Set<RequestID> = []
@@ -40,7 +41,7 @@ struct GroupRunner {
         }
         var answer: GroupAnswer.Kind? = .pong
         switch question.kind {
-        case .ping: break
+        case .ping: if activity.isAtWork, !queue.isEmpty { answer = .declined(.occupied) }
         case .withdraw(let number): withdrawn.insert(RequestID(sender: question.sender, number: number))
         case .run(let attempt): answer = admit(.run(attempt), of: question, caller, at: context.now)
         case .renew(let epoch, let keeping):
@@ -52,18 +53,22 @@ struct GroupRunner {
     mutating func lose(_ node: NodeID) { lostNodes.insert(node) }
 
     mutating func handle(_ result: BatchResult, _ context: inout GroupContext) {
+        activity.noteEndOfRun()
         if let outcome = commit?.handle(result, &context) { finish(outcome, &context) }
     }
 
     mutating func handle(_ result: StoreResult, of call: UInt64, _ context: inout GroupContext) {
         sweeper.handle(result, of: call)
+        if case .written = result, commit?.awaits(call) == true { activity.noteProgress() }
         if let outcome = commit?.handle(result, of: call, &context) { finish(outcome, &context) }
     }
 
     mutating func tick(_ context: inout GroupContext) {
         hasTicked = true
         shortage = shortage.flatMap { $0.ticks > 0 ? ($0.failure, $0.ticks - 1) : nil }
+        activity.tick(isRunning: commit?.isRunning == true)
         leases.tick(with: known?.head, limit: context.limits.leaseTicks)
+        if context.isMemberMissing { leases.spareSessions(ticks: context.limits.leaseTicks) }
         sweeper.tick()
     }
 
@@ -115,8 +120,8 @@ struct GroupRunner {
         }
         let reason: (Job) -> GroupFailure? = { [withdrawn, lostNodes, leases] job in
             if job.request.map(withdrawn.contains) == true { return .withdrawn }
-            return job.end <= now || lostNodes.contains(job.caller.node) || leases.age(of: job.sender) > silence
-                ? .timeout : nil
+            if lostNodes.contains(job.caller.node) || leases.age(of: job.sender) > silence { return .timeout }
+            return job.end <= now ? .occupied : nil
         }
         (withdrawn, lostNodes) = ([], [])
         for waiter in room.remove(where: { $0.endOfPatience <= now || reason($0) != nil }) {
@@ -168,6 +173,7 @@ struct GroupRunner {
     }
 
     private mutating func adopt(_ proposal: BatchResult.Proposal, of batch: GroupBatch, _ context: inout GroupContext) {
+        activity.noteProgress()
         queue.removeFirst(proposal.jobCount)
         room = proposal.room
         for (job, kind) in proposal.answers { answer(job, kind, &context) }

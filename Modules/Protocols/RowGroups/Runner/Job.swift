@@ -31,6 +31,6 @@ struct Job: Sendable {
     /// Its place among waiting jobs: when it has arrived at its sender, so that a failover keeps the order.
     var rank: (Instant, UInt64) { (arrival.advanced(by: .zero - (attempt?.age ?? .zero)), serial) }
     var endOfPatience: Instant { arrival.advanced(by: attempt?.patience ?? .zero) }
-    /// When its sender has given up.
+    /// The time from which it must not begin.
     var end: Instant { attempt.map { arrival.advanced(by: $0.lifetime) } ?? .distantFuture }
 }

@@ -6,25 +6,9 @@ import StateMachines
 /// An attempt whose outcome is unknown is repeated only under a later ticket of the same session. That ticket has
 /// voided the attempt, so the head either has its receipt or never will.
 struct GroupSender {
-    private struct Pending {
-        let client: UInt64
-        var request: GroupRequest
-        let arrival: Instant
-        /// The attempt that waits for its answer.
-        var attempt: (call: UInt64, ticket: Ticket?)?
-        /// The session in which an earlier attempt may have been applied.
-        var doubt: UInt64?
-        /// Since when it has had no attempt. A patient request does not outwait an outage.
-        var heldSince: Instant
-        var isWithdrawn: Bool = false
-
-        var end: Instant { arrival.advanced(by: request.patience + request.timeout) }
-        var deadline: Instant { attempt == nil ? min(end, heldSince.advanced(by: request.timeout)) : end }
-    }
-
     private let id: UInt64
     /// By number. Iterated only in their order.
-    private var pending: [UInt64: Pending] = [:]
+    private var pending: [UInt64: PendingRequest] = [:]
     private var byteCount: Int = 0
     private var lastNumber: UInt64 = 0
     /// The number of each attempt's request, by call.
@@ -46,6 +30,8 @@ struct GroupSender {
     private var backoff: Backoff = Backoff()
     private var pausedUntil: Instant?
     private var lastFailure: GroupFailure = .timeout
+    /// When a runner has last said that it is at work.
+    private var lastWork: Instant?
     private var alarm: Instant?
 
     init(id: UInt64) {
@@ -63,14 +49,14 @@ struct GroupSender {
         }
         lastNumber += 1
         byteCount += request.program.readableBytes
-        pending[lastNumber] = Pending(client: client, request: request, arrival: context.now, heldSince: context.now)
+        pending[lastNumber] = PendingRequest(request, of: client, at: context.now)
         hold(lastNumber, &context)
     }
 
     /// Ends a client's request as soon as possible. O(requests).
     mutating func withdraw(client: UInt64, _ context: inout GroupContext) {
         guard let (number, entry) = pending.first(where: { $0.value.client == client }) else { return }
-        pending[number]?.isWithdrawn = true
+        pending[number]?.withdraw(at: context.now)
         if entry.attempt != nil {
             ask(.withdraw(number: number), &context)
         } else if entry.doubt == nil {
@@ -88,7 +74,10 @@ struct GroupSender {
         guard node == runner else { return }
         silentTicks = 0
         if answer.call == renewal { return finishRenewal(answer.kind, &context) }
-        guard let number = calls[answer.call] else { return }
+        guard let number = calls[answer.call] else {
+            if case .declined(let failure) = answer.kind, failure.kind == .busy { lastWork = context.now }
+            return
+        }
         switch answer.kind {
         case .done(let output, let hasReceipt):
             if hasReceipt { acknowledged.append(number) }
@@ -98,6 +87,11 @@ struct GroupSender {
         case .outputIsLost:
             acknowledged.append(number)
             finish(number, .unknown(Self.outputIsLost), &context)
+        case .failed(let failure) where failure.kind == .unavailable && pending[number]?.outlastsOutage == true:
+            // The runner works, but the program needs a page or the time of a member that is missing.
+            pending[number]?.doubt = nil
+            pending[number]?.restsUntil = context.now.advanced(by: context.limits.tick)
+            hold(number, &context)
         case .failed(let failure):
             finish(number, .notApplied(failure), &context)
         case .needsTicket:
@@ -107,7 +101,7 @@ struct GroupSender {
         case .declined(let failure):
             let isFinal: Bool = failure.kind != .unavailable && pending[number]?.doubt == nil
             guard !isFinal else { return finish(number, .notApplied(failure), &context) }
-            // Without a majority there is no new ticket, so a patient request fails too.
+            // Without a majority there is no new ticket, so the request stays here and is not in doubt.
             if pending[number]?.attempt?.ticket == ticket { ticket = nil }
             hold(number, &context)
             note(failure, &context)
@@ -150,15 +144,16 @@ struct GroupSender {
 
     private mutating func send(_ number: UInt64, _ context: inout GroupContext) {
         guard let entry = pending[number] else { return }
+        guard context.now < entry.latestStart else { return giveUp(number, .occupied, &context) }
         let own: Ticket? = entry.request.isRead ? nil : ticket
-        guard entry.request.isRead || own != nil else { return held.append(number) }
+        guard entry.request.isRead || own != nil, entry.restsUntil <= context.now else { return held.append(number) }
         if let doubt = entry.doubt, doubt != own?.session, !PlantedBug.lostSessionIsIgnored.isPlanted {
             return finish(number, .unknown(Self.sessionIsLost), &context)
         }
         let age: Duration = entry.arrival.duration(to: context.now)
         let attempt: GroupQuestion.Attempt = GroupQuestion.Attempt(
             number: number, ticket: own, program: entry.request.program, age: age,
-            patience: max(entry.request.patience - age, .zero), lifetime: context.now.duration(to: entry.end),
+            patience: max(entry.request.patience - age, .zero), lifetime: context.now.duration(to: entry.latestStart),
             isWithdrawn: entry.isWithdrawn)
         let call: UInt64 = ask(.run(attempt), &context)
         pending[number]?.attempt = (call, own)
@@ -231,11 +226,26 @@ struct GroupSender {
 
     private mutating func expire(_ context: inout GroupContext) {
         let now: Instant = context.now
+        for number in Array(pending.keys) { extend(number, within: context) }
+        let silence: Duration = context.limits.tick * context.limits.silenceTicks
+        let isRunnerBusy: Bool = lastWork.map { $0.duration(to: now) <= silence } ?? false
         for number in pending.filter({ $0.value.deadline <= now }).keys.sorted() {
-            giveUp(number, lastFailure, &context)
+            if let entry = pending[number], entry.attempt != nil, now < entry.latestStart {
+                ask(.withdraw(number: number), &context)
+            }
+            giveUp(number, isRunnerBusy && lastFailure.isTransient ? .occupied : lastFailure, &context)
         }
         held = held.filter { pending[$0] != nil }
         alarm = pending.values.lazy.map(\.deadline).min()
+    }
+
+    /// Gives a request more time if it outlasts what delays it.
+    private mutating func extend(_ number: UInt64, within context: GroupContext) {
+        if pending[number]?.outlastsOutage == true, lastFailure.isTransient {
+            pending[number]?.restartTimeout(at: context.now.advanced(by: context.limits.tick))
+        } else if let lastWork, pending[number]?.request.outlasts != .nothing {
+            pending[number]?.restartTimeout(at: lastWork)
+        }
     }
 
     private mutating func giveUp(_ number: UInt64, _ failure: GroupFailure, _ context: inout GroupContext) {

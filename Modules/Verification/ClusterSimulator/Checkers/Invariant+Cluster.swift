@@ -19,6 +19,7 @@ extension Invariant {
 
     static let ofGroups: [Invariant] = [
         .groupsAreLinearizable, .programsRunOnce, .headsHaveTheirPages, .groupsLeaveNothing, .waitersAreServed,
+        .delaysAreOutlasted,
     ]
     static let ofTables: [Invariant] = [
         .tablesAreSerializable, .repetitionsCountOnce, .firstTriesCount, .indexesEqualTables, .tablesLeaveNothing,
@@ -171,6 +172,8 @@ extension Invariant {
         "groupsLeaveNothing", "in the end a group has no other page, and no session, pin or draft")
     package static let waitersAreServed: Invariant = Invariant(
         "waitersAreServed", "programs that wait for a row get it in the order of their arrival")
+    package static let delaysAreOutlasted: Invariant = Invariant(
+        "delaysAreOutlasted", "waiters outlast an outage, and all commands a runner that is at work")
     package static let tablesAreSerializable: Invariant = Invariant(
         "tablesAreSerializable", "transactions, writes and reads of items and indexes are strictly serializable")
     package static let repetitionsCountOnce: Invariant = Invariant(

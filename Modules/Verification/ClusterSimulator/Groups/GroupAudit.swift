@@ -14,6 +14,11 @@ struct GroupAudit<Cluster: GroupCluster> {
     /// Stops the clients, and checks that each request ends.
     func stopClients() throws(Violation) {
         clients.isStopped = true
+        try run(5 * second) { false }
+        // A waiter would never end in a cluster that has lost a majority for good.
+        for number in clients.requests.indices where clients.isPending(number, in: cluster) {
+            if case .take = clients.oracle.programs[number] { clients.withdraw(number, in: cluster) }
+        }
         try run(15 * second) { false }
         if let number = clients.requests.indices.first(where: { clients.isPending($0, in: cluster) }) {
             throw Violation(.answeredInTime, "request \(number) for a group has no outcome")
@@ -35,6 +40,37 @@ struct GroupAudit<Cluster: GroupCluster> {
                 throw Violation(.waitersAreServed, "request \(waiter) has waited longest, and does not get its row")
             }
         }
+    }
+
+    /// Lets two clients wait at a node through an outage, during which the patience of one ends.
+    func checkWaiters(at node: Int, givingAt giver: Int, through outage: () throws(Violation) -> Void) throws(Violation)
+    {
+        try complete(.take, for: 0, at: giver)
+        let hasty = clients.send(.take, for: 0, to: node, in: cluster, patience: .seconds(2), endures: true)
+        let patient = clients.send(.take, for: 0, to: node, in: cluster, patience: .seconds(3600), endures: true)
+        try run(second) { false }
+        try outage()
+        try awaitOutput(of: hasty, within: 5 * second, after: "an outage")
+        try complete(.give, for: 0, at: giver)
+        try awaitOutput(of: patient, within: 5 * second, after: "an outage")
+    }
+
+    /// Sends a write and a read to each node, while the runner is busy for some nanoseconds.
+    func checkRequests(behindProgramOf duration: Int64) throws(Violation) {
+        var numbers: [Int] = []
+        for node in cluster.groupNodes {
+            for program in [GroupProgram.give, .read(seed: nil)] {
+                numbers.append(clients.send(program, for: 0, to: node, in: cluster, endures: true))
+            }
+        }
+        for number in numbers { try awaitOutput(of: number, within: duration + 5 * second, after: "a long program") }
+    }
+
+    private func awaitOutput(of number: Int, within duration: Int64, after delay: String) throws(Violation) {
+        try run(duration) { clients.requests[number].outcome != nil }
+        if case .done = clients.requests[number].outcome { return }
+        let outcome: String = clients.requests[number].outcome.map { "\($0)" } ?? "no outcome"
+        throw Violation(.delaysAreOutlasted, "after \(delay), request \(number) has \(outcome)")
     }
 
     /// Reads all rows, sweeps, and compares the stored pages with those that the heads name.

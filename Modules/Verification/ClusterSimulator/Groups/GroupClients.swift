@@ -43,6 +43,8 @@ final class GroupClients {
     private var clients: [Client]
     /// The requests whose programs go on with that of the next one. Never iterated.
     private var withSecondStep: Set<Int> = []
+    /// The requests that have to outlast an outage. Never iterated.
+    private var enduring: Set<Int> = []
     private var generator: SeededGenerator
     /// Until when nobody begins anything in the second group.
     private var restsUntil: Int64 = 0
@@ -83,9 +85,7 @@ final class GroupClients {
         cluster.scheduleGroupTurn(of: index, after: generator.logUniform(2_000_000...1_000_000_000) * slowdown)
         if let number = clients[index].request {
             guard !isPending(number, in: cluster) else {
-                let withdrawal: GroupEvent = .withdrawn(
-                    group: Self.names[requests[number].group], client: UInt64(number))
-                if generator.chance(1, in: 40) { cluster.send(withdrawal, to: requests[number].node) }
+                if generator.chance(1, in: 40) { withdraw(number, in: cluster) }
                 return
             }
             clients[index] = Client()
@@ -97,13 +97,21 @@ final class GroupClients {
         }
         clients[index].request = send(
             clients[index].plan.removeFirst(), for: clients[index].group, to: node, in: cluster, of: index,
-            patience: .nanoseconds(generator.logUniform(1_000_000...4_000_000_000)))
+            patience: .nanoseconds(generator.logUniform(1_000_000...4_000_000_000)), endures: generator.chance(1, in: 2)
+        )
     }
 
-    /// Sends a request, and returns its number. Only a take has the patience.
+    func withdraw(_ number: Int, in cluster: some GroupCluster) {
+        enduring.remove(number)
+        let request = requests[number]
+        cluster.send(.withdrawn(group: Self.names[request.group], client: UInt64(number)), to: request.node)
+    }
+
+    /// Sends a request, and returns its number. Only a take has the patience. One that `endures` waits as a command of
+    /// the atomic port does.
     func send(
         _ program: GroupProgram, for group: Int, to node: Int, in cluster: some GroupCluster, of client: Int? = nil,
-        patience: Duration = .zero
+        patience: Duration = .zero, endures: Bool = false
     ) -> Int {
         let (number, isGuessWrong): (Int, Bool) = (requests.count, generator.chance(1, in: 10))
         var bytes: ByteBuffer = oracle.add(program)
@@ -113,12 +121,14 @@ final class GroupClients {
             bytes.writeImmutableBuffer(oracle.add(steps[Int(generator.below(4))]))
             withSecondStep.insert(number)
         }
+        let delay: GroupRequest.Endurance = endures ? .busyRunner : .nothing
         let request: GroupRequest =
             switch program {
-            case .read, .readPin: GroupRequest(program: bytes, isRead: !isGuessWrong)
-            case .take: GroupRequest(program: bytes, patience: patience)
-            default: GroupRequest(program: bytes, isRead: isGuessWrong)
+            case .read, .readPin: GroupRequest(program: bytes, isRead: !isGuessWrong, outlasts: delay)
+            case .take: GroupRequest(program: bytes, patience: patience, outlasts: endures ? .outage : .nothing)
+            default: GroupRequest(program: bytes, isRead: isGuessWrong, outlasts: delay)
             }
+        if request.outlasts == .outage { enduring.insert(number) }
         requests.append(
             Request(
                 client: client, group: group, node: node, life: cluster.life(of: node), began: cluster.now,
@@ -134,6 +144,9 @@ final class GroupClients {
         guard request.outcome == nil else { throw Violation(.programsRunOnce, "request \(number) has two outcomes") }
         requests[number].outcome = outcome
         if let violation = oracle.violation { throw violation }
+        if enduring.remove(number) != nil, outcome.failure?.kind == .unavailable {
+            throw Violation(.delaysAreOutlasted, "request \(number) has stopped waiting: \(outcome)")
+        }
         switch outcome {
         case .done(let output):
             let run: GroupOracle.Run = oracle.run(of: output)

@@ -37,6 +37,10 @@ final class GroupDrill: GroupCluster {
     /// One step in this many has a fault; none if it is 0.
     private var rarity: UInt64
     private var areDeletesFailing: Bool = false
+    /// The nodes that reach neither another node nor the store.
+    private var cutOff: [Int] = []
+    /// No batch ends before this time.
+    private var busyUntil: Int64 = 0
 
     init(seed: UInt64) {
         clients = GroupClients(seed: seed)
@@ -62,6 +66,9 @@ final class GroupDrill: GroupCluster {
             try audit.checkWaiters(at: [3], givingAt: 1)
             prefer(0, at: 3)
             try audit.checkWaiters(at: [2, 0, 1], givingAt: 1)
+            try audit.checkWaiters(at: 3, givingAt: 1, through: runOutage)
+            busyUntil = now + 20 * FaultInjector.second
+            try audit.checkRequests(behindProgramOf: busyUntil - now)
             if generator.chance(1, in: 2) { try outliveHead(audit) }
             try audit.checkPages { (store[$0]?.head, store[$0]?.pages ?? [:]) }
             return nil
@@ -102,10 +109,7 @@ final class GroupDrill: GroupCluster {
         let (kind, other): (UInt64, Int) = (generator.below(8), Int(generator.below(4)))
         for node in groupNodes where generator.chance(1, in: 3) {
             switch kind {
-            case 0:
-                nodes[node] = Node(plane: makePlane(of: node), life: nodes[node].life + 1)
-                prefer(0, at: node)
-                for peer in groupNodes where peer != node { deliver(.lost(Self.id(node)), to: peer, after: delay()) }
+            case 0: restart(node)
             case 1, 2:
                 // What is on its way in the old connection may arrive after what the new one brings.
                 arrivals[World.pair(node, other)] = nil
@@ -114,6 +118,21 @@ final class GroupDrill: GroupCluster {
             default: prefer(kind == 5 ? other : 0, at: node)
             }
         }
+    }
+
+    /// Cuts off the last node, or each one, for longer than a lease. The runner may be restarted meanwhile.
+    private func runOutage() throws(Violation) {
+        cutOff = generator.chance(1, in: 2) ? [3] : groupNodes
+        if generator.chance(1, in: 3) { restart(0) }
+        for node in groupNodes { send(.reachChanged(isMemberMissing: true), to: node) }
+        try run(for: 30 * FaultInjector.second) { false }
+        cutOff = []
+        for node in groupNodes {
+            for peer in groupNodes where peer != node { send(.lost(Self.id(peer)), to: node) }
+        }
+        // The leases here are shorter than the time for which a sender avoids a runner.
+        try run(for: 5 * FaultInjector.second) { false }
+        for node in groupNodes { send(.reachChanged(isMemberMissing: false), to: node) }
     }
 
     /// Lets the pages of a group stay until its head was deleted and made again.
@@ -132,6 +151,12 @@ final class GroupDrill: GroupCluster {
 
     private func makePlane(of node: Int) -> GroupPlane {
         GroupPlane(own: Self.id(node), limits: clients.limits, seed: generator.next())
+    }
+
+    private func restart(_ node: Int) {
+        nodes[node] = Node(plane: makePlane(of: node), life: nodes[node].life + 1)
+        prefer(0, at: node)
+        for peer in groupNodes where peer != node { deliver(.lost(Self.id(node)), to: peer, after: delay()) }
     }
 
     private func prefer(_ runner: Int, at node: Int) {
@@ -163,6 +188,7 @@ final class GroupDrill: GroupCluster {
             if nodes[node].life == life { deliver(event, to: node, after: delay()) }
         }
         func transmit(_ event: GroupEvent, to peer: NodeID) {
+            guard !cutOff.contains(node), !cutOff.contains(Int(peer.low)) else { return }
             let pair: Int = World.pair(node, Int(peer.low))
             let arrival: Int64 = max(now + delay(), (arrivals[pair] ?? 0) + 1)
             arrivals[pair] = arrival
@@ -176,10 +202,12 @@ final class GroupDrill: GroupCluster {
         case .answer(let answer, let caller):
             transmit(.answered(answer, by: Self.id(node)), to: caller.node)
         case .run(let batch):
-            after(delay()) { [self] in
+            after(max(delay(), busyUntil - now)) { [self] in
                 let load: (PageName) -> ByteBuffer? = { self.isFaulty() ? nil : self.store[batch.group]?.pages[$0] }
                 report(.ran(batch.perform(interpreter: clients.oracle.interpret, load: load)))
             }
+        case .store(_, _, let number, _) where cutOff.contains(node):
+            report(.stored(.failed(GroupFailure(.unavailable, "no majority"), isCertain: true), call: number))
         case .store(.deletePage, _, let number, _) where areDeletesFailing:
             report(.stored(.failed(GroupFailure(.unavailable, "a fault"), isCertain: true), call: number))
         case .store(.writePage, _, let number, usesReserve: false) where isFaulty() && generator.chance(1, in: 8):

@@ -144,7 +144,7 @@ extension PlantedBug {
             .load
         case .headPrecedesItsPages, .pageNamesRepeat, .headIDRepeats, .failedFlushDeletesPages, .sweepUsesEarlierHead,
             .sweepOnlyReadsHead, .sweepIgnoresDrafts, .oldTicketIsAdmitted, .lostSessionIsIgnored,
-            .foreignWriteWakesNobody:
+            .foreignWriteWakesNobody, .waiterGivesUpInOutage, .sessionEndsInOutage, .longProgramTimesOut:
             .groups
         case .intentPrecedesRecord, .recordEndsBeforeIntents, .writePassesIntent, .checkLeavesNoIntent,
             .abortedAttemptCommits, .unknownPrepareIsRepeated, .attemptIsReused, .unknownCommitAborts,
