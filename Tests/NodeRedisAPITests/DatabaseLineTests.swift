@@ -103,6 +103,50 @@ private final class SlowShutdown: ChannelOutboundHandler {
         #expect(!client.channel.isActive)
     }
 
+    @Test(arguments: [
+        ("GET a", GroupRequest.Endurance.busyRunner), ("EVAL return 0", .busyRunner), ("BRPOP q 1", .outage),
+        ("BLMOVE a b LEFT LEFT 0", .outage), ("XREAD BLOCK 5 STREAMS s $", .outage), ("XREAD STREAMS s 0", .busyRunner),
+    ])
+    func `only a blocking command outlasts an outage`(command: String, endurance: GroupRequest.Endurance) {
+        client.send(command)
+        let requests = groups.held.withLock { $0.map(\.request) }
+        #expect(requests.map(\.outlasts) == [endurance])
+    }
+
+    @Test func `the second step of a blocked command can be withdrawn even if its time is over`() {
+        var output = StepOutput()
+        output.sequel = ["XREAD", "BLOCK", "5", "STREAMS", "s", "0-0"].map(ByteBuffer.init(string:))
+        client.send("XREAD BLOCK 5 STREAMS s $")
+        client.wait(.seconds(9))
+        #expect(end(.done(output.encoded)) == "")
+        let requests = groups.held.withLock { $0.map(\.request) }
+        #expect(requests.map(\.patience) == [.nanoseconds(1)])
+    }
+
+    @Test func `commands can fail in the ways that clients retry`() throws {
+        var configuration = RedisAPIConfiguration()
+        configuration.isAtomic = true
+        configuration.reconnectsInOutage = true
+        let client = try TestConnection(configuration: configuration, groups: groups)
+        func replies(to commands: String..., after outcome: GroupOutcome) -> String {
+            for command in commands { client.send(command) }
+            _ = end(outcome)
+            return client.replies()
+        }
+        let down = GroupFailure(.unavailable, "down")
+        #expect(
+            replies(to: "INCR a", "DEL a", after: .notApplied(down))
+                == "-LOADING not applied: down|-LOADING not applied: an earlier write of this connection has failed|")
+        #expect(replies(to: "GET a", after: .unknown(down)) == "-LOADING not applied: down|")
+        #expect(replies(to: "INCR a", after: .notApplied(GroupFailure(.full, "full"))) == "-REFUSED not applied: full|")
+        var output = StepOutput()
+        output.reply = .error("TRYAGAIN made up")
+        #expect(replies(to: "EVAL return 0", after: .done(output.encoded)) == "-TRYAGAIN made up|")
+        #expect(replies(to: "INCR a", "DEL a", after: .unknown(down)) == "" && sent.isEmpty)
+        client.wait(.seconds(2))
+        #expect(!client.channel.isActive)
+    }
+
     @Test func `a node that stops withdraws a blocked command, and delivers what that has taken meanwhile`() {
         client.send("BLPOP q 0")
         client.channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent())

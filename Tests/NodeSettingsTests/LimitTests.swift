@@ -80,6 +80,7 @@ import Testing
             rejected: ["0", "7340033", "1GiB", "1MB", "1mib", "1 MiB", "1.5MiB", "9223372036854775807KiB", "KiB"]),
         Limit("redis-strict", accepted: ["on", "off"], rejected: words + ["true"]),
         Limit("redis-multi", accepted: ["batches", "per-key"], rejected: words + ["perKey"]),
+        Limit("redis-outage", accepted: ["codes", "reconnect"], rejected: words + ["on"]),
         Limit("redis-flush", accepted: ["numbered", "all"], rejected: words + ["on"]),
         Limit("script-time-limit", accepted: ["10ms", "1m"], rejected: ["9ms", "61s", "5", "never"]),
         Limit("invocation-ids", accepted: ["trust", "ignore"], rejected: words + ["on"]),

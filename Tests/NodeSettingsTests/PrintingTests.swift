@@ -52,6 +52,7 @@ import Testing
                 max-value-size: "1MiB"
                 redis-strict: "off"
                 redis-multi: batches
+                redis-outage: codes
                 redis-flush: numbered
                 script-time-limit: "2s"
                 invocation-ids: trust
@@ -116,6 +117,7 @@ import Testing
                 max-value-size: "512KiB"
                 redis-strict: "on"
                 redis-multi: per-key
+                redis-outage: reconnect
                 redis-flush: all
                 script-time-limit: "200ms"
                 invocation-ids: ignore

@@ -114,6 +114,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("max-value-size", "512KiB", "7MiB") { $0.server.valueByteLimit == 524_288 },
         Sample("redis-strict", "on", "off") { $0.isRedisStrict },
         Sample("redis-multi", "per-key", "batches") { $0.redisMulti == .perKey },
+        Sample("redis-outage", "reconnect", "codes") { $0.redisOutage == .reconnect },
         Sample("redis-flush", "all", "numbered") { $0.redisFlush == .all },
         Sample("script-time-limit", "200ms", "3s") { $0.server.scriptTimeLimit == .milliseconds(200) },
         Sample("invocation-ids", "ignore", "trust") { $0.invocationIDs == .ignore },

@@ -125,6 +125,9 @@ let goldenHelp = """
       --redis-multi <batches|per-key>
                               Which transactions of Redis clients may have several keys: mere batches,
                               or all. Each key is atomic. (default: batches)
+      --redis-outage <codes|reconnect>
+                              How commands fail at the atomic port in an outage: with explicit codes,
+                              or so that clients retry. (default: codes)
       --redis-flush <numbered|all>
                               Which databases Redis clients may flush: 1 to 15, or also 0, which has
                               the keys of other clients. (default: numbered)

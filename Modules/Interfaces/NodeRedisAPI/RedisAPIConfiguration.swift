@@ -33,6 +33,8 @@ public struct RedisAPIConfiguration: Sendable {
     package var isSentinel: Bool = false
     /// What the atomic port and the Sentinel port know about who can serve.
     package var failover: FailoverWatch?
+    /// Whether commands fail in an outage as those of a Redis do: with `LOADING`, or with the end of the connection.
+    package var reconnectsInOutage: Bool = false
     /// Whether every write is an atomic operation that never gives way, and every read is strict.
     package var isStrict = false
     /// Whether any transaction may have several keys, and is then atomic only for each.

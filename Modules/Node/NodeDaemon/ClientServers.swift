@@ -60,6 +60,7 @@ struct ClientServers {
         settings.commandByteLimit = min(settings.commandByteLimit, settings.inputByteLimit)
         settings.isStrict = configuration.isRedisStrict
         settings.runsTransactionsPerKey = configuration.redisMulti == .perKey
+        settings.reconnectsInOutage = isAtomic && configuration.redisOutage == .reconnect
         settings.flushesAll = configuration.redisFlush == .all
         settings.scriptTimeLimit = configuration.server.scriptTimeLimit
         settings.isOnDisk = configuration.server.engine == .log

@@ -179,6 +179,9 @@ extension DaemonConfiguration: Configurable {
                 "redis-multi", \.redisMulti, .choice,
                 "Which transactions of Redis clients may have several keys: mere batches, or all. Each key is atomic."),
             Setting(
+                "redis-outage", \.redisOutage, .choice,
+                "How commands fail at the atomic port in an outage: with explicit codes, or so that clients retry."),
+            Setting(
                 "redis-flush", \.redisFlush, .choice,
                 "Which databases Redis clients may flush: 1 to 15, or also 0, which has the keys of other clients."),
             Setting(

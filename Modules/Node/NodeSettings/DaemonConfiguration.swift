@@ -23,6 +23,14 @@ public struct DaemonConfiguration: Sendable {
         case all
     }
 
+    /// What a client of the atomic port gets in an outage.
+    package enum RedisOutage: String, CaseIterable, Sendable {
+        /// An error that tells whether the command may have been applied.
+        case codes
+        /// What makes the clients of Redis try again.
+        case reconnect
+    }
+
     /// Whether the invocation ID of an AWS SDK makes its retries count once.
     package enum InvocationIDs: String, CaseIterable, Sendable {
         case trust
@@ -45,6 +53,7 @@ public struct DaemonConfiguration: Sendable {
     package var isRedisStrict = false
     package var redisMulti = RedisMulti.batches
     package var redisFlush = RedisFlush.numbered
+    package var redisOutage: RedisOutage = .codes
     package var invocationIDs: InvocationIDs = .trust
     /// Where the path of the secret's file was given.
     var secretFileOrigin: SettingOrigin = .flag("secret-file")

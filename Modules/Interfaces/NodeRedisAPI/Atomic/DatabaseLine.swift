@@ -70,7 +70,7 @@ final class DatabaseLine {
                 $0.writeImmutableBuffer($1.operation.program)
             },
             isRead: !flight.commands.contains { $0.operation.isWrite }, patience: first.patience ?? .zero,
-            timeout: first.timeout ?? port.timeout)
+            timeout: first.timeout ?? port.timeout, outlasts: first.endurance)
         let writes: Bool = !request.isRead && !first.step.options.contains(.readOnly)
         let open: OpenQuery? = try port.gate.perform(
             request, on: DatabaseStep.groups[first.step.database],
@@ -113,13 +113,15 @@ final class DatabaseLine {
         for ((pending, operation), output) in zip(flight.commands, outputs) {
             port.record(output, of: operation, by: flight.connection.session.client)
             if output.hasWritten { pending.mayHaveWritten = true }
+            pending.hasReplyOfScript = operation.isScript
             if output.sequel.isEmpty {
                 flight.connection.pipeline.finish(pending, with: operation.command(after: output.reply))
             } else if case .unblocked(let reply) = interruption {
                 flight.connection.pipeline.finish(pending, with: .reply(reply))
             } else {
                 pending.databaseOperation?.replace(work: .call(.command(output.sequel)))
-                pending.databaseOperation?.patience? -= Duration(now - flight.sent)
+                // Only a request with some patience can be withdrawn.
+                operation.patience = operation.patience.map { max($0 - Duration(now - flight.sent), .nanoseconds(1)) }
             }
         }
         flight.connection.chargeLargeAmounts()
@@ -131,7 +133,8 @@ final class DatabaseLine {
         )
         switch end(flight) {
         case .disconnected: return first.endsConnection = true
-        case .unblocked(let reply) where !isUncertain: return connection.pipeline.finish(first, with: .reply(reply))
+        case .unblocked(let reply) where !isUncertain || !operation.isWrite:
+            return connection.pipeline.finish(first, with: .reply(reply))
         case .unblocked, nil: break
         }
         guard isUncertain || failure.isTransient else {
@@ -146,10 +149,11 @@ final class DatabaseLine {
             }
             return
         }
+        let reconnects = connection.api.configuration.reconnectsInOutage && failure.isTransient
         for (pending, operation) in flight.commands {
             if operation.isWrite { connection.pipeline.noteUnsettledWrite(of: pending, isUncertain: isUncertain) }
             pending.tally?.blame = isUncertain ? .failed : CallOutcome(of: failure)
-            pending.endsConnection = isUncertain && operation.isScript
+            pending.endsConnection = isUncertain && (operation.isScript || reconnects && operation.isWrite)
             connection.pipeline.finish(
                 pending, with: operation.command(after: operation.error(for: failure, isUncertain: isUncertain)))
         }

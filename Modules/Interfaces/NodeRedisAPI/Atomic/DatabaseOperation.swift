@@ -29,6 +29,9 @@ final class DatabaseOperation {
     /// Whether it is sent alone, and later commands wait for it.
     var isBarrier: Bool { patience != nil || next != nil }
 
+    /// What it waits for beyond its timeout.
+    var endurance: GroupRequest.Endurance { patience != nil ? .outage : timeout == nil ? .busyRunner : .nothing }
+
     var isScript: Bool {
         if case .call(.script) = step.work { true } else { false }
     }

@@ -50,4 +50,10 @@ extension Reply {
         guard case .error(let text) = self else { return false }
         return text.hasPrefix("TRYAGAIN ") || text.hasPrefix("CLUSTERDOWN ")
     }
+
+    /// The reply with the code `LOADING` if it invites a retry. Clients of a standalone Redis know only that one.
+    var asLoading: Reply {
+        guard invitesRetry, case .error(let text) = self else { return self }
+        return .error("LOADING\(text.drop { $0 != " " })")
+    }
 }

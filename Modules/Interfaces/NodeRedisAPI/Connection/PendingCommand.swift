@@ -16,6 +16,8 @@ final class PendingCommand {
     private(set) var reply: Reply?
     /// Whether the connection has to end instead of sending the reply.
     var endsConnection = false
+    /// Whether a script has made the reply, which may then be any error.
+    var hasReplyOfScript: Bool = false
     /// The query of this round, until it is asked.
     var query: Command.Query?
     /// The round at the atomic port, until it has its reply.

@@ -62,6 +62,8 @@ struct Pipeline {
     /// The reads that have to be repeated. They count as in progress.
     private var deferred: [Step] = []
     private let budget: ReplyBudget
+    /// Whether errors that invite a retry get the code `LOADING`.
+    private let reportsLoading: Bool
     /// The size of the largest recent value, which fades with each result. The first guess allows 16 operations.
     private var expectedValueBytes = byteTarget / 16
     /// The memory that the commands take without their replies, in bytes.
@@ -77,8 +79,9 @@ struct Pipeline {
     /// The reads that have found a value, and those that have not, since the connection has last reported them.
     var lookups = (hits: 0, misses: 0)
 
-    init(within budget: ReplyBudget, allowsBulkLoads: Bool) {
+    init(within budget: ReplyBudget, allowsBulkLoads: Bool, reportsLoading: Bool) {
         self.budget = budget
+        self.reportsLoading = reportsLoading
         order = OperationOrder(allowsBulkLoads: allowsBulkLoads)
     }
 
@@ -281,7 +284,8 @@ struct Pipeline {
 
     /// Removes the first command and writes its reply, if it has one. Returns that reply.
     mutating func writeNextReply(into output: inout ByteBuffer) -> Reply? {
-        guard let command = commands.first, let reply = command.reply, !command.endsConnection else { return nil }
+        guard let command = commands.first, var reply = command.reply, !command.endsConnection else { return nil }
+        if reportsLoading, !command.hasReplyOfScript { reply = reply.asLoading }
         command.span.take()?.end(with: reply)
         output.reserveCapacity(minimumWritableBytes: reply.packedByteLimit + 32)
         reply.encode(as: command.version, into: &output)

@@ -70,7 +70,9 @@ final class RedisConnection: ChannelDuplexHandler {
         turns = api.turns.of(channel.eventLoop)
         parser = CommandParser(
             argumentLimit: api.configuration.argumentLimit, byteLimit: api.configuration.commandByteLimit)
-        pipeline = Pipeline(within: api.replyBudget, allowsBulkLoads: !api.configuration.isStrict)
+        pipeline = Pipeline(
+            within: api.replyBudget, allowsBulkLoads: !api.configuration.isStrict,
+            reportsLoading: api.configuration.reconnectsInOutage)
         databaseLine = api.atomic.map(DatabaseLine.init)
         let id = api.acceptedConnections.add(1, ordering: .relaxed).newValue + (api.atomic?.firstClientID ?? 0)
         let client = Client(id: id, from: Endpoint(channel.remoteAddress), to: Endpoint(channel.localAddress))
@@ -248,7 +250,7 @@ final class RedisConnection: ChannelDuplexHandler {
     /// Ends the connection with an error, after the replies to the earlier commands.
     func fail(with error: Reply) {
         phase = .draining
-        finalError = error
+        finalError = api.configuration.reconnectsInOutage ? error.asLoading : error
         parser.discardInput()
         advanceSoon()
     }
