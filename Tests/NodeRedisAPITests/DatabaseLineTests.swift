@@ -181,7 +181,7 @@ private final class SlowShutdown: ChannelOutboundHandler {
         _ = end(.notApplied(GroupFailure(.full, "the disk is full")))
         #expect(client.replies() == "-REFUSED not applied: the disk is full|")
         let logged = lines.withLock { $0.joined() }
-        #expect(logged.hasSuffix("a command at the atomic port was not applied: the disk is full"))
+        #expect(logged.hasSuffix("RPUSH in atomic database 0 was not applied: the disk is full"))
         let reply = client.send("*3", "$5", "RPUSH", "$1", "q", "$100000", String(repeating: "x", count: 100_000))
         #expect(reply.hasPrefix("-REFUSED a command of 100033 bytes") && reply.contains("send smaller values"))
     }

@@ -143,7 +143,7 @@ final class DatabaseLine {
                 first.databaseOperation?.replace(work: .clear)
             } else {
                 first.tally?.blame = CallOutcome(of: failure)
-                connection.api.refusals.note(failure, of: connection.session.client)
+                connection.api.refusals.note(failure, to: operation, of: connection.session.client)
                 connection.pipeline.finish(
                     first, with: operation.command(after: operation.error(for: failure, isUncertain: false)))
             }

@@ -36,6 +36,18 @@ final class DatabaseOperation {
         if case .call(.script) = step.work { true } else { false }
     }
 
+    /// The name of its command, for the log.
+    var name: String {
+        switch step.work {
+        case .transaction: "EXEC"
+        case .watch: "WATCH"
+        case .sizes: "INFO"
+        case .events: "CONFIG"
+        // FLUSHALL has rounds without a command of their own.
+        case .call, .clear, .expire: commands.first?.first?.keyword.uppercased() ?? "FLUSHALL"
+        }
+    }
+
     var isFlush: Bool {
         if case .call(.command(let arguments)) = step.work { arguments[0].keyword == "flushdb" } else { false }
     }

@@ -1,4 +1,5 @@
 import NIOCore
+import RedisCommands
 import RedisScripts
 import RowGroups
 import Synchronization
@@ -36,10 +37,11 @@ final class RefusalLog: Sendable {
     }
 
     /// Notes a command that its database has not applied, and that a repetition would not help.
-    func note(_ failure: GroupFailure, of client: Client) {
+    func note(_ failure: GroupFailure, to operation: DatabaseOperation, of client: Client) {
         count()
-        let message = "a command at the atomic port was not applied: \(failure.reason)"
-        log(message, about: "\(failure.kind)", of: client.introduction, limit: Self.lineLimit)
+        let command = "\(operation.name) in atomic database \(operation.step.database)"
+        let message = "\(command) was not applied: \(failure.reason)"
+        log(message, about: "\(command) \(failure.kind)", of: client.introduction, limit: Self.lineLimit)
     }
 
     /// Notes a command that neither a node nor Redis 7.0 has.
