@@ -15,6 +15,13 @@ func push(_ words: String..., count: Int? = nil, type: String = "*") -> String {
         + (count.map { ":\($0)|" } ?? "")
 }
 
+/// Leaves all output in the channel, like the socket of a client that does not read.
+private final class FullSocket: ChannelOutboundHandler {
+    typealias OutboundIn = ByteBuffer
+
+    func flush(context: ChannelHandlerContext) {}
+}
+
 @Suite struct ChannelTests {
     private let node = FakeNode()
     private let subscriber: TestConnection
@@ -154,6 +161,23 @@ func push(_ words: String..., count: Int? = nil, type: String = "*") -> String {
         #expect(subscriber.replies() == "" && unread.byteCount > 31 << 20)
         #expect(node.deliver(payload, to: "a") == 0 && unread.byteCount == 0)
         #expect(subscriber.replies() == "" && !subscriber.channel.isActive)
+    }
+
+    @Test func `a subscriber of the atomic port may pause until memory for messages is short`() throws {
+        var configuration = RedisAPIConfiguration()
+        configuration.isAtomic = true
+        let worker = try TestConnection(configuration: configuration)
+        for client in [subscriber, worker] {
+            try client.channel.pipeline.syncOperations.addHandler(FullSocket(), position: .first)
+            client.send("SUBSCRIBE a")
+            client.channel.isWritable = false
+            client.channel.pipeline.fireChannelWritabilityChanged()
+            client.wait(.minutes(5))
+        }
+        #expect(worker.channel.isActive && !subscriber.channel.isActive)
+        worker.api.waitingMessages.change(by: worker.api.waitingMessages.limit)
+        worker.wait(.seconds(2))
+        #expect(!worker.channel.isActive)
     }
 
     @Test func `a message counts once, however many subscribers wait for it`() throws {

@@ -138,8 +138,11 @@ extension RedisConnection {
     private func isOverdue(_ channel: any Channel, at now: NIODeadline) -> Bool {
         let limits = api.configuration
         if output.stall.isBehind {
+            // A worker reads its messages between two jobs. Its mailbox limits their memory.
+            let mayPause = limits.isAtomic && phase == .open && isListening && !api.waitingMessages.arePressing
             return output.stall.hasStalled(
-                channel, timeout: limits.stallTimeout, pressedTimeout: limits.pressedStallTimeout,
+                channel, timeout: mayPause ? limits.idleTimeout : limits.stallTimeout,
+                pressedTimeout: limits.pressedStallTimeout,
                 among: account.unreadAnswers)
         }
         guard pipeline.isEmpty, !isListening else { return false }
