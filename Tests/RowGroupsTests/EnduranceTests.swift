@@ -68,6 +68,15 @@ import Testing
         #expect(nodes.send("get job").text == "a")
     }
 
+    @Test func `a waiter is not in doubt if it meets a frozen runner after its node's session has ended`() {
+        nodes.send("set a", at: 1)
+        nodes.wait(seconds: 7)
+        nodes.holding = ["0 ", "1 asks 0"]
+        nodes.send("take job", at: 1, patience: 1, outlasts: .outage)
+        nodes.wait(seconds: 3)
+        #expect(outcomes[1] == "nil")
+    }
+
     @Test func `a waiter outlasts the absence of the owner that has its page`() {
         nodes.send("fill 100")
         let pages = exchange(&nodes.pages, with: [:])

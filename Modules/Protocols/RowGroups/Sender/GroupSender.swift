@@ -27,6 +27,7 @@ struct GroupSender {
     private var choice: RunnerChoice = RunnerChoice()
     private var runner: NodeID?
     private var silentTicks: Int = 0
+    private var ticksSinceAnswer: Int = 0
     private var backoff: Backoff = Backoff()
     private var pausedUntil: Instant?
     private var lastFailure: GroupFailure = .timeout
@@ -73,6 +74,7 @@ struct GroupSender {
     mutating func handle(_ answer: GroupAnswer, of node: NodeID, _ context: inout GroupContext) {
         guard node == runner else { return }
         silentTicks = 0
+        ticksSinceAnswer = 0
         if answer.call == renewal { return finishRenewal(answer.kind, &context) }
         guard let number = calls[answer.call] else {
             if case .declined(let failure) = answer.kind, failure.kind == .busy { lastWork = context.now }
@@ -115,6 +117,9 @@ struct GroupSender {
 
     mutating func tick(_ context: inout GroupContext) {
         choice.tick()
+        ticksSinceAnswer += 1
+        // If an attempt under an expired session got no answer, nobody could tell that it was not applied.
+        if ticksSinceAnswer > context.limits.leaseTicks * 9 / 10 { ticket = nil }
         let isWaiting: Bool = !calls.isEmpty || renewal != nil
         silentTicks = isWaiting ? silentTicks + 1 : 0
         if silentTicks > context.limits.silenceTicks {
