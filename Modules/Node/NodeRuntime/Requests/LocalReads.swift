@@ -17,6 +17,8 @@ struct LocalReads {
 
     /// The most reads whose results are in memory at once.
     private static let groupLimit: Int = ObjectStore.prefetchCount
+    /// The size of the values after which a group ends early. No budget counts them before they are handled.
+    private static let groupByteLimit: Int = 1 << 20
 
     private var waiting: [Read] = []
     private var next: Int = 0
@@ -31,7 +33,9 @@ struct LocalReads {
     mutating func performSome(on reader: ObjectReader, into events: inout Effects<RequestEvent>, slow: (Read) -> Void) {
         let end: Int = min(next + Self.groupLimit, waiting.count)
         if let tokens = (next..<end).prefetchGroup({ waiting[$0].token }) { reader.prefetch(tokens) }
-        for index in next..<end {
+        var byteCount: Int = 0
+        for index in next..<end where byteCount < Self.groupByteLimit {
+            next += 1
             let call: CallID = waiting[index].call
             if let known = waiting[index].known, reader.has(known, at: waiting[index].token) {
                 events.emit(.matched(call))
@@ -39,7 +43,11 @@ struct LocalReads {
             }
             do throws(StorageFailure) {
                 switch try reader.readIfCached(token: waiting[index].token, key: waiting[index].key) {
-                case .found(let object): events.emit(.loaded(call, .success(object)))
+                case .found(let object):
+                    for sibling in object.siblings {
+                        if case .value(let bytes, _) = sibling.content { byteCount += bytes.readableBytes }
+                    }
+                    events.emit(.loaded(call, .success(object)))
                 case .absent: events.emit(.loaded(call, .success(nil)))
                 case .wouldBlock: slow(waiting[index])
                 }
@@ -47,7 +55,6 @@ struct LocalReads {
                 events.emit(.loaded(call, .failure(error)))
             }
         }
-        next = end
         guard isEmpty else { return }
         waiting.removeAll(keepingCapacity: true)
         next = 0
