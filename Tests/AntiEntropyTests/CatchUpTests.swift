@@ -191,6 +191,28 @@ private final class Starter {
         #expect(try node.isCaughtUp && node.promised() == 3)
     }
 
+    @Test(arguments: [false, true])
+    func `a key that is left out is waited for only if it is older than the comparisons`(isOld: Bool) throws {
+        let node = try Starter(patience: nil)
+        var round: UInt64 = 1
+        node.promise(round, at: 1)
+        node.omitsObjects = true
+        // Each comparison follows a survey, and so finds an entry that the last one has not seen.
+        node.willAnswer = { _ in
+            guard case .survey? = node.sent.last?.query else { return }
+            round += 1
+            guard !isOld else { return node.promise(round, at: 1) }
+            var key = ClosedKeys.start(of: .page, at: 1)
+            key.writeInteger(round)
+            let object = Object(promising: Ballot(generation: .first, round: 1, bootID: 1, attempt: 1))
+            _ = node.owners.perform(.merge([TransferEntry(key: key, object: object)]), at: 1)
+        }
+        node.show()
+        node.run(for: .seconds(5))
+        node.willAnswer = { _ in }
+        #expect(node.isCaughtUp == !isOld)
+    }
+
     @Test func `a record that is damaged at a holder is not waited for, whatever the setting says`() throws {
         let node = try Starter(patience: nil)
         node.promise(3, at: 1)

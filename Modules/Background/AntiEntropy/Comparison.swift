@@ -124,10 +124,21 @@ struct Comparison: Sendable {
         repairedCount += ended.tokenCount - remaining.count
         if isCatchingUp {
             leftOut.formUnion(ended.unfetched)
-            remaining = ended.unfetched.subtracting(leftOutBefore).map(\.token).sorted()
+            remaining = stillWanted(of: ended.unfetched)
         }
         divergence.add(remaining, in: space)
         apply(search.proceed(), at: now)
+    }
+
+    /// Returns the tokens of the entries that were left out, and that catching up has to ask for again.
+    ///
+    /// The comparison before has brought all keys of its partitions that it has not left out. Waiting for later writes
+    /// would never end beside a busy group, whose pages are discarded before they can be fetched.
+    private func stillWanted(of unfetched: Set<Entry>) -> [UInt64] {
+        let awaited = Set(leftOutBefore.map(\.token))
+        let compared = Set(awaited.map { space.partition(of: $0) })
+        let tokens = unfetched.subtracting(leftOutBefore).map(\.token).sorted()
+        return tokens.filter { awaited.contains($0) || !compared.contains(space.partition(of: $0)) }
     }
 
     private mutating func apply(_ step: DifferenceSearch.Step, at now: Instant) {
