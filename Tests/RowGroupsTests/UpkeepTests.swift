@@ -70,6 +70,25 @@ private final class Tended {
         #expect(node.run(until: 8000) == [])
     }
 
+    @Test func `a group is swept once after a replica has returned or restarted`() {
+        func sweeps(reaching count: Int, until seconds: Int) -> [String] {
+            node.inspection = GroupInspection(hasHead: true, hasPages: true, reachableReplicas: count)
+            return node.run(until: seconds).filter { $0.hasPrefix("sweep") }
+        }
+        #expect(sweeps(reaching: 3, until: 20) == ["sweep 0"])
+        #expect(sweeps(reaching: 2, until: 40) == [])
+        #expect(sweeps(reaching: 3, until: 60) == ["sweep 45000"])
+        node.tell(.placed([Tended.group: [2]]))
+        #expect(sweeps(reaching: 3, until: 80) == ["sweep 60100"])
+    }
+
+    @Test func `pages that return without their head are swept`() {
+        node.inspection = GroupInspection(hasHead: false)
+        #expect(node.run(until: 20) == [])
+        node.inspection = GroupInspection(hasHead: false, hasPages: true)
+        #expect(node.run(until: 3610) == ["sweep 25000", "sweep 3600000"])
+    }
+
     @Test func `a write, work that is left and an expiry bring the next visit forward`() {
         node.run(until: 5)
         node.visits = [.zero, .milliseconds(1), .seconds(2), .milliseconds(Int.max)].map { .success($0) }

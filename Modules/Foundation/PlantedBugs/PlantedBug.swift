@@ -476,6 +476,16 @@
     case failedVisitIsTheLast
     /// The upkeep does not report work that keeps failing.
     case upkeepFailsSilently
+    /// The delete of a page leaves a tombstone, although all members can discard pages.
+    case deadPageLeavesTombstone
+    /// The hints for a page stay when it is discarded.
+    case hintOutlivesItsPage
+    /// A store accepts a page from repair that it has just discarded.
+    case discardedPageReturns
+    /// A store remembers too few bits of what it has discarded.
+    case livePagePassesAsDiscarded
+    /// The dead pages of a replica that returns stay until the hourly sweep.
+    case returnBringsNoSweep
     /// A transaction of a database runs although a watched key has changed.
     case execIgnoresWatch
     /// A database that follows a Redis applies a repeated command again.

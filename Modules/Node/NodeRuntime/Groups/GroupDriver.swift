@@ -125,7 +125,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     func inspect(_ group: ByteBuffer) -> GroupInspection {
         shard.eventLoop.assertInEventLoop()
         return GroupInspection(
-            hasHead: control.storage.reader.hasHead(of: group, in: view), sweepFailure: plane.sweepFailure(of: group))
+            of: group, in: control.storage.reader, under: view, sweepFailure: plane.sweepFailure(of: group))
     }
 
     private func takeTurn() {

@@ -18,7 +18,7 @@ package struct GroupUpkeep: StateMachine {
         }
 
         let name: ByteBuffer
-        var nextSweep: Instant
+        var sweeps: SweepSchedule
         var nextVisit: Instant = .zero
         var phase: Phase = .resting
         /// `nil` if another node runs it.
@@ -74,7 +74,8 @@ package struct GroupUpkeep: StateMachine {
         places = Dictionary(uniqueKeysWithValues: zip(names, names.indices))
         // The sweeps are spread over their interval.
         groups = names.enumerated().map { place, name in
-            Group(name: name, nextSweep: now.advanced(by: intervals.sweep * (names.count - place) / names.count))
+            let first = now.advanced(by: intervals.sweep * (names.count - place) / names.count)
+            return Group(name: name, sweeps: SweepSchedule(first: first))
         }
         scrub = .pausing(until: now.advanced(by: Self.scrubPauses.upperBound))
     }
@@ -139,7 +140,10 @@ package struct GroupUpkeep: StateMachine {
 
     private mutating func move(_ place: Int, to placement: [UInt64]?, at now: Instant) {
         let hasMoved = exchange(&groups[place].placement, with: placement) != placement
-        if hasMoved { groups[place].scrub.noteMove() }
+        if hasMoved {
+            groups[place].scrub.noteMove()
+            groups[place].sweeps.noteMove()
+        }
         if placement == nil { groups[place].streaks = [:] }
         // A member that has come back may end the failures.
         if hasMoved || groups[place].failedVisits > 0 { groups[place].visit(within: Self.delay, of: now) }
@@ -150,12 +154,11 @@ package struct GroupUpkeep: StateMachine {
     ) {
         groups[place].hasHead = inspection.hasHead
         groups[place].note(inspection.sweepFailure, of: .sweep, at: now)
-        let isSweepDue = groups[place].nextSweep <= now
-        if isSweepDue { groups[place].nextSweep = now.advanced(by: intervals.sweep) }
+        let isSweepDue = groups[place].sweeps.takeSweep(after: inspection, every: intervals.sweep, at: now)
+        if isSweepDue, groups[place].placement != nil { effects.emit(.sweep(group: groups[place].name)) }
         guard groups[place].isTended else { return groups[place].phase = .resting }
         groups[place].phase = .visiting
         effects.emit(.visit(group: groups[place].name))
-        if isSweepDue { effects.emit(.sweep(group: groups[place].name)) }
     }
 
     private mutating func endVisit(of place: Int, with result: VisitResult, at now: Instant) {

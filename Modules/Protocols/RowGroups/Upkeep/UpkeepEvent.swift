@@ -33,10 +33,14 @@ package typealias VisitResult = Result<Duration?, GroupFailure>
 /// What a node knows of a group by itself.
 package struct GroupInspection: Sendable {
     let hasHead: Bool
+    let hasPages: Bool
+    let reachableReplicas: Int
     let sweepFailure: GroupFailure?
 
-    package init(hasHead: Bool, sweepFailure: GroupFailure? = nil) {
+    package init(hasHead: Bool, hasPages: Bool = false, reachableReplicas: Int = 0, sweepFailure: GroupFailure? = nil) {
         self.hasHead = hasHead
+        self.hasPages = hasPages
+        self.reachableReplicas = reachableReplicas
         self.sweepFailure = sweepFailure
     }
 }
