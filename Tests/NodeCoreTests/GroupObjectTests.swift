@@ -1,3 +1,4 @@
+import AntiEntropy
 import Causality
 import Coordinator
 import Hashing
@@ -127,7 +128,7 @@ import WireFormat
         #expect(try call(.writePage(name(0), large), in: cluster) == .written)
     }
 
-    @Test func `a feed neither keeps the tombstones of pages, nor misses them`() throws {
+    @Test func `a feed neither keeps deleted pages, nor misses them`() throws {
         let cluster: VirtualCluster = try VirtualCluster.resting(3) { $0.reaping.period = .seconds(20) }
         let feed: ChangesRequest = ChangesRequest(cursor: try cluster.changes(ChangesRequest()).cursor)
         try fill(cluster, pages: 300)
@@ -138,8 +139,64 @@ import WireFormat
         #expect(try cluster.changes(feed).changes.isEmpty)
     }
 
+    @Test func `a deleted page leaves neither a tombstone nor a hint while a member is down`() throws {
+        let cluster: VirtualCluster = try VirtualCluster.resting(3)
+        cluster.crash(2)
+        cluster.run(.seconds(30))
+        try fill(cluster, pages: 5)
+        for number in 1..<5 { #expect(try call(.deletePage(name(number)), in: cluster, at: number % 2) == .written) }
+        cluster.run(.seconds(5))
+        #expect(usage(in: cluster).map(\.records) == [2, 2])
+        #expect(cluster.script.nodes.map(\.reader.hintCount).sorted() == [0, 1])
+    }
+
+    @Test func `a deleted page leaves a tombstone while a member cannot discard it`() throws {
+        let cluster: VirtualCluster = try VirtualCluster.resting(3) { $0.reaping.period = nil }
+        try fill(cluster, pages: 1)
+        cluster.crash(2)
+        cluster.hosts[2].softwareVersion = Capabilities.own.subtracting(.pageDiscards).announcement(by: "0.5.0")
+        try cluster.start(2)
+        cluster.run(.seconds(30))
+        #expect(try call(.deletePage(name(0)), in: cluster) == .written)
+        cluster.run(.seconds(1))
+        #expect(usage(in: cluster).map(\.deleted) == [1, 1, 1])
+    }
+
+    @Test func `a deleted page that repair brings back is removed at its source, without a sweep`() throws {
+        let cluster: VirtualCluster = try VirtualCluster.resting(3) { $0.repair.period = .seconds(5) }
+        try fill(cluster, pages: 2)
+        cluster.crash(2)
+        cluster.run(.seconds(30))
+        #expect(try call(.deletePage(name(0)), in: cluster) == .written)
+        try cluster.start(2)
+        #expect(usage(in: cluster).map(\.closedValues) == [2, 2, 3])
+        cluster.run(.seconds(60))
+        #expect(usage(in: cluster).map(\.closedValues) == [2, 2, 2])
+    }
+
+    @Test func `a damaged page that the other owners have deleted is given up`() throws {
+        let cluster: VirtualCluster = try VirtualCluster.resting(3) { $0.repair.period = .seconds(5) }
+        let text = "a page that is damaged while its node is down"
+        #expect(try call(.writePage(name(9), ByteBuffer(string: text)), in: cluster) == .written)
+        cluster.run(.seconds(1))
+        try fill(cluster, pages: 3)
+        cluster.crash(2)
+        cluster.run(.seconds(30))
+        #expect(try call(.deletePage(name(9)), in: cluster) == .written)
+        var generator = SeededGenerator(seed: 1)
+        let damage = RecordDamage(.flippedValue, at: cluster.hosts[2], near: text, using: &generator)
+        try #require(damage).apply()
+        try cluster.start(2)
+        cluster.run(.seconds(120))
+        #expect(usage(in: cluster).map(\.records) == [4, 4, 4])
+        #expect(cluster.script.nodes[2].reader.damagedRecords == 0)
+    }
+
     @Test func `a restored node keeps its pages, gives up its head, and quarantines neither`() throws {
-        let cluster: VirtualCluster = try VirtualCluster.resting(3) { $0.reaping.period = .seconds(5) }
+        let cluster: VirtualCluster = try VirtualCluster.resting(3) {
+            $0.reaping.period = .seconds(5)
+            $0.repair.period = nil
+        }
         try fill(cluster, pages: 1)
         let image: VirtualFileSystem = cluster.hosts[2].fileSystem.image()
         #expect(try call(.swapHead(from: bytes(10), to: nil), in: cluster) == .written)

@@ -64,7 +64,7 @@ struct ReleaseGuardTests {
         try await createRegister(in: cluster)
         let earlier: ProtocolFeatures = [.extensions, .registers]
         for seed in cluster.nodes { #expect(try await inquire(at: seed, features: earlier).isConfirmed) }
-        let page = PutRequest(key: ClosedKeys.start(of: .page, at: 1), content: .tombstone)
+        let page = PutRequest(key: ClosedKeys.start(of: .page, at: 1), content: .value(ByteBuffer(), contentType: ""))
         let response: Response = await withCheckedContinuation { done in
             cluster.nodes[0].gate.node.serve(.put(page), via: .embedded) { done.resume(returning: $0) }
         }

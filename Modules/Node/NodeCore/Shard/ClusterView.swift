@@ -23,6 +23,8 @@ public final class ClusterView: Sendable {
     private let hasPrograms: Bool
     /// Whether all members skip the fields of a message that they do not know.
     let hasExtensionFields: Bool
+    /// Whether all members remove the pages of groups without tombstones.
+    let discardsPages: Bool
     /// Why groups cannot be used, in a sentence that names the members to upgrade; `nil` if all members have them.
     package let refusalOfGroups: String?
     let standing: Standing
@@ -56,6 +58,7 @@ public final class ClusterView: Sendable {
         hasAtomicOperations = ring.members.allSatisfy { $0.supports(.atomicOperations) }
         hasPrograms = ring.members.allSatisfy { $0.supports(.programs) }
         hasExtensionFields = ring.members.allSatisfy { $0.supports(.extensionFields) }
+        discardsPages = ring.members.allSatisfy { $0.supports(.pageDiscards) }
         refusalOfGroups = Capabilities.groups.refusal(by: ring.members)
         self.generation = generation
         self.gossipAddresses = gossipAddresses

@@ -48,6 +48,12 @@ final class ReceivedPut: Sendable {
         if case .plain(let request) = request { request.replacesUnseen } else { false }
     }
 
+    /// Whether it deletes the page of a group, in whatever state each replica has that.
+    var deletesPage: Bool {
+        guard ClosedKeys.isPage(key), case .plain(let request) = request else { return false }
+        return request.content == .tombstone && request.replacesUnseen
+    }
+
     /// Whether it is a plain write whose response has the object.
     var returnsObject: Bool {
         if case .plain(let request) = request { request.returnsObject } else { false }

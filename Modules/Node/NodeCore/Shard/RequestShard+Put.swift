@@ -75,7 +75,8 @@ extension RequestShard {
         // The first step does nothing, unless too few replicas can be reached. Then the put fails at once.
         applyPutStep(puts.change(slot) { $0.coordination.begin() }, of: slot, at: now, into: &effects)
         guard puts.contains(slot) else { return }
-        let write: ClientWrite = put.localWrite(request, recovered: recovered?.object, under: generation)
+        var write: ClientWrite = put.localWrite(request, recovered: recovered?.object, under: generation)
+        if put.deletesPage, view.discardsPages, !PlantedBug.deadPageLeavesTombstone.isPlanted { write.stage = .discard }
         effects.emit(.store(CallID(.puts, slot, position: own), .write(write)))
         reportIfNotOwner(put.token, into: &effects)
     }

@@ -168,6 +168,8 @@ final class BackgroundWork {
                 cluster.amendOwnRecord(into: &effects) { $0.holdings.subtract(partitions) }
             case .restored(let partitions):
                 effects.emit(.observe(.restored(partitions: partitions.count)))
+                // A store that may lack records is told by `forgetLossIfRestored`.
+                if inventory?.mayLackRecords == false, machines.inbound.damaged.isEmpty { effects.emit(.forgetLoss) }
             case .exchangeNeeded(let node):
                 cluster.exchange(with: node, at: now, into: &effects)
             case .observe(let observation):

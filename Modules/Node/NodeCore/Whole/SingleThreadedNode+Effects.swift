@@ -175,6 +175,7 @@ extension SingleThreadedNode {
         case .forgetLoss:
             // If this fails, the next start recovers all lost records again.
             _ = write(into: &effects) { () throws(StorageFailure) in try store.forgetLoss() }
+            if !store.isBatchEmpty { submit(.commitOnly, .transfer(.inbound, .ignored)) }
         case .adopt(let view, let shard, let publication):
             inbox.emit(.shard(shard, .viewChanged(view)))
             guard let left = adoptions[publication] else { return }

@@ -50,6 +50,22 @@ extension LogEngine {
         }
     }
 
+    /// Returns the tokens of the heads and pages that compaction has reported as damaged. O(objects) if it has
+    /// reported any record.
+    func closedTokensWithReportedDamage() -> [UInt64] {
+        catalog.withLock { catalog in
+            let damaged = Set(
+                catalog.segments.filter { $0.condition.keepsDamage && $0.liveBytes > 0 }.map { $0.number })
+            guard !damaged.isEmpty else { return [] }
+            var tokens: [UInt64] = []
+            catalog[.objects].walk(from: 0, after: nil, through: .max) { token, slot in
+                if slot.isClosed, damaged.contains(slot.segment) { tokens.append(token) }
+                return true
+            }
+            return tokens
+        }
+    }
+
     /// Returns the hash of a token's only object, unless damage is known in its segment. Never touches the disk.
     func hash(ofSoundObjectAt token: UInt64) -> UInt64? {
         catalog.withLock { catalog in

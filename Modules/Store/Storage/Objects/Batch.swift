@@ -68,6 +68,12 @@ struct Batch {
 
     func changes(_ record: Record) -> Bool { lastOperations[Name(token: record.token, key: record.key)] != nil }
 
+    /// Returns whether a key certainly has no copy after the batch. Never touches the disk.
+    func lacks(token: UInt64, key: ByteBuffer) -> Bool {
+        lastOperations[Name(token: token, key: key)].map { records.operations[$0].isDrop }
+            ?? reader.entries(of: token).isEmpty
+    }
+
     /// Returns the copy from the batch, or else from the engine.
     func localCopy(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> LocalCopy {
         if let index = lastOperations[Name(token: token, key: key)] {

@@ -12,6 +12,8 @@ public struct ClientWrite: Sendable {
         /// The coordinator gives the write another dot, to replace what replicas have reported. It keeps its
         /// timestamp, so that it hides no later write.
         case second(HybridTimestamp)
+        /// The coordinator of a page's delete removes its copy without a tombstone, in place of the first stage.
+        case discard
     }
 
     private struct Fields {

@@ -36,6 +36,8 @@ struct HintLedger {
     // MARK: - Hints
 
     mutating func add(recipient: NodeID, token: UInt64, key: ByteBuffer, to batch: inout Batch) -> PreparedOperation {
+        // A page that is discarded has nothing to deliver, and no later discard would remove its hint.
+        if ClosedKeys.isPage(key), batch.lacks(token: token, key: key) { return .accepted }
         guard reader.hintCount + batch.hints.count < limit, batch.memoryPressure.allows(.copy),
             batch.hasRoom(for: 16 + key.readableBytes, .copy)
         else {
@@ -66,6 +68,17 @@ struct HintLedger {
         }
         if PlantedBug.newerHintIsDropped.isPlanted, let newest, newest != sequence {
             batch.records.drop(.hints, token: token, key: engineKey, replacing: sequence)
+        }
+    }
+
+    /// Removes the hints for a key, including those of the batch.
+    func dropAll(token: UInt64, key: ByteBuffer, in batch: inout Batch) {
+        if PlantedBug.hintOutlivesItsPage.isPlanted { return }
+        let stored = (try? reader.hintRecipients(of: token)) ?? []
+        let added = batch.hints.filter { $0.token == token }.map { $0.recipient }
+        for recipient in Set(stored + added).sorted() {
+            let engineKey = HintRecord.engineKey(recipient: recipient, key: key)
+            batch.records.drop(.hints, token: token, key: engineKey, mayRepeat: true)
         }
     }
 

@@ -33,6 +33,15 @@ struct ObjectRemover {
         }
     }
 
+    /// Drops the damaged objects of groups that the copies of the other holders have not replaced. If those have
+    /// discarded a page, nothing else ever would.
+    func dropUnrestoredOfGroups(in batch: inout Batch) {
+        for token in reader.logEngine?.closedTokensWithReportedDamage() ?? [] {
+            let entries = reader.entries(of: token)
+            if entries.count == 1 { batch.drop(unreadable: entries[0]) }
+        }
+    }
+
     /// Calls `body` for the record with this hash, unless the batch changes it. Drops one that cannot be read.
     private func forEachUnchanged(
         token: UInt64, hash: UInt64, isReaping: Bool, in batch: inout Batch, _ body: (Record, inout Batch) -> Void

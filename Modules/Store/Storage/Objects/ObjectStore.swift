@@ -15,7 +15,8 @@ import Synchronization
 ///   it is dropped or reaped.
 /// - A dot is issued only once (``KeyEpoch``), even if writes are lost: epochs are reserved durably before they are
 ///   used.
-/// - A drop is a compare-and-drop: it never removes a state that the caller has not seen.
+/// - A drop is a compare-and-drop: it never removes a state that the caller has not seen. Only the dead page of a
+///   group is dropped in any state.
 /// - After a batch could not be stored, no client's write is accepted until one as large is. Until then, this node's
 ///   copies may lack writes that other replicas have, so limits that are checked against these copies would not hold.
 public final class ObjectStore {
@@ -58,6 +59,7 @@ public final class ObjectStore {
     private var batch: Batch
     private var writer: ObjectWriter
     private var remover: ObjectRemover
+    private var discarder: PageDiscarder = PageDiscarder()
     private var hints: HintLedger
     private var generation: StoreGeneration
     /// The last record of a probe. With it, the next probe does not have to read from a disk that may fail.
@@ -148,11 +150,16 @@ public final class ObjectStore {
             case .write(let write):
                 switch write.stage {
                 case .first, .second: return try writer.write(write, wall: wall, through: &gate, into: &batch)
+                case .discard:
+                    return try discard(write, under: reader.generation) ?? PageDiscarder.coordinated
+                case .replica(let object) where PageDiscarder.isOrder(object, for: write.key):
+                    return try discard(write, under: write.generation) ?? .accepted
                 case .replica(let object): return try writer.replicate(write, as: object, wall: wall, into: &batch)
                 }
             case .merge(let token, let key, let object, let generation):
                 if let refusal = reader.refusal(ofCopyFrom: generation) { return .refused(refusal) }
-                return try writer.merge(object, token: token, key: key, wall: wall, into: &batch)
+                let incoming = discarder.tombstone(replacing: object, key: key) ?? object
+                return try writer.merge(incoming, token: token, key: key, wall: wall, into: &batch)
             case .hint(let recipient, let token, let key):
                 return hints.add(recipient: recipient, token: token, key: key, to: &batch)
             case .dropHint(let recipient, let token, let key, let sequence):
@@ -213,6 +220,16 @@ public final class ObjectStore {
     /// Returns the limits that the writes of a key must not exceed.
     package func limits(of key: ByteBuffer) -> SiblingLimits {
         ClosedKeys.contains(key) ? .ofGroups : configuration.limits
+    }
+
+    /// Removes a page and its hints, or returns the refusal.
+    private func discard(
+        _ write: ClientWrite, under generation: ReapGeneration
+    ) throws(StorageFailure) -> PreparedOperation? {
+        if let refusal = reader.refusal(ofCopyFrom: generation) { return .refused(refusal) }
+        try discarder.discard(token: write.token, key: write.key, in: &batch)
+        hints.dropAll(token: write.token, key: write.key, in: &batch)
+        return nil
     }
 
     private func perform(_ operation: ReapingOperation, wall: UInt64) throws(StorageFailure) -> PreparedOperation {
@@ -414,10 +431,12 @@ public final class ObjectStore {
     /// Whether records may be missing, so that no partition is certain to be complete.
     public var mayLackRecords: Bool { reader.mayLackRecords }
 
-    /// Notes that the missing records have been recovered or given up.
+    /// Notes that the missing records have been recovered or given up. The next commit drops the objects of groups
+    /// that are still damaged.
     public func forgetLoss() throws(StorageFailure) {
         reader.countForgetting()
         try engine.forgetLoss()
+        remover.dropUnrestoredOfGroups(in: &batch)
     }
 
     /// Writes the generation again with the next batch, if its record is among the damaged ones. No other node could

@@ -65,7 +65,7 @@ final class ClusterGroups: GroupCluster {
             let nodes: [Int] = groupNodes
             guard isJudged, nodes == world.running else { return try audit.awaitSweeps() }
             try audit.checkWaiters(at: nodes.suffix(3), givingAt: nodes[nodes.count - 1])
-            try audit.checkPages(stored: stored)
+            try audit.checkPages(repairTime: 60 * FaultInjector.second, stored: stored)
             marks.audited = 1
         } catch {
             throw withStory(error)

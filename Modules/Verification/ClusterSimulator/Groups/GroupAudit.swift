@@ -75,14 +75,19 @@ struct GroupAudit<Cluster: GroupCluster> {
 
     /// Reads all rows, sweeps, and compares the stored pages with those that the heads name.
     ///
-    /// - Parameter stored: Returns the head of a group, and its pages.
-    func checkPages(stored: (ByteBuffer) -> (head: ByteBuffer?, pages: [PageName: ByteBuffer])) throws(Violation) {
+    /// - Parameters:
+    ///   - repairTime: The nanoseconds that repair needs to remove a copy which was under way during the sweep.
+    ///   - stored: Returns the head of a group, and its pages.
+    func checkPages(repairTime: Int64 = 0, stored: (ByteBuffer) -> (head: ByteBuffer?, pages: [PageName: ByteBuffer]))
+        throws(Violation)
+    {
         for (group, name) in GroupClients.names.enumerated() {
             try complete(.read(seed: nil), for: group, at: cluster.groupNodes[0])
             for node in cluster.groupNodes { cluster.send(.sweepIsDue(group: name), to: node) }
         }
         try clients.checkEnds()
         try awaitSweeps()
+        try run(repairTime) { false }
         for name in GroupClients.names {
             let (head, pages): (ByteBuffer?, [PageName: ByteBuffer]) = stored(name)
             guard let census = try? GroupCensus(head: head, load: { pages[$0] }), census.missing.isEmpty else {

@@ -18,6 +18,8 @@ final class SimulatedHost {
     var isClone = false
     /// Whether it runs a release before 0.2.
     var isEarlierRelease = false
+    /// What it announces from its next start on, if not the version of this build.
+    var softwareVersion: String?
     /// Whether its node joined to wait for an operator, and no operator has admitted it yet.
     var isWaiting = false
     /// The weight with which its node joins.

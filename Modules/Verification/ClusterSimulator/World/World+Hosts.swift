@@ -102,7 +102,7 @@ extension World {
             record in
             record.host = host.address.host
             record.port = host.address.port
-            record.softwareVersion = host.isEarlierRelease ? "0.1.0" : Member.ownSoftwareVersion
+            record.softwareVersion = host.isEarlierRelease ? "0.1.0" : host.softwareVersion ?? Member.ownSoftwareVersion
         }
         guard let home else {
             throw .notFound("an identity on host \(host.index)")
