@@ -294,6 +294,7 @@ public final class Simulation {
             ),
             ("security", isDrawn, { SecurityDrill(seed: seed, tracer: tracer).run() }),
             ("groups", groups != nil, { GroupDrill(seed: seed).run() }),
+            ("a long absence", groups != nil, { AbsenceDrill(seed: seed).run() }),
             ("tables", tables != nil, { TableDrill(seed: seed).run() }),
             ("races of early expiry", options.hasCache, { CacheScript(seed: seed).run() }),
             ("caches", options.hasCache, { CacheDrill(seed: seed, tracer: tracer).run() }),

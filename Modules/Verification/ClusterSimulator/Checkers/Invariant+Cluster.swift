@@ -20,6 +20,7 @@ extension Invariant {
     static let ofGroups: [Invariant] = [
         .groupsAreLinearizable, .programsRunOnce, .headsHaveTheirPages, .groupsLeaveNothing, .waitersAreServed,
         .delaysAreOutlasted,
+        .absenceCostsNoSpace,
     ]
     static let ofTables: [Invariant] = [
         .tablesAreSerializable, .repetitionsCountOnce, .firstTriesCount, .indexesEqualTables, .tablesLeaveNothing,
@@ -174,6 +175,8 @@ extension Invariant {
         "waitersAreServed", "programs that wait for a row get it in the order of their arrival")
     package static let delaysAreOutlasted: Invariant = Invariant(
         "delaysAreOutlasted", "waiters outlast an outage, and all commands a runner that is at work")
+    package static let absenceCostsNoSpace: Invariant = Invariant(
+        "absenceCostsNoSpace", "while a member is away, the others' stores do not grow with the writes to a group")
     package static let tablesAreSerializable: Invariant = Invariant(
         "tablesAreSerializable", "transactions, writes and reads of items and indexes are strictly serializable")
     package static let repetitionsCountOnce: Invariant = Invariant(

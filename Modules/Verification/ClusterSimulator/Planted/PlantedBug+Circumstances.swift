@@ -146,6 +146,9 @@ extension PlantedBug {
             .sweepOnlyReadsHead, .sweepIgnoresDrafts, .oldTicketIsAdmitted, .lostSessionIsIgnored,
             .foreignWriteWakesNobody, .waiterGivesUpInOutage, .sessionEndsInOutage, .longProgramTimesOut:
             .groups
+        case .deadPageLeavesTombstone, .hintOutlivesItsPage, .discardedPageReturns, .livePagePassesAsDiscarded,
+            .returnBringsNoSweep:
+            .absence
         case .intentPrecedesRecord, .recordEndsBeforeIntents, .writePassesIntent, .checkLeavesNoIntent,
             .abortedAttemptCommits, .unknownPrepareIsRepeated, .attemptIsReused, .unknownCommitAborts,
             .readerIgnoresIntents, .absentRecordMeansOldRow, .itemsAreReadOnce, .absentItemIsUnchanged,

@@ -84,6 +84,8 @@ package enum Script: String, CaseIterable, Sendable {
     case load
     /// Groups on an ideal store, with stalls and several runners (``GroupDrill``).
     case groups
+    /// A member is away while a group is overwritten many times (``AbsenceDrill``).
+    case absence
     /// Tables and databases on ideal groups, with stalls and dead coordinators (``TableDrill``).
     case tables
     /// A node expires values early while it misses writes of their keys (``CacheScript``).
@@ -98,6 +100,7 @@ package enum Script: String, CaseIterable, Sendable {
         guard self != .security else { return SecurityDrill(seed: seed).run() }
         guard self != .load else { return LoadDrill(seed: seed).run() }
         guard self != .groups else { return GroupDrill(seed: seed).run() }
+        guard self != .absence else { return AbsenceDrill(seed: seed).run() }
         guard self != .tables else { return TableDrill(seed: seed).run() }
         guard self != .earlyExpiry else { return CacheScript(seed: seed).run() }
         guard self != .cache else { return CacheDrill(seed: seed).run() }
@@ -167,7 +170,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .restoredFeed: try FeedScript(key: key).restoreAll()
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
-        case .backup, .sickMember, .security, .load, .groups, .tables, .earlyExpiry, .cache: break
+        case .backup, .sickMember, .security, .load, .groups, .absence, .tables, .earlyExpiry, .cache: break
         }
     }
 

@@ -104,6 +104,19 @@ final class ScriptedCluster {
         return answers.removeValue(forKey: number)
     }
 
+    func send(_ event: GroupEvent, to host: SimulatedHost) {
+        world.after(0, .host(.group(event), host: Int32(host.index), life: host.life))
+    }
+
+    /// Sends a request for a group to the node of a host, and returns the outcome, or `nil` if there is none in time.
+    func ask(_ request: GroupRequest, on group: ByteBuffer, of host: SimulatedHost) -> GroupOutcome? {
+        requestCount += 1
+        let number = requestCount
+        send(.requested(request, group: group, client: UInt64(number)), to: host)
+        run(for: 10_000, step: 2) { outcomes[number] != nil }
+        return outcomes.removeValue(forKey: number)
+    }
+
     /// Waits for the response to a request. Returns `nil` if there is none in time.
     func response(to number: Int) -> Response? {
         run(for: 10_000, step: 2) { responses[number] != nil }
