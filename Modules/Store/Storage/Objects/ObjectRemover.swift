@@ -38,7 +38,10 @@ struct ObjectRemover {
     func dropUnrestoredOfGroups(in batch: inout Batch) {
         for token in reader.logEngine?.closedTokensWithReportedDamage() ?? [] {
             let entries = reader.entries(of: token)
-            if entries.count == 1 { batch.drop(unreadable: entries[0]) }
+            guard entries.count == 1 else { continue }
+            // The index does not tell a page from a head, which may have had a vote.
+            reader.countForgetting()
+            batch.drop(unreadable: entries[0])
         }
     }
 

@@ -434,7 +434,7 @@ public final class ObjectStore {
     /// Notes that the missing records have been recovered or given up. The next commit drops the objects of groups
     /// that are still damaged.
     public func forgetLoss() throws(StorageFailure) {
-        reader.countForgetting()
+        if !reader.isComplete { reader.countForgetting() }
         try engine.forgetLoss()
         remover.dropUnrestoredOfGroups(in: &batch)
     }
