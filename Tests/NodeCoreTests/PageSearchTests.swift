@@ -25,4 +25,13 @@ import Testing
     @Test func `nothing is searched for another call`() {
         #expect(PageSearch(after: failure, to: .deletePage(name), of: group) == nil)
     }
+
+    @Test(arguments: [(3, 3, true), (3, 2, true), (3, 1, false), (2, 2, false)])
+    func `a head is lost only if all replicas lack it, and most by damage`(lacking: Int, damaged: Int, isLost: Bool)
+        throws
+    {
+        let search = try #require(PageSearch(after: failure, to: .readHead(isAtomic: false), of: group))
+        let reports: [CopyReport?] = (0..<lacking).map { .described([], isDamaged: $0 < damaged, hintRecipients: []) }
+        #expect((search.result(of: reports, among: 3) == .headIsLost) == isLost)
+    }
 }

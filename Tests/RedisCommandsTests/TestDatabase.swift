@@ -10,7 +10,7 @@ final class TestDatabase {
     var time = CommonTime(TestKey.wall)
     var limits = DatabaseLimits(valueBytes: 1 << 20, time: .seconds(600))
     private(set) var head: ByteBuffer?
-    private(set) var pages: [PageName: ByteBuffer] = [:]
+    var pages: [PageName: ByteBuffer] = [:]
     private(set) var pagesRead = 0
     /// The published messages, as `channel payload`.
     var messages: [String] = []
@@ -124,6 +124,7 @@ final class TestDatabase {
         case .listPages: return .listed(Array(pages.keys), next: nil)
         case .swapHead(_, let new): head = new
         case .writePage(let name, let bytes): pages[name] = bytes
+        case .buryHead: break
         case .deletePage(let name): pages[name] = nil
         }
         return .written

@@ -19,6 +19,7 @@ final class Nodes {
 
     var isOwnerDown = false
     var isFull = false
+    var isHeadLost = false
     /// The results of the next swaps, which are not applied.
     var swapResults: [StoreResult] = []
     var group = bytes("g")
@@ -111,7 +112,11 @@ final class Nodes {
     private func perform(_ call: StoreCall) -> StoreResult {
         guard !isStoreDown else { return .failed(GroupFailure(.unavailable, "no majority"), isCertain: true) }
         switch call {
-        case .readHead: return .read(head)
+        case .readHead: return isHeadLost ? .headIsLost : .read(head)
+        case .buryHead:
+            if isHeadLost { head = nil }
+            isHeadLost = false
+        case .swapHead where isHeadLost: return .failed(.timeout, isCertain: true)
         case .readPage(_, isFromAll: true) where isOwnerDown: return .failed(.timeout, isCertain: true)
         case .readPage(let name, _): return .read(pages[name])
         case .listPages: return .listed(pages.keys.sorted { $0.number < $1.number }, next: nil)

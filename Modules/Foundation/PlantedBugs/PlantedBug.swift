@@ -486,6 +486,16 @@
     case livePagePassesAsDiscarded
     /// The dead pages of a replica that returns stay until the hourly sweep.
     case returnBringsNoSweep
+    /// A runner takes a group whose head is lost for an empty one.
+    case lostHeadIsEmpty
+    /// A lost page is given up together with the newer rows that the pages above it have.
+    case gapTakesNewerRows
+    /// The deletion of a table gives up pages that other tables need.
+    case lossNeedsNoConsent
+    /// A table keeps its indexes when some of its rows are given up.
+    case lossKeepsIndexes
+    /// A deleted table stays until each of its rows is removed.
+    case damageBlocksDeletion
     /// A transaction of a database runs although a watched key has changed.
     case execIgnoresWatch
     /// A database that follows a Redis applies a repeated command again.

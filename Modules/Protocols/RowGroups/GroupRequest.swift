@@ -84,7 +84,8 @@ package struct GroupFailure: Error, Equatable, Sendable {
     static let occupied: Self = Self(.busy, "the database or table was busy with long requests")
     static let timeout: Self = Self(.unavailable, "no owner of the group has answered in time")
     static let rowsAreElsewhere: Self = Self(.unavailable, "the node lacks many of the group's rows: try again later")
-    static let rowsAreLost: Self = Self(.damaged, "no owner has some of the group's rows: restore it, or clear it")
+    package static let rowsAreLost: Self = Self(
+        .damaged, "no owner has some of the data: use toystore restore --replace, or see toystore status --check")
     static let withdrawn: Self = Self(.withdrawn, "the client has withdrawn the request")
 
     static func tooLarge(_ what: String, limit: Int) -> Self { Self(.tooLarge, "\(what) has more than \(limit) bytes") }

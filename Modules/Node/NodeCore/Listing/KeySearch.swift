@@ -75,7 +75,20 @@ struct KeySearch {
             let state: KeyState = KeyState(key: copy.key.detached, object: copy.object.withoutBytes)
             copies.append(Copy(token: copy.token, hash: copy.hash, state: state))
         }
+        let pages: [Copy] = whole.filter { unreadable.contains($0.token) }.compactMap { damagedPage(of: $0) }
+        copies += pages.filter { $0.state.key.begins(with: prefix) }
+        let unknown: [UInt64] = unreadable.filter { token in !pages.contains { $0.token == token } }
         let bytes: Int = whole.reduce((entries.count - whole.count) << 12) { $0 + $1.byteCount }
-        return (copies.sorted { $0.token < $1.token }, unreadable, bytes)
+        return (copies.sorted { $0.token < $1.token }, unknown, bytes)
+    }
+
+    /// Lets a damaged page count as present. A sweep needs only its name, and nothing else may be left that has it.
+    private func damagedPage(of entry: IndexEntry) -> Copy? {
+        guard let key = reader.key(of: entry), ClosedKeys.isPage(key) else { return nil }
+        var object = Object()
+        _ = object.write(
+            .value(ByteBuffer(), contentType: ""), timestamp: .zero, seeing: .everythingHere,
+            as: ActorID(node: .zero, epoch: 1))
+        return Copy(token: entry.token, hash: entry.hash, state: KeyState(key: key.detached, object: object))
     }
 }

@@ -25,7 +25,10 @@ package final class HostedGroups {
     /// The lane of all questions, so that they stay in order.
     static let lane: Int = 0
 
+    let searches: HostedSearches
     private(set) var plane: GroupPlane
+    /// The calls for keys that have no response yet. Never iterated.
+    private var calls: [UInt64: (call: StoreCall, group: ByteBuffer)] = [:]
     private var planeEffects: Effects<GroupEffect> = Effects()
     private var outcomes: [(outcome: GroupOutcome, client: UInt64)] = []
     private let configuration: Configuration
@@ -34,6 +37,7 @@ package final class HostedGroups {
     package init(in node: SingleThreadedNode, _ configuration: Configuration, seed: UInt64) {
         self.node = node
         self.configuration = configuration
+        searches = HostedSearches(in: node)
         plane = GroupPlane(own: node.id, limits: configuration.limits, seed: seed)
         adopt(node.view)
     }
@@ -55,7 +59,11 @@ package final class HostedGroups {
     func post(_ event: GroupEvent) { node.inbox.emit(.group(event)) }
 
     func post(_ response: KeyResponse, client: UInt64) {
-        post(.stored(configuration.keys.result(of: response), call: client ^ Self.callBit))
+        let number = client ^ Self.callBit
+        guard let (call, group) = calls.removeValue(forKey: number),
+            let search = PageSearch(after: response, to: call, of: group)
+        else { return post(.stored(configuration.keys.result(of: response), call: number)) }
+        node.inbox.emit(.search(search, call: number))
     }
 
     func post(_ response: ListResponse, client: UInt64) {
@@ -111,7 +119,9 @@ package final class HostedGroups {
             node.begin(.runGroup(batch), at: now, into: &effects)
         case .store(let call, let group, let number, let usesReserve):
             switch configuration.keys.request(for: call, of: group, usesReserve: usesReserve) {
-            case .key(let request): node.begin(request, client: number | Self.callBit, at: now, into: &effects)
+            case .key(let request):
+                calls[number] = (call, group)
+                node.begin(request, client: number | Self.callBit, at: now, into: &effects)
             case .listing(let request): node.inbox.emit(.control(.list(request, request: number | Self.callBit)))
             }
         }

@@ -215,7 +215,7 @@ extension SingleThreadedNode {
 
     // MARK: - Outgoing frames
 
-    private func ask(
+    func ask(
         _ question: ControlRequest, of node: NodeID, for purpose: ControlCalls.Purpose, at now: Instant,
         into effects: inout Effects<NodeEffect>
     ) {

@@ -78,7 +78,8 @@ extension SingleThreadedNode {
 
     /// Handles the outcome of a request of the control plane.
     func handle(_ outcome: ControlCalls.Outcome) {
-        // The other cases, statistics and reports for operators, are only for servers.
+        // Only servers ask for statistics.
+        if case .report(let call, let report) = outcome { groups?.searches.add(report, to: call) }
         if case .event(let event) = outcome { inbox.emit(.control(event)) }
     }
 

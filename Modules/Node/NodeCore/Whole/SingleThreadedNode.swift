@@ -88,6 +88,7 @@ public final class SingleThreadedNode: StateMachine {
         case control(ControlEvent)
         indirect case query(QueryEvent)
         indirect case group(GroupEvent)
+        indirect case search(PageSearch, call: UInt64)
         indirect case expiry(EarlyExpiry.Event)
         case storeHasForgotten(UInt64)
 
@@ -438,6 +439,8 @@ public final class SingleThreadedNode: StateMachine {
             executeQueryEffects(into: &effects)
         case .group(let event):
             groups?.handle(event, at: now, into: &effects)
+        case .search(let search, let call):
+            groups?.searches.begin(search, for: call, at: now, into: &effects)
         case .expiry(let event):
             control.receive(expiry: event, at: now, into: &controlEffects)
             executeControlEffects(at: now, into: &effects)

@@ -22,8 +22,9 @@ struct GroupTrees: Equatable, Sendable {
 struct GroupHead: Equatable, Sendable {
     private static let format: UInt8 = 1
 
-    /// A random number, which tells this head from those that the group had before it was last empty.
-    let id: UInt64
+    /// A random number, which tells this head from those that the group had before it was last empty, or lost
+    /// rows.
+    var id: UInt64
     /// The number of swaps so far.
     var version: UInt64 = 0
     var trees: GroupTrees = GroupTrees()
@@ -34,6 +35,13 @@ struct GroupHead: Equatable, Sendable {
 }
 
 extension GroupHead {
+    /// Returns what takes the place of a lost head: a head whose only page is lost.
+    static func standIn(id: UInt64) -> GroupHead {
+        var child = Subtree(Page())
+        child.top = .stored(.lost)
+        return GroupHead(id: id, trees: GroupTrees(root: Page(height: 1, children: [child])))
+    }
+
     init(decoding bytes: ByteBuffer) throws(DecodingFailure) {
         var buffer: ByteBuffer = bytes
         func decodeRoot() throws(DecodingFailure) -> Page {
@@ -78,6 +86,14 @@ struct KnownHead: Sendable {
 
     let head: GroupHead?
     let bytes: ByteBuffer?
+
+    /// Whether the register's value is lost, and the head is a stand-in that only its runner has.
+    var isLost: Bool { head != nil && bytes == nil }
+
+    init(standIn: GroupHead) {
+        head = standIn
+        bytes = nil
+    }
 
     init(_ head: GroupHead) {
         self.head = head.isEmpty ? nil : head

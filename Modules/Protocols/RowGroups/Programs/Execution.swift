@@ -183,6 +183,7 @@ struct Execution {
 
     private mutating func keep(_ rows: GroupRows) {
         (head.trees, hasWritten) = (rows.trees, true)
+        if rows.breaksHistory { head.id = generator.next() }
         byteCount += rows.editor.byteCount
         proposal.garbage += rows.editor.garbage
         proposal.room.signal(rows.writtenKeys)

@@ -49,6 +49,8 @@ package final class GroupRows {
     /// The keys that were set or removed in the group's own tree; `nil` if any may have been.
     private(set) var writtenKeys: [ByteBuffer]? = []
     private(set) var usedCopies: [UInt64] = []
+    /// Whether rows were given up, so that the head needs a new ID.
+    private(set) var breaksHistory: Bool = false
 
     private let version: UInt64
     private let reader: PageReader
@@ -158,6 +160,43 @@ package final class GroupRows {
         gap = nil
         growth -= root.byteCount
         try cut(.all)
+    }
+
+    // MARK: - Lost pages
+
+    /// Reads as if lost pages were empty, and tells whether there was none. The function must neither count nor write.
+    package func skippingLoss<Value, Failure: Error>(_ read: () throws(Failure) -> Value) throws(Failure)
+        -> (value: Value, isWhole: Bool)
+    {
+        defer { gap = nil }
+        return try reader.skippingLoss(read)
+    }
+
+    package func searchGaps(in range: KeyRange) throws(GroupFailure) -> GapSearch {
+        try attempt { () throws(GroupFailure) in try GapSearch(of: range, in: root, reader: reader) }
+    }
+
+    /// Gives up the rows of the lost pages that a search has found. It fails if more is lost around them by now.
+    package func giveUp(_ gaps: [KeyRange]) throws(GroupFailure) {
+        for lost in gaps where lost.contains(lost.start) {
+            try change { root throws(GroupFailure) in try editor.close(lost, in: &root) }
+        }
+        hasWritten = true
+        writtenKeys = nil
+        breaksHistory = true
+    }
+
+    /// Installs a draft that has an earlier state of the group.
+    package func goBack(toDraft id: UInt64) throws(GroupFailure) {
+        try install(draft: id)
+        breaksHistory = true
+    }
+
+    /// Sets a small row without moving any other down, so that it works wherever that row can be read.
+    package func setInHead(_ key: ByteBuffer, to value: ByteBuffer) throws(GroupFailure) {
+        editor.holdsChanges = true
+        defer { editor.holdsChanges = false }
+        try set(key, to: value)
     }
 
     // MARK: - Pins and drafts

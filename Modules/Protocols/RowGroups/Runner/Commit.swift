@@ -20,6 +20,9 @@ struct Commit {
         /// Nothing is written, so a read of the head takes the place of the swap.
         case confirming(BatchResult.Proposal)
         case loading
+        /// A program replaces rows of a lost head. So the register is made usable, and gets the stand-in first.
+        case burying(standIn: KnownHead)
+        case storing(standIn: KnownHead)
     }
 
     private(set) var batch: GroupBatch
@@ -51,8 +54,18 @@ struct Commit {
             let isForSweep: Bool = batch.chores.isForSweep
             if !isForSweep, isFresh || PlantedBug.readIsNotConfirmed.isPlanted { return .committed(proposal) }
             enter(.confirming(proposal), .readHead(isAtomic: isForSweep), &context)
-        case .proposes(let proposal):
-            write(proposal, from: 0, &context)
+        case .proposes(var proposal):
+            guard batch.base.isLost, let standIn = batch.base.head else {
+                write(proposal, from: 0, &context)
+                break
+            }
+            if let next = proposal.next?.head, next.trees == standIn.trees {
+                // A session is no reason to overwrite records that a disk may yet read again.
+                proposal.next = KnownHead(standIn: next)
+                enter(.confirming(proposal), .readHead(isAtomic: false), &context)
+            } else {
+                enter(.burying(standIn: KnownHead(standIn)), .buryHead, &context)
+            }
         }
         return nil
     }
@@ -64,12 +77,21 @@ struct Commit {
             write(proposal, from: next, &context)
         case (.swapping(let proposal), .written):
             return .committed(proposal)
-        case (.swapping, .outdated):
+        case (.burying(let standIn), .written):
+            enter(.storing(standIn: standIn), .swapHead(from: nil, to: standIn.bytes), &context)
+        case (.storing(let standIn), .written):
+            return .outdated(standIn)
+        case (.swapping, .outdated), (.storing, .outdated):
             enter(.loading, .readHead(isAtomic: false), &context)
         case (.swapping, .failed(let failure, let isCertain)):
             return .failed(failure, isCertain: isCertain)
-        case (.confirming(let proposal), .read(batch.base.bytes)):
+        case (.confirming(let proposal), .read(batch.base.bytes)) where !batch.base.isLost:
             return .committed(proposal)
+        case (.confirming(let proposal), .headIsLost) where batch.base.isLost:
+            return .committed(proposal)
+        case (_, .headIsLost):
+            if PlantedBug.lostHeadIsEmpty.isPlanted { return .outdated(.absent) }
+            return .outdated(KnownHead(standIn: .standIn(id: context.generator.next())))
         case (.fetching(let reference, let isFromAll), .read(let bytes)):
             if let page = bytes.flatMap({ Page($0, of: reference) }) {
                 batch.fetched.found[reference] = page

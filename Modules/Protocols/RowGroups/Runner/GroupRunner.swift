@@ -183,7 +183,9 @@ struct GroupRunner {
             acknowledged.subtract(batch.chores.acknowledged)
             sweeper.collect(proposal.garbage, between: batch.base.head, and: next.head)
         }
-        if batch.chores.isForSweep { sweeper.mark(from: known?.head) }
+        guard batch.chores.isForSweep else { return }
+        // The pages of a lost head stay for as long as it can come back.
+        if batch.base.isLost { sweeper.postpone() } else { sweeper.mark(from: known?.head) }
     }
 
     private mutating func answer(_ job: Job, _ kind: GroupAnswer.Kind, _ context: inout GroupContext) {

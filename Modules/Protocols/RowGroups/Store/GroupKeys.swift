@@ -49,6 +49,11 @@ package struct GroupKeys: Sendable {
             return atomic(
                 new.map { .set($0, contentType: contentType, .never) } ?? .delete,
                 if: old.map { .equals($0) } ?? .absent)
+        case .buryHead:
+            // A damaged copy does not vote, so only a plain write replaces it. This one has seen no value to remove.
+            let write = PutRequest(
+                key: head(of: group), content: .tombstone, seeing: .seen(CausalContext()), options: options)
+            return .key(.put(write))
         case .readPage(let name, let isFromAll):
             if isFromAll { options.read = .all }
             return .key(.get(GetRequest(key: page(name, of: group), options: options)))

@@ -6,6 +6,8 @@ package enum StoreCall: Equatable, Sendable {
     case readHead(isAtomic: Bool)
     /// A compare-and-swap, in which `nil` stands for no value. The two differ.
     case swapHead(from: ByteBuffer?, to: ByteBuffer?)
+    /// A write that replaces the damaged copies of a head by no value. It leaves any head that can be read as it is.
+    case buryHead
     /// A strict read of a majority of the owners, or of all.
     case readPage(PageName, isFromAll: Bool)
     /// A strict write that a majority syncs.
@@ -17,6 +19,8 @@ package enum StoreCall: Equatable, Sendable {
 
 package enum StoreResult: Equatable, Sendable {
     case read(ByteBuffer?)
+    /// A head cannot be read, and all owners have said that they lack an intact copy.
+    case headIsLost
     case written
     /// A swap was not applied, because the head has another value.
     case outdated

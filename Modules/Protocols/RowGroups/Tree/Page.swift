@@ -29,6 +29,9 @@ extension PageName {
 
 /// What a parent knows of a stored page.
 struct PageReference: Hashable, Sendable {
+    /// Stands for the rows of a lost head. No page has the version 0, so earlier releases find it lost too.
+    static let lost: Self = Self(name: PageName(head: 0, version: 0, number: 0), checksum: 0, height: 0)
+
     let name: PageName
     let checksum: UInt64
     let height: Int

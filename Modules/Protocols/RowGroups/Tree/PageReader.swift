@@ -11,7 +11,8 @@ struct FetchedPages: Sendable {
 
     /// Returns why a page will not be fetched. Only the programs that need it fail.
     func obstacle(to page: PageReference) -> GroupFailure? {
-        lost[page] ?? (found.count + lost.count < Self.limit ? nil : .rowsAreElsewhere)
+        guard page != .lost else { return .rowsAreLost }
+        return lost[page] ?? (found.count + lost.count < Self.limit ? nil : .rowsAreElsewhere)
     }
 }
 
@@ -22,6 +23,8 @@ final class PageReader {
 
     /// The first page that has to be fetched. What a program has done since then is void.
     private(set) var missing: PageReference?
+    /// Whether a lost page was read as an empty one; `nil` unless that is allowed.
+    private var hasSkipped: Bool?
     private let cache: PageCache
     private let fetched: FetchedPages
     private let load: (PageName) -> ByteBuffer?
@@ -43,10 +46,30 @@ final class PageReader {
                 return page
             }
             if PlantedBug.missingPageIsEmpty.isPlanted, reference.height == 0 { return Page() }
-            if let failure = fetched.obstacle(to: reference) { throw failure }
+            if let failure = fetched.obstacle(to: reference) {
+                guard failure.kind == .damaged, hasSkipped != nil else { throw failure }
+                hasSkipped = true
+                return Page()
+            }
             missing = missing ?? reference
             throw .rowsAreElsewhere
         }
+    }
+
+    /// Reads as if lost pages were empty, and tells whether there was none.
+    func skippingLoss<Value, Failure: Error>(_ read: () throws(Failure) -> Value) throws(Failure)
+        -> (value: Value, isWhole: Bool)
+    {
+        let outer: Bool? = hasSkipped
+        defer { hasSkipped = outer }
+        hasSkipped = false
+        let value = try read()
+        return (value, hasSkipped == false)
+    }
+
+    func pageUnlessLost(of subtree: Subtree) throws(GroupFailure) -> Page? {
+        let found = try skippingLoss { () throws(GroupFailure) in try page(of: subtree) }
+        return found.isWhole ? found.value : nil
     }
 
     func value(for key: ByteBuffer, in page: Page) throws(GroupFailure) -> ByteBuffer? {
@@ -159,10 +182,10 @@ final class PageReader {
 }
 
 extension KeyRange {
-    static let all: KeyRange = KeyRange(start: ByteBuffer(), end: nil)
+    package static let all: KeyRange = KeyRange(start: ByteBuffer(), end: nil)
 
     /// Returns the keys that are in both ranges, if there are any.
-    func overlap(with other: KeyRange) -> KeyRange? {
+    package func overlap(with other: KeyRange) -> KeyRange? {
         let both: KeyRange = (other.end.map(before) ?? self).from(other.start)
         return both.end.map(both.start.precedes) ?? true ? both : nil
     }

@@ -16,6 +16,8 @@ struct TreeEditor {
         PlantedBug.expiryIgnoresItsRoom.isPlanted || PlantedBug.tableIsDroppedInOneStep.isPlanted
     }
 
+    /// Whether changes stay in the root even if that is full.
+    var holdsChanges: Bool = false
     private(set) var garbage: [Garbage] = []
     /// The size of what it was given and has copied.
     private(set) var byteCount: Int = 0
@@ -43,7 +45,7 @@ struct TreeEditor {
             ?? older.map { PackedRows(removing: key, hiding: $0.readableBytes) } ?? PackedRows()
         try count(change)
         root.rows.replace(index..<index + (isFound ? 1 : 0), by: change)
-        guard root.rows.weight(of: root.rows.indices) > limits.headBytes else { return earlier }
+        guard root.rows.weight(of: root.rows.indices) > limits.headBytes, !holdsChanges else { return earlier }
         if root.children.isEmpty { (root.height, root.children) = (1, [Subtree(Page())]) }
         try push(toChild: 0, of: &root)
         try settle(root: &root)
@@ -54,6 +56,38 @@ struct TreeEditor {
     mutating func remove(_ range: KeyRange, in root: inout Page) throws(GroupFailure) {
         try cut(range, from: &root)
         try settle(root: &root)
+    }
+
+    /// Replaces the lost page of a gap, if it is still there, by a leaf with the newer rows that the pages above it
+    /// have. It joins no pages, because the neighbours may be lost too.
+    mutating func close(_ gap: KeyRange, in root: inout Page) throws(GroupFailure) {
+        var leaf = Page()
+        let reader = self.reader
+        let found = try reader.skippingLoss { () throws(GroupFailure) in
+            try reader.scan(gap, isReversed: false, in: root) { key, value in
+                if let value { leaf.rows.append(0..<1, of: PackedRows(key: key, value: value)) }
+                return true
+            }
+        }
+        if PlantedBug.gapTakesNewerRows.isPlanted { leaf = Page() }
+        if !found.isWhole { try replace(gap, by: leaf, below: &root, within: .all) }
+    }
+
+    private mutating func replace(_ gap: KeyRange, by leaf: Page, below parent: inout Page, within bounds: KeyRange)
+        throws(GroupFailure)
+    {
+        guard let index = parent.child(for: gap.start), let own = bounds.overlap(with: parent.range(ofChild: index))
+        else { throw .rowsAreLost }
+        var child = leaf
+        if own == gap, try reader.pageUnlessLost(of: parent.children[index]) == nil {
+            drop(parent.children[index])
+            for height in 1..<parent.height { child = Page(height: height, children: [Subtree(child)]) }
+        } else {
+            child = try open(parent.children[index])
+            try replace(gap, by: leaf, below: &child, within: own)
+        }
+        parent.rows.remove(parent.rows.indices(in: gap))
+        parent.replace(index...index, with: [Subtree(child)])
     }
 
     /// Moves the changes for one child into it.

@@ -91,6 +91,9 @@ extension ObjectReader {
         return (start.key, object)
     }
 
+    /// Reads the key of a record, which works even if its value is damaged.
+    package func key(of entry: IndexEntry) -> ByteBuffer? { (engine as? LogEngine)?.start(of: entry)?.key }
+
     /// Stores the key tables that are missing, until about `byteLimit` bytes of the log are read. Waits for the disk.
     /// A table that cannot be stored now is tried again at the next call.
     package func buildKeyTables(byteLimit: Int) {

@@ -245,6 +245,8 @@ final class GroupDrill: GroupCluster {
                 throw Violation(.headsHaveTheirPages, "a new head names a page that is not stored")
             }
             (stored.head, stored.needed) = (new, census.present)
+        case .buryHead:
+            throw Violation(.headsHaveTheirPages, "a head is buried although it is not lost")
         case .writePage(let name, let bytes):
             guard !stored.needed.contains(name) else { throw Violation(.headsHaveTheirPages, "\(name) is overwritten") }
             stored.names.append(name)
