@@ -323,4 +323,17 @@ import Testing
         #expect(bench.wait() == [pull(2, at: 9)])
         #expect(bench.now == .zero.advanced(by: .milliseconds(500)))
     }
+
+    @Test func `futile passes slow down, although their first batches succeed`() {
+        let bench = PullBench()
+        _ = bench.tell(.viewChanged(view(owners: [1, 2], holders: [2])))
+        var last = bench.now
+        for _ in 0..<12 {
+            last = bench.now
+            #expect(bench.answer(2, batch([], next: 9)) == [pull(2, at: 9)])
+            #expect(bench.answer(2, batch([], next: nil, damaged: partitions(0))).isEmpty)
+            #expect(bench.wait() == [pull(2)])
+        }
+        #expect(last.duration(to: bench.now) >= .seconds(60))
+    }
 }

@@ -65,7 +65,8 @@ package enum DamageState: UInt8, CaseIterable, Sendable {
                 + "then restore a backup if you have one, and start it once with --accept-loss on"
         case .damaged:
             "\(name) has damaged records that no other member has restored, so their keys may fail, and joins and "
-                + "leaves wait for them: if that lasts, write or delete these keys again, or restore a backup"
+                + "leaves wait for them: if that lasts, write or delete these keys again, or restore a backup; "
+                + "for tables and atomic databases, see toystore repair --lost"
         case .stranded:
             "\(name) cannot hand over records that its disk fails to read, so it keeps their partitions, and cannot "
                 + "leave: if that lasts, start it with a new disk and --replace, or remove it"

@@ -18,4 +18,11 @@ struct InboundContext: Sendable {
     mutating func fail(_ backoff: inout Backoff, at now: Instant) -> Instant {
         backoff.fail(at: now, configuration.backoff, using: &generator)
     }
+
+    /// Does the same for a costly attempt that is unlikely to succeed before an operator acts.
+    mutating func failForLong(_ backoff: inout Backoff, at now: Instant) -> Instant {
+        var delays = configuration.backoff
+        delays.limit *= 4
+        return backoff.fail(at: now, delays, using: &generator)
+    }
 }

@@ -66,6 +66,8 @@ struct PullSource: Sendable {
     /// The end of the backoff, or of the last pass.
     private(set) var readyAt: Instant = .zero
     private var backoff: Backoff = Backoff()
+    /// Counts the passes after which only unsound copies were wanted. Unlike a failure, no batch makes up for those.
+    private var futility: Backoff = Backoff()
     /// The average size of a partition at the holder, in bytes, or `nil` before the holder has reported it.
     private(set) var bytesPerPartition: UInt64?
 
@@ -219,6 +221,12 @@ struct PullSource: Sendable {
         guard pass.isEmpty else { return }
         let again: PartitionSet = unsound.partitions.intersection(incomplete)
         wanted.formUnion(again)
+        if !again.isEmpty, wanted == again {
+            phase = .idle
+            readyAt = context.failForLong(&futility, at: now)
+            return
+        }
+        futility.reset()
         guard refused.isEmpty, again.isEmpty else { return backOff(at: now, in: &context) }
         phase = .idle
         backoff.reset()
@@ -240,8 +248,9 @@ struct PullSource: Sendable {
 
     /// Ends the backoff: the next attempt can start now, and the delay after the next failure is the shortest one.
     mutating func resetBackoff(at now: Instant) {
-        guard backoff.failures > 0 else { return }
+        guard backoff.failures + futility.failures > 0 else { return }
         backoff.reset()
+        futility.reset()
         readyAt = min(readyAt, now)
     }
 
@@ -295,6 +304,8 @@ struct PullSource: Sendable {
         pass = pass.intersection(wanted)
         refused = refused.intersection(needed)
         if wanted.isEmpty { phase = .idle }
+        // Other partitions do not wait for the unsound ones.
+        if futility.failures > 0, !wanted.subtracting(unsound.partitions).isEmpty { resetBackoff(at: .zero) }
     }
 
     /// Leaves out partitions that are complete without this holder.
