@@ -33,6 +33,7 @@ package struct DynamoAPI: Sendable {
                 try gate.admit(ClientOperation(accessing: call.accesses), in: context)
                 return finish(with: call.reply(to: nil, mayList: mayList))
             }
+            if case .recover = request { try gate.admit(ClientOperation(.repairAction), in: context) }
             try gate.perform(
                 request, with: call.accesses, byteCount: body.readableBytes, itemCount: call.itemCount, in: context,
                 on: eventLoop

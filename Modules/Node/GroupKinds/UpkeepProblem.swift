@@ -23,7 +23,9 @@ package struct UpkeepProblem: Sendable {
             detail = "replace it with toystore restore DIR --atomic-db \(number) --replace, or clear it with FLUSHDB"
         case (.tables, true):
             summary = "the tables have lost data that no owner has"
-            detail = "restore a backup into a new cluster"
+            detail =
+                "toystore repair --lost names them; replace them with toystore restore DIR --table NAME --replace, "
+                + "delete them, or keep what is left with toystore repair --accept-loss"
         case (_, false):
             let subject = if case .database(let number) = kind { "atomic database \(number)" } else { "the tables" }
             summary = "the upkeep of \(subject) keeps failing to \(Self.purpose(of: trouble.chore, for: kind))"

@@ -7,6 +7,8 @@ import TableItems
 /// The status and the JSON of a response.
 package struct DynamoReply: Error, Sendable {
     static let conflict: String = "Transaction is ongoing for the item"
+    private static let loss: String =
+        "no owner has some data of the tables: toystore repair --lost names them, and --accept-loss gives it up"
 
     package let status: Int
     package let body: ByteBuffer
@@ -75,7 +77,12 @@ package struct DynamoReply: Error, Sendable {
                 case .damaged, .full: ("InternalServerError", 500)
                 case .unavailable, .expired, .withdrawn: ("ServiceUnavailable", 503)
                 }
-            self.init(error: type, "The request was not applied: \(cause.reason)", status: status)
+            let isLoss = cause.kind == .damaged
+            let reason = isLoss ? Self.loss : cause.reason
+            self.init(error: type, status: status) {
+                $0.write("message", "The request was not applied: \(reason)")
+                if isLoss { $0.write("DataIsLost", literal: true) }
+            }
         }
     }
 

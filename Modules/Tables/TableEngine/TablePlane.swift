@@ -88,6 +88,10 @@ package final class TablePlane: StateMachine {
             TableEdit(of: name, by: change, as: request, in: catalogue) { reply($0.mapError(\.failure)) }.run()
         case .draft(let request):
             Drafts(catalogue: catalogue).serve(request) { reply($0.map { .draft($0) }.mapError(\.failure)) }
+        case .recover(let request):
+            Recovery(group: request.group, calls: calls).serve(request.work) {
+                reply($0.map { .recovery($0) }.mapError(\.failure))
+            }
         case .list:
             calls.send(ListNames(), to: .catalogue) { reply($0.map { .names($0) }.mapError(\.failure)) }
         }

@@ -84,7 +84,11 @@ final class TableDriver: TableService, @unchecked Sendable {
         let now: Instant = Clock.now()
         plane.note(unreadBytes: replies.unread.byteCount)
         for (request, completion) in inbox.withLock({ exchange(&$0, with: []) }) ?? [] {
-            let refusal: GroupFailure? = if case .draft = request { draftRefusal } else { self.refusal }
+            let refusal: GroupFailure? =
+                switch request {
+                case .draft, .recover: draftRefusal
+                default: self.refusal
+                }
             if let refusal {
                 completion(.failure(.notApplied(refusal)))
                 continue

@@ -27,6 +27,7 @@ struct PageCall: Sendable {
     private let projection: Projection?
     private let rate: Double
     private let usage: Usage
+    private var skipsLoss: Bool = false
 
     static func query(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
         let expressions: Expressions = try Expressions(
@@ -39,7 +40,7 @@ struct PageCall: Sendable {
         return try PageCall(given, expressions, .keys(keys, isReversed: isReversed)).translation
     }
 
-    static func scan(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
+    static func scan(_ given: Parameters, from origin: DynamoCall.Origin) throws(TableError) -> Translation {
         let expressions: Expressions = try Expressions(given, [.projection: "AttributesToGet", .filter: "ScanFilter"])
         let lack: String = "parameter is required but was not present in the request when"
         switch try (given["Segment"]?.integer(0...999_999), given["TotalSegments"]?.integer(1...1_000_000)) {
@@ -50,7 +51,9 @@ struct PageCall: Sendable {
                 "The Segment parameter is zero-based and must be less than parameter TotalSegments: "
                     + "Segment: \(segment) is not less than TotalSegments: \(count)")
         case (let segment, let count):
-            return try PageCall(given, expressions, .segment(segment ?? 0, of: count ?? 1)).translation
+            var call = try PageCall(given, expressions, .segment(segment ?? 0, of: count ?? 1))
+            if origin.offersDrafts { call.skipsLoss = try given["SkipLoss"]?.flag() == true }
+            return call.translation
         }
     }
 
@@ -76,8 +79,15 @@ struct PageCall: Sendable {
         Translation([DynamoCall.Access(table: tableName, reads: true)]) { tables throws(TableError) in
             [.page(try request(for: tables[0]))]
         } reply: { tables, results, json in
-            guard case .page(let rows, let isCut) = try results[0].get() else { throw Translation.mismatch }
-            try write(rows, isCut: isCut, of: tables[0], to: &json)
+            switch try results[0].get() {
+            case .page(let rows, let isCut):
+                try write(rows, isCut: isCut, of: tables[0], to: &json)
+            case .partialPage(let rows, let isCut, let shards):
+                try write(rows, isCut: isCut, of: tables[0], to: &json)
+                json.objects("Gaps", shards) { $0.write("Shard", literal: $1) }
+            default:
+                throw Translation.mismatch
+            }
         }
     }
 
@@ -102,6 +112,7 @@ struct PageCall: Sendable {
         let after: (table: ItemKey, index: ItemKey?)? = try startKeys(table.schema.key, index?.key)
         var request: PageRequest = PageRequest(table: 0, try extent(of: key, after: after?.index ?? after?.table))
         (request.index, request.after, request.limit) = (place, after, limit)
+        request.skipsLoss = skipsLoss
         if let index { request.fetchesItems = try needsItems(index, of: table.schema) }
         for path in (projection?.paths ?? []) + (filter?.paths ?? []) { try path.check(in: table.schema) }
         return request

@@ -6,7 +6,7 @@ import TableItems
 enum DraftCalls {
     static let readers: [String: DynamoCall.Reader] = [
         "DescribeTableSource": findSource, "BeginTableDraft": begin, "LoadTableDraft": load,
-        "InstallTableDraft": install, "DiscardTableDraft": discard,
+        "InstallTableDraft": install, "DiscardTableDraft": discard, "RecoverTables": RecoveryCall.read,
     ]
 
     private static func findSource(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
@@ -44,7 +44,7 @@ enum DraftCalls {
         try DraftName(table: given.tableName(), id: number("Draft", given))
     }
 
-    private static func number(_ name: String, _ given: Parameters) throws(TableError) -> UInt64 {
+    static func number(_ name: String, _ given: Parameters) throws(TableError) -> UInt64 {
         let member: Parameter = try given.required(name)
         guard let number = UInt64(try member.text(1...20)) else { throw member.violation("be a number of 64 bits") }
         return number

@@ -98,7 +98,7 @@ final class Catalogue {
             }
             return next(stall?.table == table ? stall?.setback : nil)
         }
-        fence.spread(through: calls) { [self] result in
+        let finish: Completion<[Done]> = { [self] result in
             guard case .success = result else { return next(result.setback) }
             var fenced: Table = table
             fenced.fence = nil
@@ -107,6 +107,11 @@ final class Catalogue {
                 guard case .success(let excerpt?) = result, !table.isDeleting else { return next(result.setback) }
                 complete(fenced, at: excerpt.version, then: next)
             }
+        }
+        if table.isDeleting {
+            fence.spreadDespiteLoss(through: calls, then: finish)
+        } else {
+            fence.spread(through: calls, then: finish)
         }
     }
 

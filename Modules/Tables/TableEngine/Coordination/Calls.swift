@@ -173,6 +173,11 @@ func gatherEndings<Input>(_ inputs: [Input], each begin: (Input, @escaping Endin
 extension Result where Failure == Setback {
     var setback: Setback? { if case .failure(let setback) = self { setback } else { nil } }
 
+    /// Whether a step had no effect, because it needs a lost page.
+    var isLoss: Bool {
+        if case .failure(.failed(.notApplied(let failure))) = self { failure.kind == .damaged } else { false }
+    }
+
     /// Returns the value, or passes the setback on.
     func value<Other>(else next: Completion<Other>) -> Success? {
         switch self {

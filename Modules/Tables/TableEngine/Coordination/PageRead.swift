@@ -15,6 +15,8 @@ final class PageRead {
     private var shards: Range<Int>
     private var room: Read.Limit
     private var items: [StoredItem] = []
+    /// The shards in which it has met loss; `nil` if that is a failure.
+    private var damagedShards: [Int]?
 
     init(
         _ request: PageRequest, of schema: TableSchema, for errand: Errand,
@@ -25,6 +27,7 @@ final class PageRead {
         let space: UInt64 = index?.id ?? schema.id
         fetched = request.fetchesItems && index?.isGlobal == false ? schema : nil
         room = (itemCount: request.limit, byteCount: TableLimits.pageBytes)
+        damagedShards = request.skipsLoss ? [] : nil
         let lastHash: Int
         switch request.extent {
         case .partition(let key, let sortKeys, let isReversed):
@@ -52,7 +55,7 @@ final class PageRead {
             errand.width = width
             // The further shards are read on a guess, which is given up once the page is likely to be full.
             if shard != shards.first { errand.veto = { byteCount >= TableLimits.pageBytes ? .noRoom : nil } }
-            errand.read(step, in: shard) { result in
+            read(step, in: shard, for: errand) { result in
                 for case let item? in (try? result.get().items) ?? [] { byteCount += item.byteCount }
                 next(result)
             }
@@ -65,23 +68,36 @@ final class PageRead {
                     items.append(item)
                     (room.itemCount, room.byteCount) = (room.itemCount - 1, room.byteCount - item.byteCount)
                     guard room.itemCount > 0, room.byteCount > 0 else {
-                        return completion(.success(.page(items, isCut: true)))
+                        return end(isCut: true)
                     }
                 }
                 if let last = rows.last {
                     // Intents have counted towards the limit. Backups rely on one read of a shard for each page.
-                    if isScan, !items.isEmpty { return completion(.success(.page(items, isCut: true))) }
+                    if isScan, !items.isEmpty { return end(isCut: true) }
                     range = range.after(last, isReversed: isReversed)
                     return run()
                 }
                 shards = shards.dropFirst()
             }
-            guard !shards.isEmpty else { return completion(.success(.page(items, isCut: false))) }
+            guard !shards.isEmpty else { return end(isCut: false) }
             // As many shards as would fill the page if they are like the last ones.
             let factor: Int = min(
                 room.itemCount / max(before.itemCount - room.itemCount, 1),
                 room.byteCount / max(before.byteCount - room.byteCount, 1))
             run(width: min(width * min(factor, 3) + 1, Self.widthLimit))
         }
+    }
+
+    private func read(_ step: Read, in shard: Int, for errand: Errand, then next: @escaping Completion<Errand.Rows>) {
+        errand.read(step, in: shard) { [self] result in
+            guard result.isLoss, damagedShards != nil else { return next(result) }
+            damagedShards?.append(shard)
+            ReadRest(read: step).send(to: shard, for: errand, then: next)
+        }
+    }
+
+    private func end(isCut: Bool) {
+        guard let damagedShards, !damagedShards.isEmpty else { return completion(.success(.page(items, isCut: isCut))) }
+        completion(.success(.partialPage(items, isCut: isCut, shards: damagedShards.distinct)))
     }
 }

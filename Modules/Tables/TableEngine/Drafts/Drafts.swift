@@ -49,7 +49,7 @@ struct Drafts {
         calls.send(TidyDrafts(finished: finished), to: .catalogue) { result in
             guard case .success(let fences) = result else { return next(result.setback) }
             gather(fences) {
-                $0.spread(through: calls, then: $1)
+                $0.spreadDespiteLoss(through: calls, then: $1)
             } then: { (results: [Result<[Done], Setback>]) in
                 let finished = zip(fences, results).filter { $0.1.setback == nil }.map(\.0)
                 if finished.isEmpty { next(results.first?.setback) } else { tidy(after: finished, then: next) }

@@ -19,6 +19,8 @@ package enum OperationResult: Equatable, Sendable {
     case rejected([TableError?])
     /// A page that is cut is not empty, and has usually reached a limit. Any other is the last.
     case page([StoredItem], isCut: Bool)
+    /// The same for a request that skips loss, if it has met any in some shards.
+    case partialPage([StoredItem], isCut: Bool, shards: [Int])
 
     /// The size of the items and reports that it has.
     package var byteCount: Int {
@@ -26,7 +28,7 @@ package enum OperationResult: Equatable, Sendable {
         case .items(let items): items.reduce(0) { $0 + ($1?.bytes.readableBytes ?? 0) }
         case .written(let reports, _): reports.reduce(0) { $0 + $1.readableBytes }
         case .rejected(let errors): errors.reduce(0) { $0 + ($1?.packedItem?.readableBytes ?? 0) }
-        case .page(let items, _): items.reduce(0) { $0 + $1.bytes.readableBytes }
+        case .page(let items, _), .partialPage(let items, _, _): items.reduce(0) { $0 + $1.bytes.readableBytes }
         }
     }
 }
@@ -58,6 +60,8 @@ package struct PageRequest: Sendable {
     package var limit: Int = .max
     /// Whether a local index gives whole items in place of its entries.
     package var fetchesItems: Bool = false
+    /// Whether lost items are left out.
+    package var skipsLoss: Bool = false
 
     package init(table: Int, _ extent: Extent) {
         (self.table, self.extent) = (table, extent)

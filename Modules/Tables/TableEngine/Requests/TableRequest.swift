@@ -22,6 +22,8 @@ package enum TableRequest: Sendable {
     case list
     /// Answered by `draft`.
     case draft(DraftRequest)
+    /// Answered by `recovery`.
+    case recover(RecoveryRequest)
 }
 
 package enum TableAnswer: Sendable {
@@ -30,6 +32,7 @@ package enum TableAnswer: Sendable {
     case table(Table, sizes: [TableSize]?)
     case names([String])
     case draft(DraftAnswer)
+    case recovery(RecoveryReport)
 }
 
 package typealias TableOutcome = Result<TableAnswer, TableFailure>

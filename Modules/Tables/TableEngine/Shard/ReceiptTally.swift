@@ -24,6 +24,7 @@ struct ReceiptTally {
     private func count(_ row: GroupRows.Row, times factor: Int) throws(GroupFailure) {
         let generation = RowKeys.number(0, in: row.key)
         let sum = try byteCount(in: generation) + factor * (row.key.readableBytes + row.value.readableBytes)
-        try context.rows.set(RowKeys.key(.tally, generation, space), to: sum.packed)
+        // A tally may have been lost without its rows.
+        try context.rows.set(RowKeys.key(.tally, generation, space), to: max(sum, 0).packed)
     }
 }

@@ -58,7 +58,7 @@ final class StepContext {
 
     func changeState(_ change: (inout State) -> Void) throws(GroupFailure) {
         change(&state)
-        try rows.set(Self.stateKey, to: state.packed)
+        try rows.setInHead(Self.stateKey, to: state.packed)
     }
 
     func raiseVersion(to version: Int) throws(GroupFailure) {

@@ -26,8 +26,30 @@ struct Fence: Step, Equatable, Sendable {
         gatherAll(Array(0..<calls.limits.shardCount), each: { send(to: $0, through: calls, then: $1) }, then: next)
     }
 
+    /// Does the same for a table that is gone, which no lost page may hold up. Rows that cannot be removed now are left
+    /// to the shard's ``Recovery``.
+    func spreadDespiteLoss(through calls: Calls, then next: @escaping Completion<[Done]>) {
+        gatherAll(
+            Array(0..<calls.limits.shardCount), each: { sendDespiteLoss(to: $0, through: calls, then: $1) }, then: next)
+    }
+
+    private func sendDespiteLoss(to shard: Int, through calls: Calls, then next: @escaping Completion<Done>) {
+        send(to: shard, through: calls) { result in
+            guard result.isLoss, !PlantedBug.damageBlocksDeletion.isPlanted else { return next(result) }
+            Recovery(group: .shard(shard), calls: calls).giveUpUnusedPages {
+                send(to: shard, through: calls) { again in
+                    guard again.isLoss else { return next(again) }
+                    // A shard that has lost its version serves nobody, and gets the current one when it is mended.
+                    calls.send(Fence(version: version, dropped: []), to: .shard(shard)) {
+                        next($0.isLoss ? .success(Done()) : $0)
+                    }
+                }
+            }
+        }
+    }
+
     /// Drops the spaces one by one if they cannot go together. The cost of one space has a small bound.
-    private func send(to shard: Int, through calls: Calls, then next: @escaping Completion<Done>) {
+    func send(to shard: Int, through calls: Calls, then next: @escaping Completion<Done>) {
         calls.send(self, to: .shard(shard)) { result in
             guard case .failure(.failed(.notApplied(let failure))) = result,
                 failure.kind == .tooLarge || failure.kind == .damaged,

@@ -38,6 +38,15 @@ enum StepKind: Int {
     case installDraft = 15
     case findSource = 16
     case tidyDrafts = 17
+    case findGaps = 18
+    case admitLoss = 19
+    case mend = 20
+    case listSpaces = 21
+    case findOrphans = 22
+    case readRest = 23
+
+    /// Whether the step runs even if the group's state is lost.
+    var expectsLoss: Bool { self == .findGaps || self == .mend || self == .readRest }
 }
 
 /// The first number of an output.
@@ -72,7 +81,8 @@ package enum TableInterpreter {
             throw GroupFailure(
                 .invalid, "the node that runs this part of the table cannot read the request: upgrade it")
         }
-        let context: StepContext = try StepContext(rows, at: time, limits: limits)
+        func begin() throws(GroupFailure) -> StepContext { try StepContext(rows, at: time, limits: limits) }
+        let context: StepContext = try kind.expectsLoss ? rows.skippingLoss(begin).value : begin()
         var output: ByteBuffer = ByteBuffer(capacity: 256)
         if let version, version < context.state.version, kind != .prepare || !PlantedBug.outdatedWriterPasses.isPlanted
         {
@@ -102,6 +112,12 @@ package enum TableInterpreter {
         case .installDraft: try run(InstallDraft.self)
         case .findSource: try run(FindSource.self)
         case .tidyDrafts: try run(TidyDrafts.self)
+        case .findGaps: try run(FindGaps.self)
+        case .admitLoss: try run(AdmitLoss.self)
+        case .mend: try run(Mend.self)
+        case .listSpaces: try run(ListSpaces.self)
+        case .findOrphans: try run(FindOrphans.self)
+        case .readRest: try run(ReadRest.self)
         }
         guard output.readableBytes <= outputLimit else {
             throw GroupFailure(.tooLarge, "the reply has more than \(outputLimit) bytes")

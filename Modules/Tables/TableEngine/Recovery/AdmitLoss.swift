@@ -1,0 +1,93 @@
+import PlantedBugs
+import RowGroups
+import StateMachines
+import TableItems
+
+/// Finds the tables that may have rows in some ranges of a shard. If all of them may lose those, it gives them new
+/// indexes to build, and discards such drafts.
+struct AdmitLoss: Step {
+    struct Answer {
+        let tables: [String]
+        /// The version with the new indexes; `nil` if nothing has changed, for lack of consent.
+        let version: Int?
+    }
+
+    static let kind: StepKind = .admitLoss
+    static let isRead: Bool = true
+
+    let ranges: [KeyRange]
+    let consent: RecoveryRequest.Consent
+    /// As in ``LookUp``.
+    let leastVersion: Int
+
+    func run(in context: StepContext) throws(GroupFailure) -> Answer {
+        var tables: [Table] = []
+        try context.scan(RowKeys.all(.item)) { _, value throws(GroupFailure) in
+            let table = try Table(stored: value)
+            if affects(table) { tables.append(table) }
+            return true
+        }
+        let names = tables.map(\.schema.name)
+        guard hasConsent(of: names) else { return Answer(tables: names, version: nil) }
+        try context.raiseVersion(to: leastVersion)
+        try context.scan(RowKeys.all(.draft)) { key, value throws(GroupFailure) in
+            if case .open(let table, _) = try StoredDraft(stored: value), affects(table) {
+                try StoredDraft.close(key, dropping: table.spaces, in: context)
+            }
+            return true
+        }
+        try context.raiseVersion(to: context.state.version + 1)
+        var generator = SeededGenerator(seed: context.rows.seed)
+        for table in tables where table.spaces.count > 1 && !PlantedBug.lossKeepsIndexes.isPlanted {
+            let next = table.withNewIndexes(at: context.state.version, from: &generator)
+            try context.rows.set(LookUp.key(of: table.schema.name), to: next.packed)
+        }
+        return Answer(tables: names, version: context.state.version)
+    }
+
+    private func hasConsent(of names: [String]) -> Bool {
+        switch consent {
+        case .nobody: false
+        case .tables(let given): Set(names).isSubset(of: given) || PlantedBug.lossNeedsNoConsent.isPlanted
+        case .all: true
+        }
+    }
+
+    /// A lost record may be that of any table's transaction.
+    private func affects(_ table: Table) -> Bool {
+        let rows: [KeyRange] = table.spaces.flatMap { [RowKeys.all(.item, in: $0), RowKeys.all(.expiry, in: $0)] }
+        let intents: [KeyRange] = rows.map { Intents.keys(on: $0) }
+        let needed: [KeyRange] = rows + intents + [RowKeys.all(.record)]
+        return !table.isDeleting && needed.contains { own in ranges.contains { $0.overlap(with: own) != nil } }
+    }
+}
+
+extension Table {
+    /// Returns the table with new spaces for its indexes and its time to live, and with the work that follows.
+    fileprivate func withNewIndexes(at version: Int, from generator: inout SeededGenerator) -> Table {
+        var table = self
+        for place in schema.indexes.indices { table.schema.indexes[place].id = 0 }
+        table.schema.expiry?.id = 0
+        table = table.withIDs(from: &generator)
+        table.fence = Fence(version: version, dropped: (fence?.dropped ?? []) + Array(spaces.dropFirst()))
+        table.building = Array(table.spaces.dropFirst())
+        table.builtRow = nil
+        return table
+    }
+}
+
+extension AdmitLoss {
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        try self.init(ranges: buffer.unpack(), consent: buffer.unpack(), leastVersion: buffer.unpack())
+    }
+
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(ranges, consent, leastVersion) }
+}
+
+extension AdmitLoss.Answer: Packable {
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        try self.init(tables: buffer.unpack(), version: buffer.unpack())
+    }
+
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(tables, version) }
+}

@@ -1,0 +1,70 @@
+import RowGroups
+import StateMachines
+import TableItems
+
+/// Gives up rows of a group, and raises its version in the same step. Returns whether it has.
+struct Mend: Step {
+    enum Loss {
+        case gaps([KeyRange])
+        case earlierState(draft: UInt64)
+
+        var ranges: [KeyRange] { if case .gaps(let gaps) = self { gaps } else { [.all] } }
+    }
+
+    static let kind: StepKind = .mend
+    static let isRead: Bool = false
+
+    let loss: Loss
+    /// For a shard, the version with the new indexes. For the catalogue, the latest version of any shard.
+    let version: Int
+    let isOfCatalogue: Bool
+
+    func run(in before: StepContext) throws(GroupFailure) -> Bool {
+        switch loss {
+        case .gaps(let gaps):
+            try before.rows.giveUp(gaps)
+        case .earlierState(let draft):
+            // A backfill cannot pass a gap, but it may have used the rows that would go back.
+            guard isOfCatalogue || before.state.version < version else { return false }
+            try before.rows.goBack(toDraft: draft)
+        }
+        let context = try StepContext(before.rows, at: before.time, limits: before.limits)
+        let generation = try lastGeneration(in: context.rows)
+        try context.changeState { state in
+            state.version = max(state.version, before.state.version, version) + (isOfCatalogue ? 1 : 0)
+            state.generation = max(state.generation, generation)
+        }
+        if isOfCatalogue, case .earlierState = loss {
+            _ = try AdmitLoss(ranges: loss.ranges, consent: .all, leastVersion: 0).run(in: context)
+        }
+        return true
+    }
+
+    /// Finds the generation of the receipts that are left. They would stay if a lost state began again with 0.
+    private func lastGeneration(in rows: GroupRows) throws(GroupFailure) -> UInt64 {
+        var generation: UInt64 = 0
+        for tag in [RowKeys.Tag.receipt, .reply, .tally] {
+            let last = try rows.skippingLoss { () throws(GroupFailure) in
+                try rows.rows(in: RowKeys.all(tag), isReversed: true, limit: 1)
+            }
+            for row in last.value { generation = max(generation, RowKeys.number(0, in: row.key)) }
+        }
+        return generation
+    }
+}
+
+extension Mend {
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        loss = try buffer.unpack() ? .earlierState(draft: buffer.unpack()) : .gaps(buffer.unpack())
+        version = try buffer.unpack()
+        isOfCatalogue = try buffer.unpack()
+    }
+
+    func encode(into buffer: inout ByteBuffer) {
+        switch loss {
+        case .gaps(let gaps): buffer.pack(false, gaps)
+        case .earlierState(let draft): buffer.pack(true, draft)
+        }
+        buffer.pack(version, isOfCatalogue)
+    }
+}

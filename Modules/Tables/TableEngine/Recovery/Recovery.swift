@@ -1,0 +1,106 @@
+import RowGroups
+import StateMachines
+
+/// Makes a group work again that has lost rows. It may end at any point, and can then be repeated.
+struct Recovery {
+    let group: TableGroup
+    let calls: Calls
+
+    func serve(_ work: RecoveryRequest.Work, then next: @escaping Completion<RecoveryReport>) {
+        switch work {
+        case .search(let start, let consent):
+            search(from: start, with: consent, then: next)
+        case .goBack(let draft):
+            accept(.earlierState(draft: draft), with: .all) { result in
+                guard let report = result.value(else: next) else { return }
+                dropOrphans { next($0.map { _ in report }) }
+            }
+        case .rebuildIndexes:
+            admit([.all], with: .all) { next($0.map { RecoveryReport(tables: $0.tables, isAccepted: true) }) }
+        }
+    }
+
+    /// Gives up the lost pages of a shard that no table needs, as far as it gets.
+    func giveUpUnusedPages(from start: ByteBuffer = ByteBuffer(), then next: @escaping () -> Void) {
+        search(from: start, with: .tables([])) { result in
+            guard case .success(let report) = result, let rest = report.next else { return next() }
+            giveUpUnusedPages(from: rest, then: next)
+        }
+    }
+
+    private func search(
+        from start: ByteBuffer, with consent: RecoveryRequest.Consent, then next: @escaping Completion<RecoveryReport>
+    ) {
+        calls.send(FindGaps(start: start), to: group) { result in
+            guard let found = result.value(else: next) else { return }
+            let end: Completion<RecoveryReport> = { result in
+                guard var report = result.value(else: next) else { return }
+                report.gapCount = found.gaps.count
+                report.next = found.next
+                guard found.next == nil, consent != .nobody else { return next(.success(report)) }
+                dropOrphans { [report] dropped in next(dropped.map { _ in report }) }
+            }
+            guard !found.gaps.isEmpty else { return end(.success(RecoveryReport())) }
+            accept(.gaps(found.gaps), with: consent, then: end)
+        }
+    }
+
+    /// Tells the catalogue first. So no index is read that may differ from its table, wherever this ends.
+    private func accept(
+        _ loss: Mend.Loss, with consent: RecoveryRequest.Consent, tries: Int = 8,
+        then next: @escaping Completion<RecoveryReport>
+    ) {
+        guard group != .catalogue else {
+            return consent == .all ? mendCatalogue(loss, then: next) : next(.success(RecoveryReport()))
+        }
+        admit(loss.ranges, with: consent) { result in
+            guard let admission = result.value(else: next) else { return }
+            let report = RecoveryReport(tables: admission.tables, isAccepted: admission.version != nil)
+            guard let version = admission.version else { return next(.success(report)) }
+            calls.send(Mend(loss: loss, version: version, isOfCatalogue: false), to: group) { result in
+                guard let isDone = result.value(else: next) else { return }
+                if isDone { return next(.success(report)) }
+                guard tries > 1 else { return next(.failure(.timeout)) }
+                accept(loss, with: consent, tries: tries - 1, then: next)
+            }
+        }
+    }
+
+    private func admit(
+        _ ranges: [KeyRange], with consent: RecoveryRequest.Consent, then next: @escaping Completion<AdmitLoss.Answer>
+    ) {
+        calls.send(
+            AdmitLoss(ranges: ranges, consent: consent, leastVersion: calls.latestVersion), to: .catalogue, then: next)
+    }
+
+    /// Gives the catalogue a later version than any shard has, so that its fence ends the tables in all caches.
+    private func mendCatalogue(_ loss: Mend.Loss, then next: @escaping Completion<RecoveryReport>) {
+        gatherAll(Array(0..<calls.limits.shardCount)) { (shard, told: @escaping Completion<Done>) in
+            // A shard that refuses a version tells its own.
+            calls.send(Measure(spaces: []), to: .shard(shard), version: 0) { result in
+                if case .failure(.outdated) = result { return told(.success(Done())) }
+                told(result.isLoss ? .success(Done()) : result.map { _ in Done() })
+            }
+        } then: { (result: Result<[Done], Setback>) in
+            guard result.value(else: next) != nil else { return }
+            calls.send(Mend(loss: loss, version: calls.latestVersion, isOfCatalogue: true), to: .catalogue) {
+                next($0.map { _ in RecoveryReport(isAccepted: true) })
+            }
+        }
+    }
+
+    /// Brings the current fence to a shard, and drops the spaces that the catalogue does not know. The shard is asked
+    /// first, or the rows of a table that is created meanwhile would be among them.
+    private func dropOrphans(then next: @escaping Completion<Done>) {
+        guard case .shard(let shard) = group else { return next(.success(Done())) }
+        calls.send(ListSpaces(), to: group) { result in
+            guard let spaces = result.value(else: next) else { return }
+            calls.send(FindOrphans(spaces: spaces), to: .catalogue) { result in
+                guard let fence = result.value(else: next) else { return }
+                // A cluster without tables gets no rows.
+                guard fence.version > 0 || !fence.dropped.isEmpty else { return next(.success(Done())) }
+                fence.send(to: shard, through: calls, then: next)
+            }
+        }
+    }
+}
