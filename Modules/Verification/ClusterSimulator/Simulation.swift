@@ -296,6 +296,7 @@ public final class Simulation {
             ("groups", groups != nil, { GroupDrill(seed: seed).run() }),
             ("a long absence", groups != nil, { AbsenceDrill(seed: seed).run() }),
             ("tables", tables != nil, { TableDrill(seed: seed).run() }),
+            ("lost pages", tables != nil, { LossDrill(seed: seed).run() }),
             ("races of early expiry", options.hasCache, { CacheScript(seed: seed).run() }),
             ("caches", options.hasCache, { CacheDrill(seed: seed, tracer: tracer).run() }),
             // The seed also chooses the kind of load, so this period has no factor in common with their number.

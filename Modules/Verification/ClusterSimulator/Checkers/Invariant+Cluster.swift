@@ -25,7 +25,7 @@ extension Invariant {
     static let ofTables: [Invariant] = [
         .tablesAreSerializable, .repetitionsCountOnce, .firstTriesCount, .indexesEqualTables, .tablesLeaveNothing,
         .tablesAreRestoredWhole, .jobsAreTakenOnce, .watchesHold, .keysExpireOnTime, .followersApplyOnce,
-        .troubleIsReported,
+        .troubleIsReported, .lossIsNotAbsence, .lossHasAWayOut,
     ]
     static let ofCaches: [Invariant] = [.onlyCachedValuesGo, .cachesMakeRoom, .cachesKeepWhatFits]
 
@@ -199,6 +199,10 @@ extension Invariant {
         "followersApplyOnce", "a database that follows a Redis applies each of its commands once, and expires nothing")
     package static let troubleIsReported: Invariant = Invariant(
         "troubleIsReported", "the upkeep reports work that keeps failing, and nothing once the faults are over")
+    package static let lossIsNotAbsence: Invariant = Invariant(
+        "lossIsNotAbsence", "rows that all owners have lost are reported, and count as absent only by consent")
+    package static let lossHasAWayOut: Invariant = Invariant(
+        "lossHasAWayOut", "damaged data can be cleared, deleted, exported and restored, and what is left stays")
     package static let onlyCachedValuesGo: Invariant = Invariant(
         "onlyCachedValuesGo", "early expiry neither deletes nor hides a lasting value or a key with a register")
     package static let cachesMakeRoom: Invariant = Invariant(

@@ -27,8 +27,10 @@ struct RecordDamage {
         for name in (try? host.fileSystem.list(directory)) ?? [] where name.hasSuffix(".log") {
             let path = directory + "/" + name
             let bytes = Array((host.fileSystem.contents(of: path) ?? ByteBuffer()).readableBytesView)
-            let limit = Self.offsets(of: "tbat", in: bytes).last ?? 0
-            places += Self.offsets(of: prefix, in: bytes).filter { $0 + 32 < limit }.map { (path, $0, limit) }
+            let limit = Self.offsets(of: Array("tbat".utf8), in: bytes).last ?? 0
+            places += Self.offsets(of: Array(prefix.utf8), in: bytes).filter { $0 + 32 < limit }.map {
+                (path, $0, limit)
+            }
         }
         guard !places.isEmpty else { return nil }
         let place = places[Int(generator.below(UInt64(places.count)))]
@@ -64,8 +66,19 @@ struct RecordDamage {
         host.fileSystem.setReadable(path)
     }
 
-    private static func offsets(of text: String, in bytes: [UInt8]) -> [Int] {
-        let sought = Array(text.utf8)
-        return bytes.indices.filter { bytes[$0] == sought[0] && bytes[$0...].starts(with: sought) }
+    /// Flips a bit in the value of each record with a key.
+    static func flipValues(of key: ByteBuffer, at host: SimulatedHost) {
+        let directory = SimulatedHost.directory + "/store"
+        for name in (try? host.fileSystem.list(directory)) ?? [] where name.hasSuffix(".log") {
+            let path = directory + "/" + name
+            let bytes = Array((host.fileSystem.contents(of: path) ?? ByteBuffer()).readableBytesView)
+            for offset in offsets(of: Array(key.readableBytesView), in: bytes) {
+                host.fileSystem.flipBits(1, in: path, at: offset + key.readableBytes + 4)
+            }
+        }
+    }
+
+    private static func offsets(of sought: [UInt8], in bytes: [UInt8]) -> [Int] {
+        bytes.indices.filter { bytes[$0] == sought[0] && bytes[$0...].starts(with: sought) }
     }
 }

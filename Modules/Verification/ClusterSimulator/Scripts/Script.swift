@@ -88,6 +88,8 @@ package enum Script: String, CaseIterable, Sendable {
     case absence
     /// Tables and databases on ideal groups, with stalls and dead coordinators (``TableDrill``).
     case tables
+    /// Pages and heads are lost at all owners, and an operator takes the ways out (``LossDrill``).
+    case loss
     /// A node expires values early while it misses writes of their keys (``CacheScript``).
     case earlyExpiry
     /// A cache overflows small disks or indexes, under faults (``CacheDrill``).
@@ -102,6 +104,7 @@ package enum Script: String, CaseIterable, Sendable {
         guard self != .groups else { return GroupDrill(seed: seed).run() }
         guard self != .absence else { return AbsenceDrill(seed: seed).run() }
         guard self != .tables else { return TableDrill(seed: seed).run() }
+        guard self != .loss else { return LossDrill(seed: seed).run() }
         guard self != .earlyExpiry else { return CacheScript(seed: seed).run() }
         guard self != .cache else { return CacheDrill(seed: seed).run() }
         let cluster = ScriptedCluster(options: options, seed: seed)
@@ -170,7 +173,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .restoredFeed: try FeedScript(key: key).restoreAll()
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
-        case .backup, .sickMember, .security, .load, .groups, .absence, .tables, .earlyExpiry, .cache: break
+        case .backup, .sickMember, .security, .load, .groups, .absence, .tables, .loss, .earlyExpiry, .cache: break
         }
     }
 

@@ -58,6 +58,11 @@ final class UpkeepNodes {
         for node in cluster.tableNodes { deliver(.changed(group: group), to: node, life: cluster.life(of: node)) }
     }
 
+    /// Tells all nodes that a program has needed a lost page.
+    func noteDamage(in group: ByteBuffer) {
+        for node in cluster.tableNodes { deliver(.metDamage(group: group), to: node, life: cluster.life(of: node)) }
+    }
+
     /// Passes an event to a process, or with `nil` the time.
     private func deliver(_ event: UpkeepEvent?, to node: Int, life: UInt32) {
         guard !isStopped, cluster.life(of: node) == life, var process = processes[node], process.life == life else {
