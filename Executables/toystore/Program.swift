@@ -32,6 +32,8 @@ struct CommandFailure: Error, Equatable {
     let message: String
     /// A last sentence that ends with a command. Nothing follows it, so that it can be copied.
     var remedy: String?
+    /// Whether the cause is data that no owner has.
+    var isLoss: Bool = false
     /// Whether the message needs no prefix: those of the argument parser begin with “Error:”.
     private let isWhole: Bool
 

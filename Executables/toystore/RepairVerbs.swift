@@ -8,7 +8,10 @@ import StateMachines
 struct Repair: Verb {
     static let configuration = CommandConfiguration(
         abstract: "Show how many keys differ between their owners.",
-        usage: "toystore repair [--now | --pause | --resume] [--check] [<options>]",
+        usage: """
+            toystore repair [--now | --pause | --resume] [--check] [<options>]
+            toystore repair (--lost | --accept-loss | --rebuild-indexes) [<options>]
+            """,
         discussion:
             "The members compare and repair their copies all the time, so you need not schedule this. REPAIRED counts a key once for each of the member's comparisons that has repaired it, at either side."
     )
@@ -17,10 +20,17 @@ struct Repair: Verb {
     @Flag(help: "Only count the keys that differ. A member that restarts repairs again.") var pause = false
     @Flag(help: "Repair again.") var resume = false
     @Flag(help: "Exit with 1 if keys differ or are damaged, or if that is not known.") var check = false
+    @Flag(help: "Name the tables and atomic databases with data that no owner has. Exit with 1 if there are any.")
+    var lost: Bool = false
+    @Flag(help: "Give up such data of tables for good, so that the rest of them works again.")
+    var acceptLoss: Bool = false
+    @Flag(help: "Build all indexes again, after nodes have given up data. They cannot be read meanwhile.")
+    var rebuildIndexes: Bool = false
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
     func run(on console: Console) async throws(CommandFailure) {
+        guard !lost, !acceptLoss, !rebuildIndexes else { return try await handleLoss(on: console) }
         guard [now, pause, resume].count(where: { $0 }) <= 1 else {
             throw CommandFailure(.usage, "give only one of --now, --pause and --resume.")
         }
@@ -29,6 +39,24 @@ struct Repair: Verb {
         try cluster.json ? console.write(json: result.json) : console.write(report.text(for: console.screen))
         if check, let problem = report.problem { throw CommandFailure(.no, problem) }
         if let failure = result.failure { throw failure }
+    }
+
+    private func handleLoss(on console: Console) async throws(CommandFailure) {
+        guard [now, pause, resume, check, lost, acceptLoss, rebuildIndexes].count(where: { $0 }) == 1 else {
+            throw CommandFailure(.usage, "give --lost, --accept-loss or --rebuild-indexes by itself.")
+        }
+        guard !rebuildIndexes else {
+            try await cluster.withMembers(on: console, to: "rebuild the indexes") {
+                try await TableRecovery($0, on: console).rebuildIndexes()
+            }
+            let text = "the indexes are being built again: toystore tables shows the progress\n"
+            return try console.write(cluster.json ? ["rebuilding": true].json : text)
+        }
+        let report: LossReport = try await cluster.withMembers(on: console, to: "look for lost data") {
+            try await LossReport(accepts: acceptLoss, through: $0, on: console)
+        }
+        try console.write(cluster.json ? report.json : report.text)
+        if let problem = report.problem { throw CommandFailure(.no, problem) }
     }
 }
 

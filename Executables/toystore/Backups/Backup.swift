@@ -30,7 +30,8 @@ struct Backup: Verb {
         help: ArgumentHelp("Bytes per second from each member, such as 20MiB. (default: unlimited)", valueName: "size"),
         transform: ByteRate.parse)
     var rate: ByteRate?
-    @Flag(help: "Finish the backup even if it lacks a majority of the holders of some partitions.") var partial = false
+    @Flag(help: "Finish the backup even if it lacks a majority of the holders of some partitions, or data is lost.")
+    var partial = false
     @Flag(help: "Only check the backup in the directory, without a cluster. Exits with 1 if it is damaged.")
     var verify = false
 

@@ -33,6 +33,16 @@ enum BackupPart {
         }
     }
 
+    /// What to say if the backup lists it among its omissions too.
+    var incompleteness: String { "the backup has only what was left of \(title) after a loss of data" }
+
+    func isAmong(databases: [Int], tables: [String]) -> Bool {
+        switch self {
+        case .database(let file, _): databases.contains(file.database)
+        case .table(let file, _): tables.contains(file.table)
+        }
+    }
+
     /// The options of `toystore restore` that select it.
     var options: String {
         func value(_ name: String) -> String { (name.hasPrefix("-") ? "=" : " ") + name }

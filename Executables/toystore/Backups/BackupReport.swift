@@ -79,7 +79,8 @@ struct BackupReport: Encodable {
         let problems = members.compactMap { member in member.problem.map { "\(member.name): \($0)\n" } }.joined()
         let damage = damagedFiles.map { "\($0.name): \($0.problem)\n" }.joined()
         let databases: String =
-            (parts.map(\.sentence) + PartReport.omissions(databases: omittedAtomicDatabases, tables: omittedTables))
+            (parts.map(\.sentence)
+            + PartReport.omissions(databases: omittedAtomicDatabases, tables: omittedTables, beside: parts))
             .map { $0 + "\n" }.joined()
         return "backup of cluster \(cluster) at \(time)\n\n\(table.text(for: screen))\n\(problems)\(databases)"
             + (damage.isEmpty ? "all files were read back, and are as they were written\n" : damage) + partitions.text

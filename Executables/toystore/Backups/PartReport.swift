@@ -26,6 +26,9 @@ struct PartReport: Encodable {
         }
     }
 
+    /// Whether it has failed because the cluster's tables have lost data.
+    var hasMetLoss: Bool { part.isTable && shortfall?.isLoss == true }
+
     var sentence: String {
         switch outcome {
         case nil: "\(part.title) has \(part.contents) in \(Quantity.bytes(UInt64(part.file.byteCount)))"
@@ -53,8 +56,23 @@ struct PartReport: Encodable {
         if case .failed(let failure) = outcome { try json.encode(failure.message, forKey: .error) }
     }
 
-    /// Returns the lines about what a backup has omitted.
-    static func omissions(databases: [Int]?, tables: [String]?) -> [String] {
+    /// Returns the lines about what a backup has omitted. If one of those is among its parts, that is incomplete.
+    static func omissions(databases: [Int]?, tables: [String]?, beside parts: [PartReport]) -> [String] {
+        var databases: [Int] = databases ?? []
+        var tables: [String] = tables ?? []
+        var incomplete: [String] = []
+        for part in parts.map(\.part) where part.isAmong(databases: databases, tables: tables) {
+            incomplete.append(part.incompleteness)
+            switch part {
+            case .database(let file, _): databases.removeAll { $0 == file.database }
+            case .table(let file, _): tables.removeAll { $0 == file.table }
+            }
+        }
+        return incomplete
+            + absences(databases: databases.isEmpty ? nil : databases, tables: tables.isEmpty ? nil : tables)
+    }
+
+    private static func absences(databases: [Int]?, tables: [String]?) -> [String] {
         let numbers: String? = databases.map {
             $0.count == AtomicDatabase.numbers.count
                 ? "all atomic databases" : "these atomic databases: " + $0.map(\.description).joined(separator: ", ")

@@ -21,11 +21,16 @@ struct PartSelection: ParsableArguments {
     var newName: String?
     @Flag(help: "With --atomic-db or --table: replace what the cluster has there, in one step.")
     var replace: Bool = false
+    @Flag(help: "With --table: if lost data is in the way, give it up even if other tables may have had items there.")
+    var acceptLoss: Bool = false
 
     var isEmpty: Bool { atomicDb.isEmpty && table.isEmpty }
 
     func check() throws(CommandFailure) {
         guard !replace || !isEmpty else { throw CommandFailure(.usage, "--replace needs --atomic-db or --table.") }
+        guard !acceptLoss || !isEmpty else {
+            throw CommandFailure(.usage, "--accept-loss needs --table. See also toystore repair --accept-loss.")
+        }
         guard let newName else { return }
         guard atomicDb.count + table.count == 1 else {
             throw CommandFailure(.usage, "--as needs exactly one --atomic-db or --table.")

@@ -83,7 +83,19 @@ struct Restore: Verb {
             let parts: [BackupPart] = try selection.parts(in: backup.manifest)
             let rule: OverwriteRule = OverwriteRule(replaces: selection.replace)
             console.ifInterrupted(say: "Nothing is replaced before its copy is whole. Run the command again.")
-            return try await PartRestore(of: backup, through: links, by: rule, at: rate, on: console).restore(parts)
+            let manifest = backup.manifest
+            for part in parts where part.isAmong(databases: manifest.omittedDatabases, tables: manifest.tables.omitted)
+            {
+                console.remark(part.incompleteness + "\n")
+            }
+            let restore = try await PartRestore(of: backup, through: links, by: rule, at: rate, on: console)
+            let first: [PartReport] = try await restore.restore(parts)
+            let blocked: [BackupPart] = first.filter(\.hasMetLoss).map(\.part)
+            guard !blocked.isEmpty, try await giveUpLoss(for: blocked, through: links, on: console) else {
+                return first
+            }
+            let second: [PartReport] = try await restore.restore(blocked)
+            return first.filter { !$0.hasMetLoss } + second
         }
         let restored: String = reports.filter { $0.shortfall == nil }.map { $0.sentence + "\n" }.joined()
         if !restored.isEmpty {
@@ -95,6 +107,25 @@ struct Restore: Verb {
             if case .leftAlone = $0.outcome { CommandFailure(.usage, $0.sentence + ".") } else { $0.shortfall }
         }
         if let failure = CommandFailure(joining: failures) { throw failure }
+    }
+
+    /// Gives up the lost data that keeps some tables from being restored, if the options allow it. Returns whether so.
+    private func giveUpLoss(for parts: [BackupPart], through links: MemberLinks, on console: Console) async throws
+        -> Bool
+    {
+        let recovery = try TableRecovery(links, on: console)
+        var replaced: [String] = []
+        for case .table(let file, let name) in parts where selection.replace { replaced.append(name ?? file.table) }
+        if !selection.acceptLoss {
+            let found = try await recovery.run(.survey)
+            guard found.allSatisfy({ $0.shard != nil && Set($0.tables).isSubset(of: replaced) }) else {
+                console.remark(found.text + "That is not only data to be replaced. To give it up, add --accept-loss.\n")
+                return false
+            }
+        }
+        console.ifInterrupted(say: "Lost items may count as absent now. Run the command again.")
+        console.remark(try await recovery.run(selection.acceptLoss ? .acceptAll : .accept(of: replaced)).text)
+        return true
     }
 
     private func checkDamage(of backup: CheckedBackup) throws(CommandFailure) {

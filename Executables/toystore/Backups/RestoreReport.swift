@@ -72,7 +72,10 @@ struct RestoreReport: Encodable {
     }
 
     private var parts: [PartReport] { (atomicDatabases ?? []) + (tables ?? []) }
-    var omissions: [String] { PartReport.omissions(databases: omittedAtomicDatabases, tables: omittedTables) }
+    var omissions: [String] {
+        PartReport.omissions(
+            databases: omittedAtomicDatabases, tables: omittedTables, beside: (atomicDatabases ?? []) + (tables ?? []))
+    }
 
     /// What the backup has, and the cluster may lack.
     var shortfalls: [CommandFailure] {

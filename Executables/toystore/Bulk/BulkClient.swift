@@ -175,6 +175,7 @@ extension CommandFailure {
     func adding(_ sentence: String) -> CommandFailure {
         var longer = CommandFailure(status, "\(message) \(sentence)")
         longer.remedy = remedy
+        longer.isLoss = isLoss
         return message.isEmpty ? self : longer
     }
 }

@@ -21,6 +21,8 @@ struct Export: Verb {
             It leaves out the tables and the atomic databases, and without --prefix names them. toystore backup copies \
             everything. --table writes one {"Item":…} on each line, in DynamoDB's JSON, without the table's definition.
 
+            Of a table or a database that has lost data, it writes what is left, names the gaps, and exits with 1.
+
             A file whose name ends with .gz is compressed. If it is unfinished, --resume begins it again.
             """)
 
@@ -54,6 +56,8 @@ struct Export: Verb {
         var omittedAtomicDatabases: [Int]?
         /// Why these two may lack some. Absent if they do not.
         var omissionsAreUnknown: String?
+        /// What the table or the database has lost. Absent if it is whole.
+        var gaps: [String]?
 
         var text: String {
             let keys = Quantity.keys(exported)
@@ -87,17 +91,19 @@ struct Export: Verb {
                 "toystore: in spite of its name, “\(file)” gets lines of JSON, and is not a .\(suffix) file.\n")
         }
         if let table {
-            report.exported = try await cluster.withMembers(on: console, to: "export the table \(table)") {
+            let found: (count: Int, gaps: [String]) = try await cluster.withMembers(
+                on: console, to: "export the table \(table)"
+            ) {
                 try await TableExport(table: RemoteTable(table, through: $0)).write(to: file, kind, on: console)
             }
-            try show(report, after: kind, on: console)
+            try show(found.count, gaps: found.gaps, after: kind, on: console)
             return console.remark("toystore: the export leaves out the table's definition, which a backup has.\n")
         }
         if let atomicDb {
-            report.exported = try await cluster.withDatabase(atomicDb, on: console) {
+            let found: (count: Int, gaps: [String]) = try await cluster.withDatabase(atomicDb, on: console) {
                 try await DatabaseExport(database: $0, prefix: prefix).write(to: file, kind, on: console)
             }
-            return try show(report, after: kind, on: console)
+            return try show(found.count, gaps: found.gaps, after: kind, on: console)
         }
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
             let header = try await header(for: prefix, with: bulk)
@@ -127,6 +133,15 @@ struct Export: Verb {
         report.omissionsAreUnknown = omissions.doubt
         try show(report, after: kind, on: console)
         console.remark(omissions.text(at: cluster))
+    }
+
+    private func show(_ count: Int, gaps: [String], after kind: ExportTarget.Kind, on console: Console)
+        throws(CommandFailure)
+    {
+        try show(Report(exported: count, gaps: gaps.isEmpty ? nil : gaps), after: kind, on: console)
+        guard gaps.isEmpty else {
+            throw CommandFailure(.no, "the export has only what is left:\n" + gaps.joined(separator: "\n"))
+        }
     }
 
     private func show(_ report: Report, after kind: ExportTarget.Kind, on console: Console) throws(CommandFailure) {

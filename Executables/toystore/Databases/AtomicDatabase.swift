@@ -22,9 +22,12 @@ struct AtomicDatabase: Sendable {
 
     func survey() async throws -> CopyAnswer { try await send(CopyRequest(.survey, in: number)) }
 
-    /// Runs `body` with the ID of a pin, and the number of its keys.
-    func withPin<Value>(_ body: (UInt64, Int) async throws -> Value) async throws -> Value {
-        try await withCopy(.pin, body)
+    /// Has the runner read all rows, and returns whether some are lost.
+    func isDamaged() async throws -> Bool {
+        do { try await read(.checkRows) { _ in true } } catch let failure as CommandFailure where failure.isLoss {
+            return true
+        }
+        return false
     }
 
     /// Passes the answers of a read, up to the last one, or until `body` returns `false`.
@@ -94,7 +97,8 @@ struct AtomicDatabase: Sendable {
         }
     }
 
-    private func withCopy<Value>(_ action: CopyRequest.Action, _ body: (UInt64, Int) async throws -> Value) async throws
+    /// Runs `body` with the ID of the pin or draft that an action begins, and the number of keys in its answer.
+    func withCopy<Value>(_ action: CopyRequest.Action, _ body: (UInt64, Int) async throws -> Value) async throws
         -> Value
     {
         var ids: [UInt64] = []

@@ -26,10 +26,12 @@ struct CopyRefusal: Error {
             switch answer.status {
             case .invalid: .invalid
             case .interrupted: isLate ? .outage : .transient
-            case .failed, .done: .permanent
+            case .failed, .lost, .done: .permanent
             }
         reason = String(decoding: answer.bytes.readableBytesView, as: UTF8.self)
-        failure = CommandFailure(kind == .invalid ? .usage : .cannotServe, "\(database): \(reason).")
+        var own = CommandFailure(kind == .invalid ? .usage : .cannotServe, "\(database): \(reason).")
+        own.isLoss = answer.status == .lost
+        failure = own
     }
 
     init(_ error: ClientFailure, of database: String) {

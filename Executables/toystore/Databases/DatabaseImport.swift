@@ -18,7 +18,8 @@ final class DatabaseImport {
     /// Returns the number of keys.
     func run(replacing: Bool) async throws -> Int {
         defer { progress.clear() }
-        guard try await database.survey().keyCount == 0 || replacing,
+        let keyCount: Int = replacing ? 0 : try await database.survey().keyCount
+        guard keyCount == 0,
             try await database.install(replacing: replacing, fill)
         else {
             throw CommandFailure(

@@ -5,7 +5,7 @@ import StateMachines
 struct TableBackup {
     let links: MemberLinks
     let directory: BackupDirectory
-    /// Whether a table that cannot be read is left out.
+    /// Whether a table that cannot be read is left out, or copied without its lost items.
     let isPartial: Bool
     let rate: ByteRate?
 
@@ -21,7 +21,10 @@ struct TableBackup {
         }
         for table in tables {
             do {
-                if let file = try await copy(table, on: console) { manifest.tables.files.append(file) }
+                guard let (file, gaps) = try await copy(table, on: console) else { continue }
+                manifest.tables.files.append(file)
+                if !gaps.isEmpty { manifest.tables.omitted.append(table.name) }
+                for gap in gaps { console.remark("toystore: \(gap)\n") }
             } catch {
                 try tolerate(error, to: "read the table \(table.name)", on: console)
                 manifest.tables.omitted.append(table.name)
@@ -35,19 +38,21 @@ struct TableBackup {
         guard !(error is BackupFailure) else { throw error }
         let failure: CommandFailure = CommandFailure(error, to: purpose)
         guard isPartial else {
-            throw failure.adding("An earlier backup in the directory is unchanged. --partial leaves out such tables.")
+            throw failure.adding("An earlier backup in the directory is unchanged. --partial saves what can be read.")
         }
         console.remark(failure.line)
     }
 
     /// Returns `nil` if the table is deleted before it is copied.
-    private func copy(_ table: RemoteTable, on console: Console) async throws -> TableFile? {
+    private func copy(_ table: RemoteTable, on console: Console) async throws -> (TableFile, gaps: [String])? {
         guard let definition = try await table.definition() else { return nil }
         var file: TableFile = TableFile(table: table.name, id: .random(in: 0 ... .max))
         try file.append(ByteBuffer(bytes: definition.json.bytes), isLast: false, in: directory)
         var began: ContinuousClock.Instant = .now
+        let scan = TableScan(table: table, definition: definition, skipsLoss: isPartial)
+        let found: (count: Int, gaps: [String])
         do {
-            file.itemCount = try await TableScan(table: table, definition: definition).run(on: console) { items in
+            found = try await scan.run(on: console) { items in
                 let chunk: ByteBuffer = ByteBuffer(bytes: JSONSlice(elements: items).bytes)
                 try file.append(chunk, isLast: false, in: directory)
                 try await rate?.pause(after: chunk.readableBytes, since: began)
@@ -57,8 +62,9 @@ struct TableBackup {
             guard try await table.definition() == nil else { throw error }
             return nil
         }
+        file.itemCount = found.count
         try file.append(ByteBuffer(string: "[]"), isLast: true, in: directory)
         guard file.damage(in: directory) == nil else { throw BackupFailure.misread(file.name) }
-        return file
+        return (file, found.gaps)
     }
 }

@@ -8,6 +8,8 @@ struct TableClient: Sendable {
     struct Refusal: Error, CustomStringConvertible {
         let type: String
         let description: String
+        /// Whether the call needs data that no owner has.
+        let isLoss: Bool
 
         var isAboutInput: Bool { type == "ValidationException" || type == "SerializationException" }
         var isAboutAbsence: Bool { type == "ResourceNotFoundException" }
@@ -42,9 +44,11 @@ struct TableClient: Sendable {
             let reply: JSONSlice = JSONSlice(bytes: Array(json.readableBytesView)[...])
             guard status != 200 else { return reply }
             let type: String = String(reply["__type"]?.string?.split(separator: "#").last ?? "")
-            guard status >= 500 || type == "ThrottlingException",
-                let pause = pauses.popFirst()
-            else { throw Refusal(type: type, description: (reply["message"] ?? reply["Message"])?.string ?? type) }
+            let isLoss = reply["DataIsLost"] != nil
+            guard status >= 500 || type == "ThrottlingException", !isLoss, let pause = pauses.popFirst() else {
+                let message: String? = (reply["message"] ?? reply["Message"])?.string
+                throw Refusal(type: type, description: message ?? type, isLoss: isLoss)
+            }
             try await Task.sleep(for: pause)
         }
     }

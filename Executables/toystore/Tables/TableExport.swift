@@ -6,9 +6,11 @@ import StateMachines
 struct TableExport {
     let table: RemoteTable
 
-    /// Returns the number of items. The format has no last line, so a file gets its name only when it is complete.
-    func write(to path: String, _ kind: ExportTarget.Kind, on console: Console) async throws -> Int {
-        let scan: TableScan = TableScan(table: table, definition: try await table.existingDefinition())
+    /// Returns what the scan does. The format has no last line, so a file gets its name only when it is complete.
+    func write(to path: String, _ kind: ExportTarget.Kind, on console: Console) async throws -> (
+        count: Int, gaps: [String]
+    ) {
+        let scan: TableScan = TableScan(table: table, definition: try await table.existingDefinition(), skipsLoss: true)
         let draft: String = "\(path).\(String(UInt32.random(in: 0 ... .max), radix: 16)).incomplete"
         let file: LineFile? =
             switch kind {
@@ -25,13 +27,13 @@ struct TableExport {
             if let file { try file.write(bytes: bytes) } else { try console.write(ByteBuffer(bytes: bytes)) }
         }
         console.ifInterrupted(say: "The export is incomplete." + (kind == .file ? " Remove “\(draft)”." : ""))
-        let count: Int = try await scan.run(on: console) { try emit($0, isLast: false) }
+        let result = try await scan.run(on: console) { try emit($0, isLast: false) }
         try emit([], isLast: true)
-        guard kind == .file else { return count }
+        guard kind == .file else { return result }
         try file?.sync()
         guard rename(draft, path) == 0 else {
             throw CommandFailure(.notWritten, "cannot write to “\(path)”: \(OutputFailure(code: errno)).")
         }
-        return count
+        return result
     }
 }

@@ -8,6 +8,8 @@ struct ScanCursor: Sendable {
     private(set) var start: JSONSlice?
     /// The partition key of `start`, if all of its items were returned. Further ones are of a later instant.
     private var finished: JSONSlice?
+    /// The shards in which the last page has passed lost data.
+    private(set) var damagedShards: [Int] = []
 
     init(keyNames: [String]) { self.keyNames = keyNames }
 
@@ -16,6 +18,7 @@ struct ScanCursor: Sendable {
         var items: [JSONSlice] = page["Items"]?.elements ?? []
         let (partition, earlier): (String, JSONSlice?) = (keyNames.first ?? "", finished)
         start = page["LastEvaluatedKey"]
+        damagedShards = (page["Gaps"]?.elements ?? []).compactMap { Int($0["Shard"]?.description ?? "") }
         if let open = start?[partition], let last = items.lastIndex(where: { $0[partition] != open }) {
             items.removeSubrange((last + 1)...)
             (start, finished) = (JSONSlice(members: items[last].picking(keyNames)), items[last][partition])
@@ -30,15 +33,20 @@ struct TableScan {
 
     let table: RemoteTable
     let definition: TableDefinition
+    /// Whether lost items are left out. Otherwise they end the scan.
+    let skipsLoss: Bool
 
-    /// Passes the items to `body`, one page at a time, and returns their number.
-    func run(on console: Console, _ body: ([JSONSlice]) async throws -> Void) async throws -> Int {
+    /// Passes the items to `body`, one page at a time. Returns their number, and a sentence for each gap.
+    func run(on console: Console, _ body: ([JSONSlice]) async throws -> Void) async throws -> (
+        count: Int, gaps: [String]
+    ) {
         guard !definition.isIncomplete else {
             throw CommandFailure(
                 .no, "the restore of the table \(table.name) is incomplete. Repeat it, or delete the table.")
         }
         let total: Double? = definition.table["ItemCount"].flatMap { Double($0.description) }
         var (progress, count): (BulkProgress, Int) = (BulkProgress(on: console), 0)
+        var damagedShards: Set<Int> = []
         defer { progress.clear() }
         try await withThrowingTaskGroup(of: (Int, ScanCursor, [JSONSlice]).self) { group in
             for segment in 0..<Self.segmentCount {
@@ -48,6 +56,7 @@ struct TableScan {
                 if cursor.start != nil { group.addTask { try await read(segment, from: cursor) } }
                 try await body(items)
                 count += items.count
+                damagedShards.formUnion(cursor.damagedShards)
                 progress.show(
                     "\(Quantity.items(count)) of \(table.name) read", part: total.map { Double(count) / max($0, 1) })
             }
@@ -55,7 +64,7 @@ struct TableScan {
         guard try await table.describe()?["TableId"] == definition.table["TableId"] else {
             throw CommandFailure(.no, "the table \(table.name) was deleted while it was read.")
         }
-        return count
+        return (count, damagedShards.sorted().map { "table \(table.name) may have lost items in shard \($0)" })
     }
 
     private func read(_ segment: Int, from cursor: ScanCursor) async throws -> (Int, ScanCursor, [JSONSlice]) {
@@ -65,6 +74,7 @@ struct TableScan {
             [
                 ("Segment", JSONSlice("\(segment)")), ("TotalSegments", JSONSlice("\(Self.segmentCount)")),
                 ("ConsistentRead", JSONSlice("true")), ("ExclusiveStartKey", cursor.start),
+                ("SkipLoss", skipsLoss ? JSONSlice("true") : nil),
             ])
         let items: [JSONSlice] = cursor.advance(over: page)
         return (segment, cursor, items)

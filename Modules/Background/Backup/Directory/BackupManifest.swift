@@ -32,7 +32,7 @@ public struct BackupManifest: Equatable, Sendable {
     public let members: [MemberCopy]
     /// The databases of the atomic Redis port that had keys. There are none unless it ``hasGroups``.
     package var databases: [DatabaseFile] = []
-    /// The numbers of those that may have had keys, and were not copied.
+    /// The numbers of those that may have had keys, and were not copied whole.
     package var omittedDatabases: [Int] = []
     package var tables: BackedUpTables = BackedUpTables()
 

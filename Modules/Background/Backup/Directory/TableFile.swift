@@ -30,7 +30,7 @@ package struct BackedUpTables: Equatable, Sendable {
     private static let countLimit: Int = 1 << 16
 
     package var files: [TableFile] = []
-    /// The names of those that were not copied.
+    /// The names of those that were not copied whole.
     package var omitted: [String] = []
 
     init() {}

@@ -17,20 +17,20 @@ extension RPCService {
     ) throws(GateRefusal) {
         let operation: ClientOperation =
             switch request.action {
-            case .survey, .pin, .release, .listKeys, .readKeys, .checkRows, .locate:
+            case .survey, .pin, .release, .listKeys, .readKeys, .checkRows, .locate, .pinRest, .readRest:
                 ClientOperation(.get, of: .atomicDatabase(request.database))
             case .draft, .writeKeys, .install, .replace, .mergeKeys, .follow, .replay, .unfollow:
                 ClientOperation(.put, of: .atomicDatabase(request.database), alsoReads: true)
             case .readRows: ClientOperation(.backup, of: .atomicDatabase(request.database))
             // Rows are not checked, so only an administrator may write them.
-            case .writeRows: ClientOperation(.restore, of: .atomicDatabase(request.database))
+            case .writeRows, .goBack: ClientOperation(.restore, of: .atomicDatabase(request.database))
             }
         guard request.action != .locate else {
             try gate.admit(operation, in: client)
             return node.readView { completion(Self.locate(request.database, in: $0).encoded) }
         }
         var admitted: CopyRequest = request
-        if request.action == .pin || request.action == .draft {
+        if [.pin, .pinRest, .draft].contains(request.action) {
             admitted.number = client.caller?.writablePrefixes == nil ? 0 : Self.copiesForAdministrators
         }
         try gate.perform(
@@ -45,7 +45,8 @@ extension RPCService {
                     switch failure.kind {
                     case .unavailable, .busy, .withdrawn: .interrupted
                     case .invalid, .tooLarge: .invalid
-                    case .damaged, .expired, .full: .failed
+                    case .expired, .full: .failed
+                    case .damaged: .lost
                     }
                 completion(CopyAnswer(status, because: failure.reason).encoded)
             }

@@ -43,6 +43,13 @@ package struct CopyRequest: Equatable, Sendable {
         /// without this request.
         case replay
         case unfollow
+        /// Makes a pin of a damaged database, without a survey. It fails if nothing is left.
+        case pinRest
+        /// Works like `readKeys` on such a pin. The first byte is 1 if it has passed keys whose names are lost. A key
+        /// whose value is not whole has one part, without items.
+        case readRest
+        /// Installs a draft that has an earlier state of the database.
+        case goBack
     }
 
     /// The size from which no more is added to a request or an answer, because clients wait while it runs.
@@ -87,7 +94,7 @@ package struct CopyRequest: Equatable, Sendable {
     }
 
     /// Whether it leaves the group's head as it is.
-    package var isRead: Bool { [.survey, .readRows, .checkRows, .listKeys, .readKeys].contains(action) }
+    package var isRead: Bool { [.survey, .readRows, .checkRows, .listKeys, .readKeys, .readRest].contains(action) }
 }
 
 /// The answer to a ``CopyRequest``.
@@ -100,6 +107,8 @@ package struct CopyAnswer: Equatable, Sendable {
         case interrupted
         case invalid
         case failed
+        /// The request needs data that no owner has. Earlier releases send and read `failed`.
+        case lost
     }
 
     package var status: Status = .done

@@ -43,6 +43,18 @@ struct CopyRun {
             try rows.pin(as: request.copy)
             try checkRoomForOthers()
             return try survey()
+        case .pinRest:
+            // A pin must not be what gives up a lost head.
+            guard rows.byteCount > 0 else { throw GroupFailure.rowsAreLost }
+            try rows.pin(as: request.copy)
+            try checkRoomForOthers()
+        case .readRest:
+            try rows.select(request.copy)
+            let found = try rows.skippingLoss { try KeyExport(of: database, for: request).answer() }
+            var answer: CopyAnswer = found.value
+            answer.bytes = ByteBuffer(integer: UInt8(found.isWhole ? 0 : 1)).followed(by: answer.bytes)
+            return answer
+        case .goBack: try rows.goBack(toDraft: request.copy)
         case .draft:
             try rows.beginDraft(as: request.copy)
             try checkRoomForOthers()
@@ -134,7 +146,7 @@ struct CopyRun {
         let isImport: Bool = try settings.remove(Self.progressKey)
         try rows.select(nil)
         // An export has only keys, so an import keeps `notify-keyspace-events`.
-        let events: KeyEvents? = isImport ? try database.events() : nil
+        let events: KeyEvents? = isImport ? try rows.skippingLoss { try database.events() }.value : nil
         try rows.install(draft: request.copy)
         if let events {
             // The first change makes the database forget what it has read.

@@ -1,3 +1,4 @@
+import RowGroups
 import StateMachines
 
 /// Reads the names or the ``KeyPart``s for one answer. It writes nothing, even if a key has expired.
@@ -37,7 +38,7 @@ final class KeyExport {
             row.key.dropping(ByteBuffer.hashBytes), try KeyRecord(decoding: row.value)
         )
         guard name.begins(with: request.bytes) else { return true }
-        guard request.action == .readKeys else {
+        guard request.action != .listKeys else {
             if record.expiry == 0 || record.expiry >= database.clock.estimate { bytes.writePrefixed(name) }
             return true
         }
@@ -52,6 +53,10 @@ final class KeyExport {
             return true
         }
         let contents: Section = database.access[.contents][record.number]
+        if request.action == .readRest, position == 0, try !canRead(contents, of: record) {
+            part.encode(into: &bytes)
+            return true
+        }
         switch record.kind {
         case .string, .unknown:
             guard let string = record.number == 0 ? record.state : try contents.value(for: ByteBuffer()) else {
@@ -73,6 +78,19 @@ final class KeyExport {
         }
         if !part.items.isEmpty { part.encode(into: &bytes) }
         return isWhole
+    }
+
+    private func canRead(_ contents: Section, of record: KeyRecord) throws -> Bool {
+        guard record.number != 0 else { return true }
+        let held: Int = database.access.heldBytes
+        defer { database.access.heldBytes = held }
+        return try database.access.rows.skippingLoss { () throws -> Void in
+            if record.kind == .string {
+                _ = try contents.value(for: ByteBuffer())
+            } else {
+                try contents.scan { _ in true }
+            }
+        }.isWhole
     }
 }
 

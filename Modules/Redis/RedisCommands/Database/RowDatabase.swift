@@ -87,7 +87,7 @@ package final class RowDatabase {
         } catch let error as GroupFailure {
             throw fail(error)
         } catch let error as DecodingFailure {
-            throw fail(GroupFailure(.damaged, "the database cannot be read (\(error)): restore it, or clear it"))
+            throw fail(GroupFailure(.damaged, "the database cannot be read (\(error)): restore it, or use FLUSHDB"))
         } catch {
             let reply: Reply = Reply(failure: error)
             guard let reason = CommandError.refusal(in: reply) else { return reply }
