@@ -65,7 +65,8 @@ struct SampleDatabase {
 
     /// Returns a request that succeeds.
     static func request(_ action: CopyRequest.Action) throws -> CopyRequest {
-        let copy = [.pin, .draft].contains(action) ? 3 : [.readRows, .readKeys].contains(action) ? pin : draft
+        let existing = [.readRows, .readKeys, .readRest].contains(action) ? pin : draft
+        let copy = [.pin, .pinRest, .draft].contains(action) ? 3 : existing
         var request = CopyRequest(action, in: 0, copy: copy)
         request.number = 1
         if action == .writeRows || action == .writeKeys || action == .mergeKeys {
