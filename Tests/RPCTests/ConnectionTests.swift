@@ -85,6 +85,25 @@ import WireFormat
         #expect(sent.reduce(0) { $0 + $1.readableBytes } == 3 * FrameHeader.overhead + 2 + 100_000)
     }
 
+    @Test func `a frame for a group may be longer, and its advance is a sign of life`() throws {
+        var configuration = RPCConfiguration()
+        configuration.nodeFrameLengthLimit = 1000
+        configuration.outboundByteLimit = 1000
+        let end = try Embedded.opened(configuration)
+        var long = frameBytes(.group, 1) { $0.writeRepeatingByte(1, count: 3000) }
+        for _ in 1...2 {
+            try end.channel.writeInbound(long.readSlice(length: 1200) ?? ByteBuffer())
+            let polls = [end.connection.pollTransfer(), end.connection.pollTransfer()]
+            #expect(polls == [true, false])
+        }
+        try end.channel.writeInbound(long)
+        #expect(end.recorder.events.contains(.received(1, String(repeating: "\u{1}", count: 3000))))
+        let outcomes = [3000, 10, 4000, 3000].map {
+            end.connection.send(kind: .group, requestID: 1, payload: ByteBuffer(repeating: 1, count: $0))
+        }
+        #expect(outcomes == [.queued, .queued, .tooLarge(limit: 4000), .busy])
+    }
+
     @Test func `the frame limit for clients is lower than for nodes, at both ends`() throws {
         var configuration = RPCConfiguration()
         configuration.frameLengthLimit = 1000

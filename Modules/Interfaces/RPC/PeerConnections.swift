@@ -75,6 +75,12 @@ public final class PeerConnections {
         return links[peer]?.queuedByteCount ?? 0
     }
 
+    /// Returns the peers for which `RPCConnection.pollTransfer()` holds, in any order.
+    package func pollTransfers() -> [NodeID] {
+        eventLoop.assertInEventLoop()
+        return links.compactMap { $0.value.pollTransfer() ? $0.key : nil }
+    }
+
     /// Queues a frame for a peer until the next ``flush()``, and opens the connection if there is none.
     public func send(
         to peer: NodeID, kind: FrameKind, flags: FrameFlags = [], requestID: UInt64, payload: ByteBuffer

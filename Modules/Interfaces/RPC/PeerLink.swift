@@ -42,6 +42,10 @@ final class PeerLink: RPCConnectionDelegate {
         if case .open(let connection) = state { connection.queuedByteCount } else { 0 }
     }
 
+    func pollTransfer() -> Bool {
+        if case .open(let connection) = state { connection.pollTransfer() } else { false }
+    }
+
     /// Why there is no ``connectionForSending()``.
     var closeReason: ConnectionCloseReason {
         if case .waiting(let reason, _) = state { reason } else { .closedHere }

@@ -42,6 +42,9 @@ public struct RPCConfiguration: Sendable {
     /// The longest delay before reconnecting to a lost peer: 5 s.
     public var backoffLimit: Duration = .seconds(5)
 
+    /// Returns the limit for the frames of groups, which have whole commands and replies of the atomic Redis port.
+    static func groupFrameLimit(for usual: Int) -> Int { 4 * min(usual, .max / 4) }
+
     /// Creates a configuration with the defaults.
     public init() {}
 }

@@ -89,8 +89,9 @@ extension RPCConnection {
     private func open(to remote: RemoteEnd) {
         self.remote = remote
         phase = .open
-        decoder.lengthLimit =
+        receivedLengthLimit =
             remote.role == .client ? configuration.frameLengthLimit : configuration.nodeFrameLengthLimit
+        decoder.lengthLimit = RPCConfiguration.groupFrameLimit(for: receivedLengthLimit)
         scheduleTick()
         observer?(.opened(remote, isInbound: isInbound))
     }
@@ -120,8 +121,9 @@ extension RPCConnection {
             abort(.unresponsive)
             return
         }
-        // While the input is held, the remote end's pings get no answers.
-        if silentIntervals > 0 || isInputHeld, outbound.byteCount < configuration.outboundByteLimit {
+        // While the input is held, or a long frame arrives, the remote end's pings get no answers.
+        let delaysPings = isInputHeld || decoder.incomplete?.header.kind == .group
+        if silentIntervals > 0 || delaysPings, outbound.byteCount < configuration.outboundByteLimit {
             pingID &+= 1
             outbound.append(FrameHeader(kind: .ping, requestID: pingID), payload: ByteBuffer(), copyFreeSize: .max)
             flush()

@@ -60,10 +60,12 @@ extension RPCConnection {
             while phase != .closed, !isInputHeld {
                 guard let frame = try decoder.next() else {
                     guard !hasAnnouncedFrame, let (header, length) = decoder.incomplete else { return }
+                    try check(length: length, of: header.kind)
                     hasAnnouncedFrame = true
                     onIncompleteFrame?(header, length)
                     continue
                 }
+                try check(length: FrameHeader.byteCount + frame.payload.readableBytes, of: frame.kind)
                 hasAnnouncedFrame = false
                 if phase == .open, frame.kind.isMessage {
                     guard frame.flags.contains(.reply) || place?.asked() != false else {
@@ -78,6 +80,12 @@ extension RPCConnection {
         } catch {
             abort(.malformed(error))
         }
+    }
+
+    /// Throws if a frame has a length that the decoder allows only for the sake of groups.
+    private func check(length: Int, of kind: FrameKind) throws(DecodingFailure) {
+        guard length > receivedLengthLimit, kind != .group else { return }
+        throw .tooLarge("frame length", limit: receivedLengthLimit)
     }
 
     /// Closes the connection and returns `true` if its first bytes are HTTP or an error of Redis, because one end uses

@@ -36,6 +36,8 @@ public final class RPCConnection {
     let configuration: RPCConfiguration
     /// The largest frame that this end may send: the limit for a client is lower than for a node.
     private let sentLengthLimit: Int
+    /// The largest frame that the remote end may send, unless it is for a group.
+    var receivedLengthLimit: Int = Hello.frameLengthLimit
     let observer: RPCObserver?
     /// See ``PeerDialer/admit``.
     var admitAcceptor: (@Sendable (ProtocolFeatures) -> HandshakeRefusal?)?
@@ -62,6 +64,8 @@ public final class RPCConnection {
     var isInputHeld: Bool = false
     /// Whether ``onIncompleteFrame`` knows of the frame that is arriving.
     var hasAnnouncedFrame: Bool = false
+    /// The bytes that were under way at the last call of ``pollTransfer()``.
+    private var polledByteCount: Int = 0
     /// Whether it is within a flush of the channel.
     private(set) var isFlushing: Bool = false
     /// Is told once of each frame that does not arrive in one piece, with its length. It may hold the input.
@@ -99,10 +103,11 @@ public final class RPCConnection {
     ) -> SendOutcome {
         eventLoop.assertInEventLoop()
         assert(kind.isMessage, "kind \(kind.rawValue) is reserved for the connection itself")
-        guard FrameHeader.byteCount + payload.readableBytes <= sentLengthLimit else {
-            return .tooLarge(limit: sentLengthLimit)
+        let limit = lengthLimit(of: kind)
+        guard FrameHeader.byteCount + payload.readableBytes <= limit else { return .tooLarge(limit: limit) }
+        if let rejection = rejection(of: kind, byteCount: FrameHeader.overhead + payload.readableBytes) {
+            return rejection
         }
-        if let rejection = rejection(ofByteCount: FrameHeader.overhead + payload.readableBytes) { return rejection }
         outbound.append(
             FrameHeader(kind: kind, flags: flags, requestID: requestID), payload: payload,
             copyFreeSize: configuration.copyFreePayloadSize)
@@ -120,11 +125,10 @@ public final class RPCConnection {
     ) -> SendOutcome {
         eventLoop.assertInEventLoop()
         assert(kind.isMessage, "kind \(kind.rawValue) is reserved for the connection itself")
-        if let rejection = rejection(ofByteCount: FrameHeader.overhead) { return rejection }
+        if let rejection = rejection(of: kind, byteCount: FrameHeader.overhead) { return rejection }
         let header = FrameHeader(kind: kind, flags: flags, requestID: requestID)
-        guard outbound.append(header, lengthLimit: sentLengthLimit, body) else {
-            return .tooLarge(limit: sentLengthLimit)
-        }
+        let limit = lengthLimit(of: kind)
+        guard outbound.append(header, lengthLimit: limit, body) else { return .tooLarge(limit: limit) }
         if flags.contains(.reply) {
             place?.answered()
         }
@@ -162,7 +166,18 @@ public final class RPCConnection {
         closeAfterWriting(ByteBuffer(), to: context, awaitsRemote: awaitsRemote)
     }
 
-    private func rejection(ofByteCount byteCount: Int) -> SendOutcome? {
+    /// Returns whether a frame is under way, in either direction, and has advanced since the last call. Other frames
+    /// wait behind it, so the remote end can be alive and yet not answer.
+    package func pollTransfer() -> Bool {
+        let byteCount = decoder.pendingByteCount + (isWritable ? 0 : channel?.bufferedByteCount ?? 0)
+        return exchange(&polledByteCount, with: byteCount) != byteCount && byteCount > 0
+    }
+
+    private func lengthLimit(of kind: FrameKind) -> Int {
+        kind == .group ? RPCConfiguration.groupFrameLimit(for: sentLengthLimit) : sentLengthLimit
+    }
+
+    private func rejection(of kind: FrameKind, byteCount: Int) -> SendOutcome? {
         let limit =
             switch phase {
             case .open: configuration.outboundByteLimit
@@ -174,7 +189,9 @@ public final class RPCConnection {
             place?.waits(outbound.byteCount + byteCount)
             guard place?.hasRoom != false else { return .busy }
         }
-        return outbound.byteCount + byteCount <= limit ? nil : .busy
+        // One large frame must not make those of all other groups fail.
+        let extra = kind == .group ? lengthLimit(of: kind) : 0
+        return outbound.byteCount + byteCount - extra <= limit ? nil : .busy
     }
 
     @discardableResult
