@@ -123,10 +123,13 @@ import Testing
     }
 
     @Test func `a question beyond a limit is rejected`() {
+        let huge = GroupQuestion.Attempt(
+            number: 0, ticket: nil, program: ByteBuffer(repeating: 0, count: GroupLimits.largestMessageBytes + 1),
+            age: .zero, patience: .zero, lifetime: .zero)
         for excessive in [
             question(.ping, group: String(repeating: "g", count: GroupLimits.nameBytes + 1)),
             question(.ping, acknowledging: GroupLimits.requests + 1),
-            question(.run(attempt(String(repeating: "p", count: GroupLimits.messageBytes + 1)))),
+            question(.run(huge)),
             question(.run(attempt("p", patience: 1 << 32))),
         ] {
             var buffer = ByteBuffer()

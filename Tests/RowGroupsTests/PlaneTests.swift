@@ -54,6 +54,31 @@ import Testing
         #expect(nodes.pages.isEmpty)
     }
 
+    @Test func `the receipt of an output above 64 MiB has all of it`() throws {
+        var limits = GroupLimits()
+        limits.programBytes = .max
+        let reader = PageReader(cache: PageCache(byteLimit: 0)) { _ in nil }
+        let outputs = LargeOutputs(rows: GroupRows(GroupTrees(), version: 0, reader: reader, limits: limits))
+        let request = RequestID(sender: 1, number: 1)
+        try outputs.add(ByteBuffer(repeating: 7, count: 65 << 20), of: request)
+        #expect(try outputs.output(of: request)?.readableBytes == 65 << 20)
+    }
+
+    @Test func `neither end takes the other for silent while a large message is under way`() {
+        nodes.send("take a", at: 1, patience: 60)
+        nodes.holding = ["1 asks 0"]
+        nodes.log = []
+        for _ in 1...6 {
+            nodes.wait(seconds: 0.5)
+            nodes.tell(0, .transferring(Nodes.id(1)))
+            nodes.tell(1, .transferring(Nodes.id(0)))
+        }
+        nodes.holding = []
+        nodes.send("set a x")
+        #expect(nodes.outcomes[0].text == "x")
+        #expect(!nodes.log.contains { $0 == "0 answers declined" || $0.hasPrefix("1 runs") }, "\(nodes.log)")
+    }
+
     @Test func `waiters run between the steps of a program, which ends before one that fails or waits`() {
         nodes.send("take a", at: 1, patience: 9)
         #expect(nodes.send("add a x; get a; add b y; set b z, fail; add b !").text == "xnily")

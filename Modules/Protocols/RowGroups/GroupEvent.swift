@@ -23,6 +23,8 @@ package enum GroupEvent: Sendable {
     case answered(GroupAnswer, by: NodeID)
     /// Questions to a node, or their answers, may have been lost.
     case lost(NodeID)
+    /// A large message to or from a node is advancing. Others wait behind it, so the node does not count as silent.
+    case transferring(NodeID)
     case stored(StoreResult, call: UInt64)
     case ran(BatchResult)
     /// From now on, this function gives the nodes that can run a group, the best first.

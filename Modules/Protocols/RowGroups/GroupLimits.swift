@@ -3,17 +3,21 @@ package struct GroupLimits: Sendable {
     package static let nameBytes: Int = 3 << 10
     package static let keyBytes: Int = 8 << 10
     package static let valueBytes: Int = 2 << 20
-    /// The size of a program, and of its output.
+    /// The size of a program, and of its output, that all releases take.
     package static let messageBytes: Int = 16 << 20
+    /// The same for members with the capability `largeSteps`.
+    package static let largestMessageBytes: Int = 144 << 20
     /// The requests for one group that a sender or a runner has at a time.
     static let requests: Int = 16_384
-    /// The size of their programs together.
-    static let requestBytes: Int = 32 << 20
     /// The pins and drafts of a group.
     static let copies: Int = 4
     /// The pages that are written or deleted at a time.
     static let pagesInFlight: Int = 16
 
+    /// The size of a program, and of its output.
+    package var messageBytes: Int = GroupLimits.messageBytes
+    /// The size of the programs for one group that a sender or a runner has at a time.
+    package var requestBytes: Int = 32 << 20
     /// The weight of the changes that a head keeps before they move into pages.
     package var headBytes: Int = 8 << 10
     /// The weight of the rows in a page. A larger row has a page of its own.

@@ -66,7 +66,7 @@ package struct GroupPlane: StateMachine {
     private mutating func handle(_ event: GroupEvent) {
         switch event {
         case .requested(let request, let name, let client):
-            let flaw: GroupFailure? = Self.flaw(of: request, for: name)
+            let flaw: GroupFailure? = self.flaw(of: request, for: name)
             guard flaw == nil, let slot = use(name) else {
                 return context.emit(.reply(.notApplied(flaw ?? .busy), client: client))
             }
@@ -96,6 +96,13 @@ package struct GroupPlane: StateMachine {
                     group.runner.lose(node)
                 }
             }
+        case .transferring(let node):
+            for slot in groups.ids {
+                change(slot) { group, _ in
+                    group.sender.noteTransfer(with: node)
+                    group.runner.noteTransfer(with: node)
+                }
+            }
         case .placementChanged(let next):
             candidates = next
             for slot in groups.ids {
@@ -104,12 +111,12 @@ package struct GroupPlane: StateMachine {
         }
     }
 
-    private static func flaw(of request: GroupRequest, for name: ByteBuffer) -> GroupFailure? {
+    private func flaw(of request: GroupRequest, for name: ByteBuffer) -> GroupFailure? {
         if name.readableBytes > GroupLimits.nameBytes {
             return .tooLarge("the group's name", limit: GroupLimits.nameBytes)
         }
-        return request.program.readableBytes > GroupLimits.messageBytes
-            ? .tooLarge("the request", limit: GroupLimits.messageBytes) : nil
+        return request.program.readableBytes > context.limits.messageBytes
+            ? .tooLarge("the request", limit: context.limits.messageBytes) : nil
     }
 
     /// Returns the place of a group, which it gets if it has none; `nil` if all places have work.

@@ -5,16 +5,17 @@ import StateMachines
 ///
 ///     key   sender 8 · request 8 · part 1
 struct LargeOutputs {
-    private static let partBytes: Int = 256 << 10
+    private static let leastPartBytes: Int = 256 << 10
 
     let rows: GroupRows
 
     func add(_ output: ByteBuffer, of request: RequestID) throws(GroupFailure) {
         var rest: ByteBuffer = output
-        for part in 0...output.readableBytes / Self.partBytes {
+        let partBytes = max(Self.leastPartBytes, output.readableBytes / 256 + 1)
+        for part in 0...output.readableBytes / partBytes {
             var key: ByteBuffer = Self.keys(of: request).start
             key.writeInteger(UInt8(part))
-            try rows.set(key, to: rest.readSlice(length: Self.partBytes) ?? rest)
+            try rows.set(key, to: rest.readSlice(length: partBytes) ?? rest)
         }
     }
 

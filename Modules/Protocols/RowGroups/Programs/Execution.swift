@@ -147,8 +147,8 @@ struct Execution {
         let end: ProgramEnd
         do { end = try interpreter(program, rows) } catch { throw rows.failure ?? error }
         if let failure = rows.failure { throw failure }
-        guard outputBytes + end.output.readableBytes <= GroupLimits.messageBytes else {
-            throw .tooLarge("the reply", limit: GroupLimits.messageBytes)
+        guard outputBytes + end.output.readableBytes <= batch.limits.messageBytes else {
+            throw .tooLarge("the reply", limit: batch.limits.messageBytes)
         }
         if let shortage = batch.shortage, rows.growth > 0, !end.usesReserve, end.awaited.isEmpty { throw shortage }
         byteCount += end.output.readableBytes

@@ -18,7 +18,7 @@ package struct GroupBatch: Sendable {
     let room: WaitingRoom
     let chores: Chores
     let seed: UInt64
-    let limits: GroupLimits
+    package var limits: GroupLimits
     let cache: PageCache
     /// Why the owners have no room. Programs then may not add to the rows, and the batch may use the reserve.
     let shortage: GroupFailure?

@@ -75,7 +75,7 @@ package final class GroupRows {
 
     /// Whether the program is still far from its limit of bytes. Work that can go on in a later program, such as
     /// expiry, asks before each unit. A program begins with room, so such work always makes progress.
-    package var hasRoom: Bool { editor.byteCount <= limits.programBytes / 16 }
+    package var hasRoom: Bool { editor.byteCount <= min(limits.programBytes / 16, 4 << 20) }
 
     /// The size of all rows, including replaced ones that lower pages still have. It reads no page.
     package var byteCount: Int { root.byteCount }

@@ -43,11 +43,15 @@ struct GroupRunner {
         switch question.kind {
         case .ping: if activity.isAtWork, !queue.isEmpty { answer = .declined(.occupied) }
         case .withdraw(let number): withdrawn.insert(RequestID(sender: question.sender, number: number))
-        case .run(let attempt): answer = admit(.run(attempt), of: question, caller, at: context.now)
+        case .run(let attempt): answer = admit(.run(attempt), of: question, caller, context)
         case .renew(let epoch, let keeping):
-            answer = admit(.renew(epoch: epoch, keeping: keeping), of: question, caller, at: context.now)
+            answer = admit(.renew(epoch: epoch, keeping: keeping), of: question, caller, context)
         }
         if let answer { context.answer(answer, to: question.call, of: caller) }
+    }
+
+    mutating func noteTransfer(with node: NodeID) {
+        for job in queue + room.jobs where job.caller.node == node { leases.use(job.sender) }
     }
 
     mutating func lose(_ node: NodeID) { lostNodes.insert(node) }
@@ -97,16 +101,17 @@ struct GroupRunner {
 
     /// Queues a job, or returns its refusal.
     private mutating func admit(
-        _ work: Job.Work, of question: GroupQuestion, _ caller: GroupCaller, at now: Instant
+        _ work: Job.Work, of question: GroupQuestion, _ caller: GroupCaller, _ context: GroupContext
     ) -> GroupAnswer.Kind? {
         // Waiters leave room for the requests that wake them.
         let share: Int = if case .run(let attempt) = work, attempt.patience > .zero { 2 } else { 1 }
-        guard load.jobs < GroupLimits.requests / share, load.bytes < GroupLimits.requestBytes / share else {
+        guard load.jobs < GroupLimits.requests / share, load.bytes < context.limits.requestBytes / share else {
             return .declined(.busy)
         }
         lastSerial += 1
         let job: Job = Job(
-            serial: lastSerial, caller: caller, sender: question.sender, call: question.call, arrival: now, work: work)
+            serial: lastSerial, caller: caller, sender: question.sender, call: question.call, arrival: context.now,
+            work: work)
         queue.append(job)
         load = (load.jobs + 1, load.bytes + job.byteCount)
         return nil

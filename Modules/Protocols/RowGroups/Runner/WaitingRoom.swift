@@ -23,6 +23,8 @@ struct WaitingRoom: Sendable {
     private(set) var alarm: Instant?
 
     var isEmpty: Bool { waiters.isEmpty }
+    /// In any order.
+    var jobs: [Job] { waiters.values.map(\.job) }
     var hasSignals: Bool { !signals.isEmpty || !turn.serials.isEmpty }
 
     mutating func add(_ waiter: Waiter) {

@@ -79,7 +79,7 @@ extension GroupQuestion {
                 Attempt(
                     number: buffer.decodeVarint("request"),
                     ticket: buffer.decodeFlag("ticket") ? Ticket(decoding: &buffer) : nil,
-                    program: buffer.decodePrefixed(limit: GroupLimits.messageBytes, "program").detached,
+                    program: buffer.decodePrefixed(limit: GroupLimits.largestMessageBytes, "program").detached,
                     age: buffer.decodeTime(), patience: buffer.decodeTime(), lifetime: buffer.decodeTime(),
                     isWithdrawn: tag == 4))
         case 3: kind = try .withdraw(number: buffer.decodeVarint("request"))
@@ -124,7 +124,7 @@ extension GroupAnswer {
         case 1: kind = try .renewed(Ticket(decoding: &buffer))
         case 2:
             kind = try .done(
-                buffer.decodePrefixed(limit: GroupLimits.messageBytes, "output"),
+                buffer.decodePrefixed(limit: GroupLimits.largestMessageBytes, "output"),
                 hasReceipt: buffer.decodeFlag("receipt"))
         case 3: kind = .outputIsLost
         case 4: kind = try .failed(buffer.decodeFailure())

@@ -45,7 +45,7 @@ struct GroupSender {
     mutating func submit(_ request: GroupRequest, of client: UInt64, _ context: inout GroupContext) {
         // Waiters leave room for the requests that wake them.
         let share: Int = request.patience > .zero ? 2 : 1
-        guard pending.count < GroupLimits.requests / share, byteCount < GroupLimits.requestBytes / share else {
+        guard pending.count < GroupLimits.requests / share, byteCount < context.limits.requestBytes / share else {
             return context.emit(.reply(.notApplied(.busy), client: client))
         }
         lastNumber += 1
@@ -66,6 +66,10 @@ struct GroupSender {
     }
 
     mutating func adopt(candidates: [NodeID]) { choice.candidates = candidates }
+
+    mutating func noteTransfer(with node: NodeID) {
+        if node == runner { silentTicks = 0 }
+    }
 
     mutating func lose(_ node: NodeID, _ context: inout GroupContext) {
         if node == runner { blameRunner(&context) }
