@@ -186,6 +186,19 @@ private final class SlowShutdown: ChannelOutboundHandler {
         #expect(reply.hasPrefix("-REFUSED a command of 100033 bytes") && reply.contains("send smaller values"))
     }
 
+    @Test(arguments: [("SET", "*3", true), ("RESTORE", "*4", false), ("RESTORE", "*200000", true)])
+    func `a command beyond a limit is refused before it has arrived`(name: String, count: String, isRefused: Bool)
+        throws
+    {
+        var configuration = RedisAPIConfiguration()
+        configuration.isAtomic = true
+        configuration.databases = DatabaseLimits(valueBytes: 1 << 20, time: .seconds(2)).raised(
+            valueBytes: nil, time: .seconds(60), memory: 256 << 20)
+        let client = try TestConnection(configuration: configuration, groups: groups)
+        let reply = client.send(count, "$\(name.count)", name, "$1", "k", "$\(32 << 20)")
+        #expect(isRefused ? reply.hasPrefix("-REFUSED") && reply.contains("--memory-limit") : reply.isEmpty, "\(reply)")
+    }
+
     @Test func `a transaction does not run after a watch that has failed`() {
         client.send("WATCH a", "MULTI", "INCR a", "EXEC")
         #expect(end(.notApplied(GroupFailure(.busy, "busy"))) == "-TRYAGAIN not applied: busy|+OK|+QUEUED|*-1|")

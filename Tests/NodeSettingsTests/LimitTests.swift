@@ -83,6 +83,8 @@ import Testing
         Limit("redis-outage", accepted: ["codes", "reconnect"], rejected: words + ["on"]),
         Limit("redis-flush", accepted: ["numbered", "all"], rejected: words + ["on"]),
         Limit("script-time-limit", accepted: ["10ms", "1m"], rejected: ["9ms", "61s", "5", "never"]),
+        Limit("redis-atomic-value-size", accepted: ["1", "32MiB", "auto"], rejected: ["0", "33MiB"]),
+        Limit("redis-atomic-time-limit", accepted: ["10ms", "5m"], rejected: ["9ms", "301s"]),
         Limit("invocation-ids", accepted: ["trust", "ignore"], rejected: words + ["on"]),
         Limit(
             "allow-origin", accepted: ["http://a", "https://a.example:8443", "http://[::1]:3000", "http://127.0.0.1"],
@@ -108,6 +110,14 @@ import Testing
 
     @Test func `every supported setting has a row in this test`() {
         #expect(Self.limits.map(\.key) == Sample.all.map(\.key))
+    }
+
+    @Test func `a limit that was set for all ports holds at the atomic one, unless that has its own`() throws {
+        let shared = ["max-value-size": ["1MiB"], "script-time-limit": ["2s"]]
+        let inherited = try load(shared).server
+        #expect(inherited.atomicValueByteLimit == 1 << 20 && inherited.atomicTimeLimit == .seconds(2))
+        let own = try load(shared, file: "redis-atomic-value-size: auto\nredis-atomic-time-limit: 9s").server
+        #expect(own.atomicValueByteLimit == nil && own.atomicTimeLimit == .seconds(9))
     }
 
     @Test(arguments: limits)

@@ -55,6 +55,8 @@ import Testing
                 redis-outage: codes
                 redis-flush: numbered
                 script-time-limit: "2s"
+                redis-atomic-value-size: auto
+                redis-atomic-time-limit: "1m"
                 invocation-ids: trust
                 allow-origin: []
                 allow-host: []
@@ -120,6 +122,8 @@ import Testing
                 redis-outage: reconnect
                 redis-flush: all
                 script-time-limit: "200ms"
+                redis-atomic-value-size: "9MiB"
+                redis-atomic-time-limit: "9s"
                 invocation-ids: ignore
                 allow-origin:
                   - "https://a.example"

@@ -117,6 +117,8 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("redis-outage", "reconnect", "codes") { $0.redisOutage == .reconnect },
         Sample("redis-flush", "all", "numbered") { $0.redisFlush == .all },
         Sample("script-time-limit", "200ms", "3s") { $0.server.scriptTimeLimit == .milliseconds(200) },
+        Sample("redis-atomic-value-size", "9MiB", "auto") { $0.server.atomicValueByteLimit == 9 << 20 },
+        Sample("redis-atomic-time-limit", "9s", "2m") { $0.server.atomicTimeLimit == .seconds(9) },
         Sample("invocation-ids", "ignore", "trust") { $0.invocationIDs == .ignore },
         Sample("allow-origin", "https://a.example", "http://localhost:3000") {
             $0.allowedOrigins == ["https://a.example"]

@@ -134,6 +134,12 @@ let goldenHelp = """
       --script-time-limit <duration>
                               The processor time of a script or a transaction of a Redis client. Keep
                               it below the timeout. (default: 2s)
+      --redis-atomic-value-size <size|auto>
+                              The maximum size of a value at the atomic port, in place of
+                              max-value-size. (default: auto)
+      --redis-atomic-time-limit <duration>
+                              The processor time of a command at the atomic port, in place of
+                              script-time-limit. (default: 1m)
       --invocation-ids <trust|ignore>
                               Whether the invocation ID of an AWS SDK makes a retried write count once.
                               (default: trust)

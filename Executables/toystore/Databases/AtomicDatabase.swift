@@ -7,10 +7,14 @@ import StateMachines
 /// A database of the atomic Redis port, which the command line reaches through the base port.
 struct AtomicDatabase: Sendable {
     static let numbers: Range<Int> = DatabaseStep.databases
+    /// What fits into a frame of 16 MiB.
+    private static let earlierRequestBytes: Int = 16 << 20 - 64
 
     let number: Int
     let client: ToystoreClient
     let timeout: Duration
+    /// Whether all members take requests above 16 MiB. One that does not would close the connection.
+    let takesLargeRequests: Bool
 
     var name: String { "atomic database \(number)" }
 
@@ -80,7 +84,11 @@ struct AtomicDatabase: Sendable {
         while true {
             let refusal: CopyRefusal
             do {
-                let answer = try CopyAnswer(decoding: try await client.copy(request().encoded, timeout: timeout))
+                let program = request().encoded
+                guard takesLargeRequests || program.readableBytes <= Self.earlierRequestBytes else {
+                    throw ClientFailure.tooLarge(limit: Self.earlierRequestBytes)
+                }
+                let answer = try CopyAnswer(decoding: try await client.copy(program, timeout: timeout))
                 guard answer.status != .done else { return .success(answer) }
                 refusal = CopyRefusal(answer, of: name, isLate: began + timeout / 2 < .now)
             } catch let failure as ClientFailure {
@@ -127,7 +135,9 @@ struct AtomicDatabase: Sendable {
 extension MemberLinks {
     func database(_ number: Int) throws(CommandFailure) -> AtomicDatabase {
         try require(.groups, to: "use atomic database \(number)")
-        return AtomicDatabase(number: number, client: contact, timeout: timeout)
+        return AtomicDatabase(
+            number: number, client: contact, timeout: timeout,
+            takesLargeRequests: (try? require(.largeSteps, to: "send large requests")) != nil)
     }
 }
 

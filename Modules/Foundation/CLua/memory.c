@@ -77,6 +77,11 @@ void toystore_lua_reserve(lua_State *L, size_t size) {
     if (size > memory_left(sandbox)) end_script(sandbox, toystore_lua_status_memory);
 }
 
+void toystore_lua_allow(toystore_lua *sandbox, size_t memory, size_t exchange) {
+    sandbox->meter.budget.memory = memory;
+    sandbox->meter.budget.exchange = exchange;
+}
+
 void toystore_lua_free_blocks(struct heap *heap) {
     for (struct block *block; (block = heap->blocks); free(block)) heap->blocks = block->next;
     heap->held = 0;

@@ -24,7 +24,9 @@ extension Gate {
         guard request.patience == .zero, let line = context.line else {
             return groups.perform(request, on: group, completion: completion)
         }
-        line.enter(programOf: request.program.readableBytes, isRead: request.isRead, in: context) { passage in
+        // A larger program can be in service for long, and would keep the requests for all other data waiting.
+        let byteCount = min(request.program.readableBytes, 1 << 20)
+        line.enter(programOf: byteCount, isRead: request.isRead, in: context) { passage in
             switch passage {
             case .refused(let failure):
                 completion(.notApplied(GroupFailure(.busy, failure.description)))

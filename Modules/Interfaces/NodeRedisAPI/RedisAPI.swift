@@ -26,6 +26,7 @@ public final class RedisAPI: Sendable {
     let atomic: AtomicPort?
     let databaseSizes = DatabaseSizes()
     let replyBudget: ReplyBudget
+    let connectionLimits: ConnectionLimits
     let subscriptions: SubscriptionTable
     /// The budget of the messages that wait for all subscribers. Once they are written, they are unread answers.
     let waitingMessages: UnreadAnswers
@@ -66,8 +67,13 @@ public final class RedisAPI: Sendable {
         self.tracer = tracer?.drawsSamples == true ? tracer : nil
         self.observer = observer
         refusals = RefusalLog(warn: configuration.warn, count: configuration.countRefusal, wallClock: wallClock)
-        replyBudget = ReplyBudget(within: connections.unreadAnswers, valueByteLimit: service.valueByteLimit)
-        mailboxByteLimit = max(connections.unreadAnswers.limit / 4, 2 * service.valueByteLimit + Mailbox.allowance)
+        connectionLimits = ConnectionLimits(configuration, unread: connections.unreadAnswers)
+        // The runner of a database has limited its reply already.
+        replyBudget = ReplyBudget(
+            within: connections.unreadAnswers, valueByteLimit: service.valueByteLimit,
+            limitsEachReply: configuration.databases == nil)
+        let messageBytes = configuration.databases?.valueBytes ?? service.valueByteLimit
+        mailboxByteLimit = max(connections.unreadAnswers.limit / 4, 2 * messageBytes + Mailbox.allowance)
         waitingMessages = UnreadAnswers(limit: 2 * mailboxByteLimit)
         subscriptions = SubscriptionTable(byteLimit: configuration.inputByteLimit / 4, within: waitingMessages)
         hostNames = HostNames(advertising: configuration.host)

@@ -1,4 +1,5 @@
 import ConnectionAdmission
+import RedisCommands
 import RedisScripts
 public import StateMachines
 
@@ -35,6 +36,15 @@ public struct RedisAPIConfiguration: Sendable {
     package var failover: FailoverWatch?
     /// Whether commands fail in an outage as those of a Redis do: with `LOADING`, or with the end of the connection.
     package var reconnectsInOutage: Bool = false
+    /// The limits of the atomic port, which replace those above.
+    package var databases: DatabaseLimits? {
+        didSet {
+            guard let databases else { return }
+            argumentLimit = databases.stepBytes / 128
+            commandByteLimit = max(databases.stepBytes, CopyRequest.itemByteLimit)
+            inputByteLimit = max(inputByteLimit, databases.queueBytes)
+        }
+    }
     /// Whether every write is an atomic operation that never gives way, and every read is strict.
     package var isStrict = false
     /// Whether any transaction may have several keys, and is then atomic only for each.

@@ -58,6 +58,7 @@ struct ClientServers {
         settings.advertised = configuration.advertisedRedisEndpoint
         settings.inputByteLimit = configuration.server.bufferBytes(atMost: settings.inputByteLimit)
         settings.commandByteLimit = min(settings.commandByteLimit, settings.inputByteLimit)
+        if isAtomic { settings.databases = configuration.server.databaseLimits }
         settings.isStrict = configuration.isRedisStrict
         settings.runsTransactionsPerKey = configuration.redisMulti == .perKey
         settings.reconnectsInOutage = isAtomic && configuration.redisOutage == .reconnect

@@ -188,6 +188,15 @@ extension DaemonConfiguration: Configurable {
                 "script-time-limit", \.server.scriptTimeLimit,
                 .duration(in: .milliseconds(10)...RequestOptions.timeoutLimit),
                 "The processor time of a script or a transaction of a Redis client. Keep it below the timeout."),
+            // These two follow max-value-size and script-time-limit, which set them too.
+            Setting(
+                "redis-atomic-value-size", \.server.atomicValueByteLimit,
+                .word("auto", or: .byteCount(in: ServerConfiguration.atomicValueSizes)),
+                "The maximum size of a value at the atomic port, in place of max-value-size."),
+            Setting(
+                "redis-atomic-time-limit", \.server.atomicTimeLimit,
+                .duration(in: .milliseconds(10) ... .seconds(300)),
+                "The processor time of a command at the atomic port, in place of script-time-limit."),
             Setting(
                 "invocation-ids", \.invocationIDs, .choice,
                 "Whether the invocation ID of an AWS SDK makes a retried write count once."),

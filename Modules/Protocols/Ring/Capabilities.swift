@@ -64,6 +64,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let sentinels: Self = Self(rawValue: 1 << 23)
     /// Removes a dead page of a group without a tombstone, if its coordinator says so.
     package static let pageDiscards: Self = Self(rawValue: 1 << 24)
+    /// Takes programs and outputs of atomic databases above 16 MiB, and waits for a long command.
+    package static let largeSteps: Self = Self(rawValue: 1 << 25)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -75,7 +77,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let own: Self = [
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
         .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
-        .pageDiscards,
+        .pageDiscards, .largeSteps,
     ]
 }
 

@@ -98,8 +98,8 @@ package struct GroupPlane: StateMachine {
             }
         case .transferring(let node):
             for slot in groups.ids {
-                change(slot) { group, _ in
-                    group.sender.noteTransfer(with: node)
+                change(slot) { group, context in
+                    group.sender.noteTransfer(with: node, at: context.now)
                     group.runner.noteTransfer(with: node)
                 }
             }

@@ -6,7 +6,7 @@ package final class RDBInput {
     package typealias Source = () throws -> ByteBuffer
 
     /// The size beyond which a string or a packed node is skipped.
-    package static let stringByteLimit: Int = 32 << 20
+    package static let stringByteLimit: Int = 48 << 20
 
     /// Is told of work that may give no item, and can end it by throwing. It gets the number of bytes that are about to
     /// be expanded, or 0 for a small step.

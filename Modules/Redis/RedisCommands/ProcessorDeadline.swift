@@ -8,8 +8,14 @@ package struct ProcessorDeadline {
     /// The reading of `CLOCK_THREAD_CPUTIME_ID`, in nanoseconds.
     package let nanoseconds: Int64
     private let clock: Stopwatches.Reading
+    /// The flag that raises the limit.
+    private let setting: String
 
-    package init(after limit: Duration, on clock: @escaping Stopwatches.Reading = Stopwatches.system.processor) {
+    package init(
+        after limit: Duration, on clock: @escaping Stopwatches.Reading = Stopwatches.system.processor,
+        setting: String = "--script-time-limit"
+    ) {
+        self.setting = setting
         self.clock = clock
         self.limit = limit
         nanoseconds = clock() + Int64(limit / .nanoseconds(1))
@@ -21,6 +27,6 @@ package struct ProcessorDeadline {
     package func failure(of subject: String) -> KeyFailure {
         .invalid(
             "the \(subject) needs more than \(Int(limit / .milliseconds(1))) ms of processor time, and had no effect: "
-                + "do less in one \(subject), or raise --script-time-limit")
+                + "do less in one \(subject), or raise \(setting)")
     }
 }

@@ -6,6 +6,8 @@ import StateMachines
 
 /// Runs the programs of the Redis port, on any number of threads. Each has its own Lua, from its first script on.
 package enum RedisInterpreter {
+    /// The release of Redis whose replies both ports give. Clients choose their commands by it.
+    package static let redisVersion: String = "7.0.0"
     /// The default of `--script-time-limit`.
     package static let standardTimeLimit: Duration = Program.standardTimeLimit
     /// The interpreter with that limit.
@@ -29,7 +31,7 @@ package enum RedisInterpreter {
 
     /// Runs a script of a database.
     package static func run(_ script: Program.Script, in context: inout Program.Context) throws(KeyFailure) -> Reply {
-        try engine().run(script, in: &context)
+        try engine(sharing: .databases).run(script, in: &context)
     }
 
     /// Does a job on the thread for programs that need no proposer, and must not hold up an event loop.

@@ -57,6 +57,8 @@ final class Sandbox {
             api.awaitMemory()
             return .returned
         }
+        // A command that reads a large value raises the budget.
+        defer { toystore_lua_allow(lua, api.budget.memory, api.budget.exchange) }
         return switch api.call(ScriptAPI.Function.all[Int(number)], value(in: lua).elements) {
         case .returning(let value): pass(value, to: lua) ? .returned : .memory
         case .raising(let error): pass(error, to: lua) ? .raised : .memory

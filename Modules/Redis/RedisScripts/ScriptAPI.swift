@@ -33,7 +33,7 @@ struct ScriptAPI {
     private(set) var version = ProtocolVersion.resp2
     private(set) var failure: ScriptFailure?
     private let key: ByteBuffer?
-    private let budget: ScriptBudget
+    let budget: ScriptBudget
     private let isReadOnly: Bool
     private var random = ScriptRandom()
     private let memory: ScriptMemory
@@ -134,7 +134,7 @@ struct ScriptAPI {
 
     private func perform(_ arguments: [ByteBuffer], in database: RowDatabase) throws(ScriptFailure) -> Reply {
         let name: String = arguments[0].keyword
-        guard let command = DatabaseCommand.named(name) else { return try CommandsOutsideScripts.reply(to: name) }
+        guard let command = DatabaseCommand.named(name) else { return try CommandsOutsideScripts.reply(to: arguments) }
         guard command.accepts(argumentCount: arguments.count) else { return Self.wrongArgumentCount }
         if CommandsOutsideScripts.blocking.contains(name) { return CommandsOutsideScripts.notAllowed }
         if command.isWrite, isReadOnly { return Self.writeInReadOnlyScript }

@@ -5,19 +5,23 @@ import RedisCommands
 /// What a script may use. Its memory follows from the size of the largest value, so that it can work on any.
 struct ScriptBudget {
     let deadline: ProcessorDeadline
-    /// The bytes that Lua may hold at once. JSON of small tables takes about 30 times its size there.
-    let memory: Int
-    /// The maximum size of a value that goes to or from the script, in bytes.
-    let exchange: Int
+    /// What a large script takes from the ``ScriptMemory``, in bytes.
+    private(set) var sharedBytes: Int = 0
+    private let valueByteLimit: Int
+    private let database: RowDatabase?
 
-    init(until deadline: ProcessorDeadline, valueByteLimit: Int) {
+    init(until deadline: ProcessorDeadline, valueByteLimit: Int, in database: RowDatabase? = nil) {
         self.deadline = deadline
-        memory = 16 << 20 + 32 * valueByteLimit
-        exchange = 2 << 20 + 8 * valueByteLimit
+        self.valueByteLimit = valueByteLimit
+        self.database = database
+        sharedBytes = memory + exchange
     }
 
-    /// What a large script takes from the ``ScriptMemory``, in bytes.
-    var sharedBytes: Int { memory + exchange }
+    /// The bytes that Lua may hold at once. JSON of small tables takes about 30 times its size there.
+    var memory: Int { max(16 << 20 + 32 * valueByteLimit, 3 * stepBytes) }
+    /// The maximum size of a value that goes to or from the script, in bytes.
+    var exchange: Int { max(2 << 20 + 8 * valueByteLimit, stepBytes) }
+    private var stepBytes: Int { database?.stepBytes ?? 0 }
 
     /// Returns the budget for Lua. A compilation does not wait for memory, because an event loop may ask for it.
     func forLua(mayWait: Bool) -> toystore_lua_budget {
@@ -27,10 +31,11 @@ struct ScriptBudget {
     }
 
     var lackOfMemory: ScriptFailure {
-        .ended(
+        let setting = database == nil ? "--max-value-size" : "--memory-limit, up to 4GiB"
+        return .ended(
             .invalid(
                 "the script holds more than \(memory >> 20) MiB, or passes more than \(exchange >> 20) MiB at once, "
-                    + "and had no effect. Both limits grow with --max-value-size"))
+                    + "and had no effect. Both limits grow with \(setting)"))
     }
 
     /// Throws if Lua was ended at a limit.

@@ -46,7 +46,8 @@ final class ScriptEngine {
     }
 
     private func reply(of script: Program.Script, in context: inout Program.Context) throws(ScriptFailure) -> Reply {
-        let budget = ScriptBudget(until: context.deadline, valueByteLimit: context.value.byteLimit)
+        let budget = ScriptBudget(
+            until: context.deadline, valueByteLimit: context.value.byteLimit, in: context.database)
         let compiled = try compiled(script.source, within: budget)
         if script.isReadOnly, compiled.header.writes == .declared {
             throw .rejected(CommandError("Can not execute a script with write flag using *_ro command."))

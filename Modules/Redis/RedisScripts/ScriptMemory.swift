@@ -19,8 +19,10 @@ package final class ScriptMemory: Sendable {
         }
     }
 
-    /// The budget of this process.
+    /// The budget of this process for the shared port.
     package static let shared: ScriptMemory = ScriptMemory()
+    /// Its budget for atomic databases, whose scripts can run for much longer.
+    package static let databases: ScriptMemory = ScriptMemory()
     /// What a script may hold without the budget, in bytes. Garbage alone does not get there before it is collected.
     static let unsharedBytes: Int = 8 << 20
 

@@ -10,7 +10,8 @@ client=("$venv/bin/python" "$clients/moving.py")
 
 # start_target COUNT: starts a cluster. The Redis ports of its first node are `shared` and `atomic`.
 start_target() {
-    with_atomic_port=1 TOYSTORE_REDIS_FLUSH=all TOYSTORE_TIMEOUT=30s TOYSTORE_SCRIPT_TIME_LIMIT=20s start_cluster "$1" 0
+    with_atomic_port=1 TOYSTORE_REDIS_FLUSH=all TOYSTORE_TIMEOUT=30s TOYSTORE_SCRIPT_TIME_LIMIT=20s \
+        TOYSTORE_MAX_VALUE_SIZE=1MiB start_cluster "$1" 0
     shared=$((ports[1] + 2)) atomic=$((ports[1] + 3))
 }
 

@@ -98,10 +98,15 @@ def a_change_at_another_node_ends_a_watch():
 def what_is_too_large_has_no_effect():
     large = "x" * (1 << 20)
     pipeline = client(1).pipeline(False).set("large", large).rpush("list", "a", large + "x")
-    pipeline.rpush("list", *[large] * 17).mget(["large"] * 17).set("k" * 5000, 1)
+    pipeline.rpush("list", *[large] * 19).mget(["large"] * 19).set("k" * 5000, 1)
     pipeline.eval("redis.call('rpush', 'list', 1) redis.pcall('select', 1)", 0).exists("list", "large")
     replies = [str(reply).split()[0] for reply in pipeline.execute(raise_on_error=False)]
     expect(replies, ["True"] + ["REFUSED"] * 5 + ["1"])
+
+
+def scripts_and_transactions_have_info():
+    expect(client(0).eval("return redis.call('info'):match('redis_version:(%d)')", 0), "7")
+    expect(client(0).pipeline().info().execute()[0]["role"], "master")
 
 
 def messages_and_keys_stay_at_their_port():
@@ -155,6 +160,7 @@ for check in (
     a_pipeline_keeps_its_order_and_its_databases,
     a_change_at_another_node_ends_a_watch,
     what_is_too_large_has_no_effect,
+    scripts_and_transactions_have_info,
     messages_and_keys_stay_at_their_port,
     keys_expire_without_a_read,
     tools_see_the_clients_of_other_nodes,

@@ -90,6 +90,9 @@ const void *toystore_lua_exchanged(const toystore_lua *sandbox, size_t *count);
 /// Replaces the exchanged bytes. Returns false for lack of memory. Without any, a large exchange is freed.
 bool toystore_lua_exchange(toystore_lua *sandbox, const void *_Nullable bytes, size_t count);
 
+/// Raises two limits of the running script's budget. Call it from a function of the host.
+void toystore_lua_allow(toystore_lua *sandbox, size_t memory, size_t exchange);
+
 /// Compiles text, never bytecode. The result is bytecode, which is not encoded as a value.
 toystore_lua_outcome toystore_lua_compile(
     toystore_lua *sandbox, const void *_Nullable source, size_t count, toystore_lua_budget budget);

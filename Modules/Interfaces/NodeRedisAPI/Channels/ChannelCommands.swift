@@ -22,9 +22,11 @@ struct ChannelCommands {
 
     /// `PUBLISH channel message`
     func message(_ arguments: [ByteBuffer]) throws(CommandError) -> ChannelMessage {
-        let (size, limit): (Int, Int) = (arguments[2].readableBytes, api.gate.valueByteLimit)
+        let size = arguments[2].readableBytes
+        let limit = api.configuration.databases?.valueBytes ?? api.gate.valueByteLimit
         guard size <= limit else {
-            throw CommandError(.refused, "the message has \(size) bytes, and the limit is \(limit) (--max-value-size)")
+            let setting = api.configuration.databases?.valueSetting ?? "--max-value-size"
+            throw CommandError(.refused, "the message has \(size) bytes, and the limit is \(limit) (\(setting))")
         }
         return ChannelMessage(channel: try Self.channel(arguments[1]), payload: arguments[2], for: api.audience)
     }

@@ -190,7 +190,7 @@ struct Session {
         } catch {
             return reject(error)
         }
-        transaction.queue(command, arguments, byteLimit: api.configuration.commandByteLimit, isAtomic: isAtomic)
+        transaction.queue(command, arguments, byteLimit: api.connectionLimits.transactionBytes, isAtomic: isAtomic)
         return .reply(Transaction.queued)
     }
 
@@ -206,7 +206,7 @@ struct Session {
         do throws(Refusal) {
             if let databases {
                 return try databases.command(executing: ended, scripting: Scripting(cache: api.scripts)) {
-                    (name, arguments) throws(CommandError) in try command(name, arguments)
+                    (name, arguments) throws(CommandError) in try command(queued: name, arguments)
                 }
             }
             var plan = TransactionPlan(watching: ended.watches, router: router)
@@ -220,6 +220,16 @@ struct Session {
             api.refusals.note(error, of: client)
             throw Transaction.discarded(because: error.message)
         }
+    }
+
+    /// Returns a command of a transaction at the atomic port. As for a slow database, `INFO` does without the keys
+    /// unless it is asked for them.
+    private mutating func command(queued name: CommandName, _ arguments: [ByteBuffer]) throws(CommandError) -> Command {
+        guard name == .info, !arguments.contains(where: { $0.keyword == "keyspace" }) else {
+            return try command(name, arguments)
+        }
+        let sections = ServerInfo.sections(in: arguments).filter { $0 != .keyspace }
+        return .reply(ServerInfo(api: api, port: client.endpoint.port, sizes: []).reply(with: sections))
     }
 
     /// Throws if a transaction has a message that cannot be published, so that its writes do not go unannounced.

@@ -29,7 +29,7 @@ struct CommandParser {
     /// The offset up to which the current command has been parsed.
     private var position = 0
     /// The number of arguments that the current array has announced; 0 before its header.
-    private var argumentCount = 0
+    private(set) var argumentCount = 0
     private var ranges: [Range<Int>] = []
     /// The length of the argument for which ``next()`` has last needed more input; 0 if it has needed something else.
     private(set) var awaitedLength: Int = 0
@@ -44,6 +44,14 @@ struct CommandParser {
 
     /// The number of bytes that have not been returned as commands yet.
     var byteCount: Int { input.readableBytes }
+
+    /// The size that the incomplete command is known to have.
+    var announcedByteCount: Int { position + awaitedLength }
+
+    /// The name of the incomplete command; empty until it has arrived.
+    var keyword: String {
+        ranges.first.flatMap { input.getSlice(at: input.readerIndex + $0.lowerBound, length: $0.count) }?.keyword ?? ""
+    }
 
     /// Whether the rest of a skipped command is still to come.
     var isSkipping: Bool { skipped != (0, 0) }

@@ -51,7 +51,7 @@ final class PendingCommand {
         self.position = position
         requestBytes = byteCount
         begin(command)
-        requestBytes += databaseOperation?.program.capacity ?? 0
+        requestBytes += databaseOperation?.program.readableBytes ?? 0
         for index in operations.indices { requestBytes += operations[index].byteCount }
     }
 

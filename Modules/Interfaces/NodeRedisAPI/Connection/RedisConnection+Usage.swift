@@ -63,7 +63,7 @@ extension RedisConnection {
     /// bytes of their keys.
     func refusal(ofOperationsOf byteCount: Int, forCommandOf size: Int) -> Reply? {
         guard byteCount > Self.inputAllowance else { return nil }
-        let limit = api.configuration.inputByteLimit
+        let limit = api.connectionLimits.inputBytes
         guard size + byteCount <= limit else {
             return Reply(
                 .refused,
@@ -71,21 +71,23 @@ extension RedisConnection {
                     + "send smaller values, or fewer keys or elements at a time")
         }
         // The budget has the bytes of the command already, unless they have arrived in this turn.
-        let total = api.inputBytes.load(ordering: .relaxed) - usage.inputBytes + inputByteCount + size + byteCount
-        return total <= limit ? nil : Reply(.tryAgain, "the commands of all clients take too much memory")
+        let own = min(inputByteCount + size + byteCount, api.connectionLimits.countedInputBytes)
+        let total = api.inputBytes.load(ordering: .relaxed) - usage.inputBytes + own
+        return total <= api.configuration.inputByteLimit
+            ? nil : Reply(.tryAgain, "the commands of all clients take too much memory")
     }
 
     private var inputByteCount: Int { parser.byteCount + pipeline.requestBytes + session.transaction.byteCount }
 
     private func chargeInput() {
         let bytes = max(inputByteCount - Self.inputAllowance, 0)
-        let growth = bytes - usage.inputBytes
-        guard growth != 0 else { return }
-        usage.inputBytes = bytes
+        let limit = api.connectionLimits.inputBytes
+        let growth = min(bytes, api.connectionLimits.countedInputBytes) - usage.inputBytes
+        guard growth != 0 || bytes > limit else { return }
+        usage.inputBytes += growth
         let total = api.inputBytes.add(growth, ordering: .relaxed).newValue
-        if growth > 0, total > api.configuration.inputByteLimit, phase == .open {
+        if bytes > limit || growth > 0 && total > api.configuration.inputByteLimit, phase == .open {
             api.observer?(.dropped(.memory))
-            let limit = api.configuration.inputByteLimit
             fail(
                 with: bytes > limit
                     ? Reply(
@@ -99,7 +101,8 @@ extension RedisConnection {
         let wasBehind = output.stall.isBehind
         let mayBeBehind = wasBehind || !isWritable || output.writingBytes > 0 || phase == .closing
         let buffered = mayBeBehind ? context?.channel.bufferedByteCount ?? 0 : 0
-        account.setUnread(max(buffered, output.writingBytes) + pipeline.replyBytes)
+        let unread = max(buffered, output.writingBytes) + pipeline.replyBytes
+        account.setUnread(min(unread, api.connectionLimits.countedReplyBytes))
         // The turn may have begun long before this connection has written.
         if mayBeBehind, let now = context?.eventLoop.now { output.stall.observe(buffered: buffered, at: now) }
         if output.stall.isBehind, !wasBehind { armTimer() }

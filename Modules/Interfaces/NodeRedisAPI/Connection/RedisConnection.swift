@@ -68,8 +68,7 @@ final class RedisConnection: ChannelDuplexHandler {
         self.api = api
         self.account = account
         turns = api.turns.of(channel.eventLoop)
-        parser = CommandParser(
-            argumentLimit: api.configuration.argumentLimit, byteLimit: api.configuration.commandByteLimit)
+        parser = api.connectionLimits.makeParser()
         pipeline = Pipeline(
             within: api.replyBudget, allowsBulkLoads: !api.configuration.isStrict,
             reportsLoading: api.configuration.reconnectsInOutage)
@@ -174,6 +173,11 @@ final class RedisConnection: ChannelDuplexHandler {
         let (byteCount, queued) = (parser.byteCount, session.transaction.byteCount)
         do throws(CommandParser.Failure) {
             guard let arguments = try parser.next() else {
+                let isInTransaction = session.transaction.isOpen
+                if let error = api.connectionLimits.refusal(ofCommandIn: parser, isInTransaction: isInTransaction) {
+                    skipCommand(with: error)
+                    return true
+                }
                 needsInput = true
                 if inputIsClosed { phase = .draining }
                 if parser.awaitedLength >= WaitingLine.largeBodyBytes { announceLargeCommand() }
@@ -229,13 +233,16 @@ final class RedisConnection: ChannelDuplexHandler {
 
     private func goOnWithLargeCommand(_ passage: WaitingLine.Passage<Void>) {
         largeCommand = .admitted
-        if case .refused(let failure) = passage, phase == .open {
-            (largeCommand, needsInput) = (.none, false)
-            parser.skipCommand()
-            session.transaction.noteError()
-            refuse(with: Reply(failure), at: pipeline.inputPosition, isWrite: true)
-        }
+        if case .refused(let failure) = passage, phase == .open { skipCommand(with: Reply(failure)) }
         advanceSoon()
+    }
+
+    /// Refuses the command that is arriving, and keeps none of its bytes.
+    private func skipCommand(with error: Reply) {
+        (largeCommand, needsInput) = (.none, false)
+        parser.skipCommand()
+        session.transaction.noteError()
+        refuse(with: error, at: pipeline.inputPosition, isWrite: true)
     }
 
     /// Appends an error in place of a command that is too large for now, or for good.

@@ -29,9 +29,9 @@ struct ReplyBudget {
     let replyByteLimit: Int
     private let unread: UnreadAnswers
 
-    init(within unread: UnreadAnswers, valueByteLimit: Int) {
+    init(within unread: UnreadAnswers, valueByteLimit: Int, limitsEachReply: Bool) {
         self.unread = unread
-        replyByteLimit = max(min(unread.limit, 64 << 20), 4 * valueByteLimit)
+        replyByteLimit = limitsEachReply ? max(min(unread.limit, 64 << 20), 4 * valueByteLimit) : .max
     }
 
     var tooLarge: Reply {

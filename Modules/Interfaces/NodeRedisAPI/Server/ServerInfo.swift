@@ -4,6 +4,7 @@ import NodeCore
 import NodeGate
 import NodeMetrics
 import RedisCommands
+import RedisScripts
 import StateMachines
 import Synchronization
 
@@ -16,7 +17,7 @@ struct ServerInfo {
     }
 
     /// The release of Redis whose replies these are. Clients choose their commands by it.
-    static let redisVersion = "7.0.0"
+    static let redisVersion = RedisInterpreter.redisVersion
 
     let api: RedisAPI
     let port: Int

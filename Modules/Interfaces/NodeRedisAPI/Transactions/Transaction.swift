@@ -12,12 +12,22 @@ struct Transaction {
     static let queued = Reply.status("QUEUED")
     /// The maximum number of watched keys.
     static let watchLimit = 1024
+    /// The same at the atomic port. A database remembers this many watches of missing keys.
+    static let atomicWatchLimit: Int = 1 << 16
+
+    private struct AtomicKey: Hashable {
+        let database: Int
+        let name: ByteBuffer
+    }
 
     private(set) var isOpen = false
     private(set) var commands: [(KnownCommand, [ByteBuffer])] = []
     private(set) var watches: [Watch] = []
     /// The watched keys at the atomic port, and their stamps once these are known.
     private(set) var stamps: [(database: Int, key: ByteBuffer, stamp: Int?)] = []
+    private var stampIndices: [AtomicKey: Int] = [:]
+    /// The largest argument at the atomic port. It has room besides the limit, because it may be a job that was taken.
+    private var largestArgument: Int = 0
     /// The first reason why this node does not run the transaction, although Redis would.
     private(set) var refusal: Refusal?
     /// Whether a command has got an error instead of being queued.
@@ -45,8 +55,10 @@ struct Transaction {
             return note(Refusal(insideTransaction: name.rawValue))
         }
         let size = arguments.reduce(128) { $0 + $1.readableBytes + MemoryLayout<ByteBuffer>.stride }
-        guard byteCount + size <= byteLimit else {
-            return note(Refusal("a MULTI of more than \(byteLimit) bytes", because: "send smaller transactions"))
+        if isAtomic { largestArgument = arguments.reduce(largestArgument) { max($0, $1.readableBytes) } }
+        guard byteCount + size - largestArgument <= byteLimit else {
+            let advice = "send smaller transactions" + (isAtomic ? " (\(DatabaseLimits.stepAdvice))" : "")
+            return note(Refusal("a MULTI of more than \(byteLimit) bytes", because: advice))
         }
         byteCount += size
         commands.append((command, arguments))
@@ -111,19 +123,27 @@ struct Transaction {
     mutating func watch(_ names: ArraySlice<ByteBuffer>, inAtomicDatabase database: Int) throws(CommandError)
         -> [ByteBuffer]
     {
-        for name in names where !stamps.contains(where: { $0.database == database && $0.key == name }) {
-            guard max(stamps.count + 1, names.count) <= Self.watchLimit else {
-                hasInvalidWatch = true
-                throw Self.tooManyWatches
+        var unknown: [ByteBuffer] = []
+        for name in names {
+            let key = AtomicKey(database: database, name: ByteBuffer(bytes: name.readableBytesView))
+            if let index = stampIndices[key] {
+                if stamps[index].stamp == nil { unknown.append(stamps[index].key) }
+                continue
             }
-            stamps.append((database, ByteBuffer(bytes: name.readableBytesView), nil))
-            byteCount += 128 + name.readableBytes
+            guard stamps.count < Self.atomicWatchLimit else {
+                hasInvalidWatch = true
+                throw CommandError(.refused, "a connection watches at most \(Self.atomicWatchLimit) keys")
+            }
+            stampIndices[key] = stamps.count
+            stamps.append((database, key.name, nil))
+            unknown.append(key.name)
+            byteCount += 192 + name.readableBytes
         }
-        return stamps.filter { $0.database == database && $0.stamp == nil && names.contains($0.key) }.map(\.key)
+        return unknown
     }
 
     mutating func note(_ stamp: Int, of key: ByteBuffer, inAtomicDatabase database: Int) {
-        if let index = stamps.firstIndex(where: { $0.database == database && $0.key == key }) {
+        if let index = stampIndices[AtomicKey(database: database, name: key)] {
             stamps[index].stamp = stamp
         }
     }

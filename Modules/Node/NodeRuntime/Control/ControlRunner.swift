@@ -224,6 +224,7 @@ final class ControlRunner: @unchecked Sendable {
         isTimeDisputed = clockProblem != nil
         let ailment: String? = machine.ailment
         if exchange(&loggedAilment, with: ailment) != ailment { observers.log?.note(ailment: ailment) }
+        channels.resume(in: machine.view, over: peers)
         peers?.flush()
         guard !isStopped else { return }
         if let expiry = machine.earlyExpiry { expiryRunner.run(expiry, in: self) }

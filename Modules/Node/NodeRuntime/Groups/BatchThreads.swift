@@ -22,9 +22,14 @@ struct BatchThreads: Sendable {
     let limits: DatabaseLimits
     let driver: GroupDriver
 
+    /// Runs the batch of an atomic database, which can take long, and so shares its thread with no other.
+    func run(alone batch: GroupBatch) {
+        storage.programs.perform(isForDatabase: true) { driver.receive([perform(batch)]) }
+    }
+
     /// Passes each result to the driver, in one call or in several.
     func run(_ batches: ArraySlice<GroupBatch>) {
-        storage.programs.perform {
+        storage.programs.perform(isForDatabase: false) {
             let end: Instant = Clock.now().advanced(by: Self.sharedTime)
             var (rest, results): (ArraySlice<GroupBatch>, [BatchResult]) = (batches, [])
             while results.isEmpty || Clock.now() < end, let batch = rest.popFirst() { results.append(perform(batch)) }
@@ -35,17 +40,20 @@ struct BatchThreads: Sendable {
         }
     }
 
-    private func perform(_ batch: GroupBatch) -> BatchResult {
+    private func perform(_ given: GroupBatch) -> BatchResult {
         let end: Instant = Clock.now().advanced(by: Self.batchTime)
-        let kind = GroupKind(name: batch.group)
+        let kind = GroupKind(name: given.group)
         let interpreters = GroupInterpreters(databases: limits, scripts: RedisInterpreter.run(_:in:))
+        var batch = given
+        batch.limits.messageBytes = GroupLimits.messageBytes
+        if case .database = kind { limits.widen(&batch.limits) }
         return batch.perform { (program, rows) throws(GroupFailure) in
             defer {
-                if rows.failure?.kind == .damaged, !ScrubProgram.matches(program) { driver.noteDamage(in: batch.group) }
+                if rows.failure?.kind == .damaged, !ScrubProgram.matches(program) { driver.noteDamage(in: given.group) }
             }
             return try interpreters.run(program, on: rows, of: kind, at: storage.time.read())
         } load: { name in
-            let key: ByteBuffer = GroupKeys.standard.page(name, of: batch.group)
+            let key: ByteBuffer = GroupKeys.standard.page(name, of: given.group)
             return (try? storage.read(token: view.ring.tokenSpace.token(of: key).value, key: key)).flatMap(
                 GroupKeys.slice)
         } isOver: {

@@ -31,7 +31,11 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     }
 
     static let stopped: GroupFailure = GroupFailure(.unavailable, "this node is stopping: use another one")
+    /// How often both ends of a connection look whether a large message is advancing.
+    static let transferInterval: Duration = GroupLimits().tick
 
+    /// The bytes in a sender's connection from which large outputs of reads are refused.
+    let answerQueueBytes: Int
     let tables: TableDriver
     let upkeep: UpkeepDriver
     /// What other threads have left; `nil` once the driver has stopped.
@@ -47,6 +51,9 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     private var view: ClusterView
     /// Why the cluster cannot have groups yet.
     private var refusal: GroupFailure?
+    /// Why the databases still have the limits of release 0.5.
+    private var refusalOfLargeSteps: String?
+    private var nextTransferPoll: Instant = .zero
     private var plane: GroupPlane
     private var effects: Effects<GroupEffect> = Effects()
     private var clients: [UInt64: Completion] = [:]
@@ -66,6 +73,9 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         upkeep = UpkeepDriver(on: shard.eventLoop, control: control)
         var own: GroupLimits = GroupLimits()
         own.cacheBytes = min(own.cacheBytes, (memoryLimit ?? .max) / 32)
+        own.messageBytes = GroupLimits.largestMessageBytes
+        own.requestBytes = max(own.requestBytes, limits.queueBytes * 2)
+        answerQueueBytes = max(ConnectionQueries.queueLimit, limits.queueBytes / 8)
         plane = GroupPlane(own: view.own, limits: own, seed: .random(in: 0 ... .max))
     }
 
@@ -133,9 +143,13 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         guard let peers else { return }
         let now: Instant = Clock.now()
         for input in inbox.withLock({ exchange(&$0, with: []) }) ?? [] { handle(input, at: now) }
+        if nextTransferPoll <= now {
+            nextTransferPoll = now.advanced(by: Self.transferInterval)
+            for node in peers.pollTransfers() { plane.receive(.transferring(node), at: now, into: &effects) }
+        }
         plane.expire(at: now, into: &effects)
         for effect in effects.takeAll() { carryOut(effect, at: now) }
-        if !shortBatches.isEmpty { run(exchange(&shortBatches, with: [])[...]) }
+        if !shortBatches.isEmpty { threads.run(exchange(&shortBatches, with: [])[...]) }
         peers.flush()
         for (connection, own) in exchange(&answers, with: [:]) {
             ShardRunner.owner(of: connection, in: shards)?.answer(own, over: connection)
@@ -150,6 +164,10 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         switch input {
         case .request(let request, let group, let client, let completion):
             if let refusal { return completion(.notApplied(refusal)) }
+            if let refusalOfLargeSteps, request.program.readableBytes > GroupLimits.messageBytes {
+                let reason = "the request has more than \(GroupLimits.messageBytes) bytes, and \(refusalOfLargeSteps)"
+                return completion(.notApplied(GroupFailure(.tooLarge, reason)))
+            }
             clients[client] = completion
             plane.receive(.requested(request, group: group, client: client), at: now, into: &effects)
         case .event(let event):
@@ -161,6 +179,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         case .view(let next):
             view = next
             refusal = next.refusalOfGroups.map { GroupFailure(.invalid, $0) }
+            refusalOfLargeSteps = Capabilities.largeSteps.refusal(by: next.ring.members)
             tables.adopt(next)
             endpoints.update(from: next, on: peers)
             plane.receive(
@@ -189,7 +208,11 @@ final class GroupDriver: GroupService, @unchecked Sendable {
             answers[caller.connection, default: []].append((answer, caller.requestID))
         case .run(let batch):
             control.observers.count(.groupBatch)
-            if GroupKind(name: batch.group)?.runsScripts == true { run([batch]) } else { shortBatches.append(batch) }
+            if GroupKind(name: batch.group)?.runsScripts == true {
+                threads.run(alone: batch)
+            } else {
+                shortBatches.append(batch)
+            }
         case .store(let call, let group, let number, let usesReserve):
             if case .swapHead = call, GroupKind(name: group)?.expiresPromptly == true {
                 upkeep.receive(.changed(group: group), at: now)
@@ -211,8 +234,9 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         }
     }
 
-    private func run(_ batches: ArraySlice<GroupBatch>) {
-        BatchThreads(storage: control.storage, view: view, limits: limits, driver: self).run(batches)
+    private var threads: BatchThreads {
+        let current = refusalOfLargeSteps == nil ? limits : limits.besideEarlierReleases
+        return BatchThreads(storage: control.storage, view: view, limits: current, driver: self)
     }
 }
 

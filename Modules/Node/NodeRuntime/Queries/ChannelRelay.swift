@@ -1,4 +1,5 @@
 import Coordinator
+import DequeModule
 import KeyQueries
 import NodeCore
 import NodeGate
@@ -25,6 +26,8 @@ struct ChannelRelay {
     private static let byteLimit: Int = 8 << 20
     /// The bytes in a member's connection from which it gets no message. The control plane needs the rest of the queue.
     static let queueLimit: Int = 16 << 20
+    /// The bytes of the atomic port's messages that wait instead. Their writes are applied, and cannot be repeated.
+    private static let waitingByteLimit: Int = 64 << 20
 
     var receivers: [QueryService.Receiver] = []
     /// The questions about the subscribers of the members, which use the same connections.
@@ -32,6 +35,8 @@ struct ChannelRelay {
     private var calls: PeerCalls<UInt64> = PeerCalls(capacity: 1 << 16)
     private var publications: [UInt64: Publication] = [:]
     private var openByteCount: Int = 0
+    private var waiting: Deque<(message: ChannelMessage, completion: Completion)> = []
+    private var waitingByteCount: Int = 0
     private var lastNumber: UInt64 = 0
 
     var nextDeadline: Instant? { calls.nextDeadline.orEarlier(polls.nextDeadline) }
@@ -49,7 +54,32 @@ struct ChannelRelay {
         {
             return completion(.failure(.invalid("publishing: \(refusal)")))
         }
-        guard openByteCount < Self.byteLimit else { return completion(.failure(.busy(retryAfterMilliseconds: 100))) }
+        let mayWait = message.audience == .atomic
+        if openByteCount < Self.byteLimit, waiting.isEmpty || !mayWait {
+            send(message, in: view, over: peers, completion: completion)
+        } else if mayWait, waitingByteCount < Self.waitingByteLimit {
+            waiting.append((message, completion))
+            waitingByteCount += Self.cost(ofWaiting: message)
+        } else {
+            completion(.failure(.busy(retryAfterMilliseconds: 100)))
+        }
+    }
+
+    /// Sends the waiting messages for which there is room now.
+    mutating func resume(in view: ClusterView, over peers: PeerConnections?) {
+        while openByteCount < Self.byteLimit, let peers, let next = waiting.popFirst() {
+            waitingByteCount -= Self.cost(ofWaiting: next.message)
+            send(next.message, in: view, over: peers, completion: next.completion)
+        }
+    }
+
+    private static func cost(ofWaiting message: ChannelMessage) -> Int { message.byteCount + 256 }
+
+    private mutating func send(
+        _ message: ChannelMessage, in view: ClusterView, over peers: PeerConnections, completion: @escaping Completion
+    ) {
+        // A second more for each 8 MiB.
+        let patience = Self.patience * (1 + message.byteCount / Self.byteLimit)
         lastNumber += 1
         var publication: Publication = Publication(
             completion: completion, byteCount: message.byteCount,
@@ -57,7 +87,7 @@ struct ChannelRelay {
         openByteCount += publication.byteCount
         for member in view.ring.members where member.id != view.own && view.isReachable(member.id) {
             guard peers.queuedByteCount(for: member.id) < Self.queueLimit,
-                let id = calls.begin(lastNumber, to: member.id, until: Clock.now().advanced(by: Self.patience))
+                let id = calls.begin(lastNumber, to: member.id, until: Clock.now().advanced(by: patience))
             else { continue }
             if peers.send(to: member.id, kind: .channel, requestID: id, { message.encode(into: &$0) }) == .queued {
                 publication.openCalls += 1
@@ -89,6 +119,7 @@ struct ChannelRelay {
     mutating func stop() {
         polls.stop()
         for publication in publications.values { publication.completion(.success(publication.subscribers)) }
+        for next in waiting { next.completion(.failure(.stopped)) }
         self = ChannelRelay()
     }
 

@@ -102,7 +102,7 @@ final class InboundConnection: RPCConnectionDelegate {
 
     /// Appends the answer of a group's runner. Returns the same as ``reply(kind:requestID:_:)``.
     func reply(_ answer: GroupAnswer, requestID: UInt64) -> Bool {
-        let sent: GroupAnswer = connection.queuedByteCount > ConnectionQueries.queueLimit ? answer.shortened : answer
+        let sent = connection.queuedByteCount > service.groups.answerQueueBytes ? answer.shortened : answer
         return reply(kind: .group, requestID: requestID) { buffer, _ in sent.encode(into: &buffer) }
     }
 
@@ -216,7 +216,7 @@ final class InboundConnection: RPCConnectionDelegate {
         case .member where isPeer:
             return control.receive(query: .asked(try MemberQuestion(decoding: &payload), by: caller))
         case .group where isPeer:
-            hasAskedForGroups = true
+            if !exchange(&hasAskedForGroups, with: true) { watchTransfers() }
             let asker: GroupCaller = GroupCaller(node: node, connection: id, requestID: frame.requestID)
             return service.groups.receive(.asked(try GroupQuestion(decoding: &payload), by: asker))
         case .group: return try handleCopy(frame, for: caller)
@@ -327,6 +327,15 @@ final class InboundConnection: RPCConnectionDelegate {
                 kind: .request, requestID: requestID, { KeyResponse.failed(failure).encode(into: &$0, isExtended: $1) })
         else { return }
         shard.flushLater(self)
+    }
+
+    /// Tells the groups, for as long as the connection lasts, if the peer's pings wait behind a large message.
+    private func watchTransfers() {
+        guard connection.isOpen else { return }
+        if connection.pollTransfer() { service.groups.receive(.transferring(node)) }
+        connection.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(GroupDriver.transferInterval)) {
+            self.watchTransfers()
+        }
     }
 
     private func readOn() {

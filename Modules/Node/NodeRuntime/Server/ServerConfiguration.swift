@@ -9,6 +9,7 @@ import NodeCore
 import NodeGate
 import RPC
 import Reaping
+import RedisCommands
 import RedisScripts
 import ReplicaHandoff
 public import RequestTracing
@@ -110,8 +111,13 @@ public struct ServerConfiguration: Sendable {
     public var isHedging = ShardConfiguration().isHedging
     /// The time limit for requests that do not specify one.
     public var timeout = RequestOptions.standardTimeout
-    /// The maximum length of a value that a client writes, in bytes.
-    public var valueByteLimit = SiblingLimits().valueBytes
+    /// The maximum length of a value that a client writes, in bytes. Once it is set, it holds for atomic databases too.
+    public var valueByteLimit = SiblingLimits().valueBytes {
+        didSet { atomicValueByteLimit = min(max(valueByteLimit, 0), Self.atomicValueSizes.upperBound) }
+    }
+    /// The same for atomic databases; `nil` for as much as the memory allows.
+    package var atomicValueByteLimit: Int?
+    package static let atomicValueSizes: ClosedRange<Int> = 1...DatabaseLimits.highestValueBytes
     /// The maximum number of hints for single keys. Beyond it, a hint stands for a whole partition.
     public var hintLimit = ObjectStore.Configuration.standardHintLimit
     /// The maximum number of uncompressed bytes per second, or `nil` for no limit. It applies separately to the
@@ -133,7 +139,11 @@ public struct ServerConfiguration: Sendable {
     /// operations; `nil` to wait until that holder is back or removed.
     package var trustDiskAfter: Duration? = CatchUp.standardPatience
     /// The processor time of a script or a transaction of a Redis client.
-    package var scriptTimeLimit: Duration = RedisInterpreter.standardTimeLimit
+    package var scriptTimeLimit: Duration = RedisInterpreter.standardTimeLimit {
+        didSet { atomicTimeLimit = scriptTimeLimit }
+    }
+    /// The same for atomic databases.
+    package var atomicTimeLimit: Duration = DatabaseLimits.standardTime
     /// Which requests are traced, and with which tracer.
     public var tracing = TracingConfiguration()
     /// The number of event loops, each of which has a request shard, 1 to 64. If it is `nil`, there is one fewer than
@@ -193,6 +203,11 @@ extension ServerConfiguration {
 
     /// The limits on the memory of the process as they are now, or `nil` if they are not the node's.
     var memory: ProcessMemory? { ownsProcess || memoryLimit != nil ? ProcessMemory(given: memoryLimit) : nil }
+
+    package var databaseLimits: DatabaseLimits {
+        DatabaseLimits(valueBytes: min(valueByteLimit, Self.atomicValueSizes.upperBound), time: scriptTimeLimit).raised(
+            valueBytes: atomicValueByteLimit, time: atomicTimeLimit, memory: memory?.limit?.byteCount ?? .max)
+    }
 
     /// Returns the size of one kind of clients' buffers: the usual one, or less if the node has little memory.
     package func bufferBytes(atMost usual: Int) -> Int {

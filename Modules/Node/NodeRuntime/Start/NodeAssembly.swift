@@ -73,7 +73,7 @@ struct NodeAssembly {
             control: control)
         let groups: GroupDriver = GroupDriver(
             in: view, shards: shards, control: control,
-            limits: DatabaseLimits(valueBytes: configuration.valueByteLimit, time: configuration.scriptTimeLimit),
+            limits: configuration.databaseLimits,
             memoryLimit: memory?.limit?.byteCount, unread: port.clients.unreadAnswers)
         let service: LocalNodeService = LocalNodeService(
             clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, shards: shards,

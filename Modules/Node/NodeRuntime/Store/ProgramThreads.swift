@@ -5,21 +5,28 @@ import StateMachines
 
 /// The threads that run the programs of atomic operations. A key has one run at a time, so a slow script delays
 /// neither the store nor, while a thread is free, other keys.
+///
+/// Atomic databases have threads of their own, because one of their commands can take a minute. Each kind has at least
+/// two, so that one slow program leaves a thread free.
 struct ProgramThreads: Sendable {
     /// The node's memory for each thread, in bytes. The reserve of that much holds the largest heap of a Lua.
     private static let memoryPerThread: Int = 256 << 20
     private static let countLimit: Int = 4
+    private static let databaseCountLimit: Int = 8
 
     private let threads: NIOThreadPool
+    private let databaseThreads: NIOThreadPool
     private let interpreter: ProgramInterpreter
     private let time: ClusterTime
 
     init(_ interpreter: @escaping ProgramInterpreter, time: ClusterTime, memoryLimit: Int?) {
-        threads = NIOThreadPool(
-            numberOfThreads: min(max((memoryLimit ?? .max) / Self.memoryPerThread, 1), Self.countLimit))
+        let affordable = (memoryLimit ?? .max) / Self.memoryPerThread
+        threads = NIOThreadPool(numberOfThreads: min(max(affordable, 2), Self.countLimit))
+        databaseThreads = NIOThreadPool(numberOfThreads: min(2 + affordable / 2, Self.databaseCountLimit))
         self.interpreter = interpreter
         self.time = time
         threads.start()
+        databaseThreads.start()
     }
 
     /// Performs a run when it is its turn. After ``stop()``, `completion` is not called.
@@ -31,11 +38,13 @@ struct ProgramThreads: Sendable {
     }
 
     /// Does the same for the batch of a group.
-    func perform(_ job: @escaping @Sendable () -> Void) {
-        threads.submit { if case .active = $0 { job() } }
+    func perform(isForDatabase: Bool, _ job: @escaping @Sendable () -> Void) {
+        (isForDatabase ? databaseThreads : threads).submit { if case .active = $0 { job() } }
     }
 
     func stop() async {
         try? await threads.shutdownGracefully()
+        // A batch has no effect of its own, so a long one need not hold up the stop.
+        databaseThreads.shutdownGracefully { _ in }
     }
 }

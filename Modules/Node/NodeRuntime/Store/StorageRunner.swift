@@ -75,6 +75,7 @@ final class StorageRunner: Sendable {
         // The write thread runs only quick scripts, and must not wait for others.
         work.interpreter = outputs.limiting(RedisInterpreter.limited(to: scriptTimeLimit, sharing: ScriptMemory()))
         if let limit = memory?.limit { ScriptMemory.shared.limit(to: limit.bufferBytes) }
+        if let limit = memory?.limit { ScriptMemory.databases.limit(to: limit.byteCount / 8) }
         programs = ProgramThreads(interpreter, time: time, memoryLimit: memory?.limit?.byteCount)
         if let limit = memory?.limit { work.admission.byteLimit = min(work.admission.byteLimit, limit.queueBytes) }
         queue = Mutex(Queue(work: work))

@@ -67,8 +67,10 @@ struct GroupSender {
 
     mutating func adopt(candidates: [NodeID]) { choice.candidates = candidates }
 
-    mutating func noteTransfer(with node: NodeID) {
-        if node == runner { silentTicks = 0 }
+    mutating func noteTransfer(with node: NodeID, at now: Instant) {
+        guard node == runner else { return }
+        silentTicks = 0
+        lastWork = now
     }
 
     mutating func lose(_ node: NodeID, _ context: inout GroupContext) {

@@ -41,9 +41,9 @@ struct StoredSize {
 }
 
 extension CommandError {
-    static func tooLarge(_ kind: ValueKind, limit: Int) -> CommandError {
+    static func tooLarge(_ kind: ValueKind, limit: Int, setting: String = "--max-value-size") -> CommandError {
         .refused(
-            "\(kind.rawValue) exceeds maximum allowed size (\(limit) bytes, --max-value-size)"
+            "\(kind.rawValue) exceeds maximum allowed size (\(limit) bytes, \(setting))"
                 + (kind == .string ? "" : ". Collections have any size at the atomic port (--redis-atomic-port)"))
     }
 }

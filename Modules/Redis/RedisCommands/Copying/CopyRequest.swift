@@ -34,7 +34,7 @@ package struct CopyRequest: Equatable, Sendable {
         /// Returns the ID of the runner, or zeros, and those of the replicas. The client's node answers it.
         case locate
         /// Works like `writeKeys`, but a first part replaces its key, or removes it if it has no items. Returns
-        /// `--max-value-size`, in 8 bytes.
+        /// the limit for a value, in 8 bytes.
         case mergeKeys
         /// Prepares a draft for `replay`. Once it is installed, its keys do not expire by themselves.
         case follow
@@ -57,7 +57,7 @@ package struct CopyRequest: Equatable, Sendable {
     /// The same for the number of keys and items.
     package static let itemTarget: Int = 512
     /// The size of the largest item or command that fits into a request after those.
-    package static let itemByteLimit: Int = 15 << 20
+    package static let itemByteLimit: Int = 48 << 20
 
     package let action: Action
     package let database: Int

@@ -70,7 +70,10 @@ struct CopyRun {
         case .listKeys, .readKeys:
             if request.action == .readKeys { try rows.select(request.copy) }
             return try KeyExport(of: database, for: request).answer()
-        case .writeKeys: try writeKeys()
+        case .writeKeys:
+            // An export may be from a node with higher limits.
+            database.access.noteStored(DatabaseLimits.storedBytes)
+            try writeKeys()
         case .mergeKeys:
             try writeKeys()
             var answer: CopyAnswer = CopyAnswer()

@@ -49,7 +49,7 @@ extension RDBItem {
         }
     }
 
-    /// Returns why the atomic port cannot store the item, given its `--max-value-size`.
+    /// Returns why the atomic port cannot store the item, given its limit for a value.
     package func flaw(valueBytes: Int) -> String? {
         let (checked, limit): ([ByteBuffer], Int) =
             switch self {
@@ -61,10 +61,10 @@ extension RDBItem {
             }
         if let large = checked.first(where: { $0.readableBytes > limit }) {
             return "it has a string of \(large.readableBytes) bytes, and the limit is \(limit)"
-                + (limit == valueBytes ? " (--max-value-size)" : "")
+                + (limit == valueBytes ? " (--redis-atomic-value-size, or else --max-value-size)" : "")
         }
-        return checked.encodedByteLimit > CopyRequest.itemByteLimit
-            ? "it has an element of more than \(CopyRequest.itemByteLimit) bytes" : nil
+        return checked.encodedByteLimit > DatabaseLimits.storedBytes
+            ? "it has an element of more than \(DatabaseLimits.storedBytes) bytes" : nil
     }
 }
 

@@ -6,9 +6,6 @@ import StateMachines
 
 /// Runs a ``DatabaseStep`` on the rows of its group.
 package struct DatabaseRun {
-    private static let replyTooLarge: GroupFailure = GroupFailure(
-        .tooLarge, "the reply would have more than \(GroupLimits.messageBytes) bytes: ask for fewer elements at a time")
-
     private let database: RowDatabase
     private let scripts: Program.ScriptRunner
 
@@ -22,16 +19,19 @@ package struct DatabaseRun {
         guard let step = try? DatabaseStep(decoding: &rest) else {
             throw GroupFailure(.invalid, "the node that runs this database cannot read the request: upgrade it")
         }
-        let own: DatabaseLimits = if case .expire = step.work { limits.forUpkeep } else { limits }
+        var own: DatabaseLimits = if case .expire = step.work { limits.forUpkeep } else { limits }
+        if step.options.contains(.brief) { own = own.forBriefReply }
         let database: RowDatabase = RowDatabase(rows, for: step, at: time, within: own)
         let reply: Reply = try DatabaseRun(database: database, scripts: scripts).reply()
-        guard reply.packedByteLimit <= 2 * GroupLimits.messageBytes else { throw replyTooLarge }
+        // This is an upper bound, which spares the encoding of a reply that is far too large.
+        try database.access.check(replyOf: reply.packedByteLimit / 2)
         guard !database.clock.isDoubtful else {
             throw GroupFailure(.unavailable, "it depends on the time, and the clocks of the members do not agree")
         }
         (database.output.reply, database.output.hasWritten) = (reply, rows.hasWritten)
         guard let wait = database.wait, case .call(.command(let arguments)) = step.work else {
             var end: ProgramEnd = ProgramEnd(database.output.encoded)
+            try database.access.check(replyOf: end.output.readableBytes)
             if rest.readableBytes > 0 { end.rest = rest }
             return end
         }
@@ -80,7 +80,7 @@ package struct DatabaseRun {
         for call in calls {
             let reply: Reply = try run(call)
             byteCount += reply.packedByteLimit
-            guard byteCount <= 2 * GroupLimits.messageBytes else { throw Self.replyTooLarge }
+            try database.access.check(replyOf: byteCount / 2)
             // A slice would keep a copy of the page or the string that the next call changes.
             replies.append(reply.valueByteCount == 0 ? reply : (try? Reply(unpacking: reply.packed)) ?? reply)
         }
@@ -100,7 +100,7 @@ package struct DatabaseRun {
             }
             return try database.run(command, arguments, isOfScript: false)
         case .script(let script):
-            let state: ProgramState = ProgramState(nil, wall: 0, valueByteLimit: database.access.limits.valueBytes)
+            let state = ProgramState(nil, wall: 0, valueByteLimit: database.access.limits.shared.valueBytes)
             var context: Program.Context = Program.Context(
                 value: OpenValue(of: state), deadline: database.access.deadline,
                 outbox: Outbox(for: nil, payloadLimit: 0))

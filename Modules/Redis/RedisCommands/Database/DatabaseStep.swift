@@ -7,6 +7,8 @@ package struct DatabaseStep: Equatable, Sendable {
         package static let readOnly: Self = Self(rawValue: 1)
         /// The output has the commands of scripts.
         package static let monitored: Self = Self(rawValue: 2)
+        /// The sender can ask for less, and prefers a refusal to a reply of many elements above 16 MiB.
+        package static let brief: Self = Self(rawValue: 4)
 
         package let rawValue: UInt8
 

@@ -48,13 +48,17 @@ package final class RowDatabase {
     private var messageBytes: Int = 0
     private var tracedBytes: Int = 0
     private lazy var cleaningDeadline: ProcessorDeadline = ProcessorDeadline(
-        after: access.limits.time / 8, on: access.limits.clocks.processor)
+        after: min(access.limits.time, Program.standardTimeLimit) / 8, on: access.limits.clocks.processor)
 
     init(_ rows: GroupRows, for step: DatabaseStep, at time: CommonTime, within limits: DatabaseLimits) {
         (access, self.step, clock, stamps) = (
             RowAccess(rows, within: limits), step, StepClock(time), SeededGenerator(seed: rows.seed)
         )
+        if case .transaction = step.work { access.isInTransaction = true }
     }
+
+    /// The size of what a script may pass at once. It grows if the step reads a large value.
+    package var stepBytes: Int { access.stepBytes }
 
     /// Runs a command, whose number of arguments has been checked. Throws if the whole step must have no effect.
     package func run(_ command: DatabaseCommand, _ arguments: [ByteBuffer], isOfScript: Bool) throws(GroupFailure)
@@ -189,8 +193,10 @@ package final class RowDatabase {
 
     private func count(messageOf byteCount: Int) throws {
         messageBytes += byteCount + 16
-        guard messageBytes <= Outbox.byteLimit else {
-            throw CommandError.refused("its messages and notifications have more than \(Outbox.byteLimit) bytes")
+        let limit = Outbox.byteLimit + access.limits.valueBytes
+        guard messageBytes <= limit else {
+            throw CommandError.refused(
+                "its messages and notifications have more than \(limit) bytes (\(access.limits.valueSetting))")
         }
     }
 

@@ -2,26 +2,6 @@ import Hashing
 import RowGroups
 import StateMachines
 
-/// What the steps of the atomic port may use at their runner.
-package struct DatabaseLimits: Sendable {
-    /// The size of a string or an element, in bytes.
-    let valueBytes: Int
-    /// The processor time of a step.
-    let time: Duration
-    let clocks: Stopwatches
-
-    package init(valueBytes: Int, time: Duration, clocks: Stopwatches = .system) {
-        self.valueBytes = valueBytes
-        self.time = time
-        self.clocks = clocks
-    }
-
-    /// The limits for expiry and copies, which a low limit for scripts must not prevent.
-    var forUpkeep: DatabaseLimits {
-        DatabaseLimits(valueBytes: valueBytes, time: max(time, Program.standardTimeLimit), clocks: clocks)
-    }
-}
-
 /// The rows of a database for one step, and the time and the memory that it has used. The module's page has the layout.
 final class RowAccess {
     /// The first byte of a row's key.
@@ -29,17 +9,20 @@ final class RowAccess {
         case settings = 1, records, expiries, watches, watchExpiries, contents, overflow
     }
 
-    private static let heldByteLimit: Int = 64 << 20
     /// The work between two readings of the processor time, which take a system call.
     private static let workPerCheck: Int = 256
 
     let rows: GroupRows
     let limits: DatabaseLimits
     private(set) lazy var deadline: ProcessorDeadline = ProcessorDeadline(
-        after: limits.time, on: limits.clocks.processor)
+        after: limits.time, on: limits.clocks.processor, setting: limits.timeSetting)
     /// The size of what the current command has read and may still have.
     var heldBytes: Int = 0
     private var work: Int = 0
+    /// The size of the largest value that the step has read from several rows, or restores. No limit may keep a step
+    /// from returning or moving it.
+    private var storedBytes: Int = 0
+    var isInTransaction: Bool = false
 
     init(_ rows: GroupRows, within limits: DatabaseLimits) {
         (self.rows, self.limits) = (rows, limits)
@@ -58,22 +41,49 @@ final class RowAccess {
         throw GroupFailure(
             .invalid,
             "it needs more than \(Int(limits.time / .milliseconds(1))) ms of processor time: "
-                + "do less at once, or raise --script-time-limit")
+                + "do less at once, or raise \(limits.timeSetting)")
     }
 
     /// Counts something that the command keeps in memory.
     func hold(_ byteCount: Int) throws(GroupFailure) {
         heldBytes += byteCount + 48
-        guard heldBytes > Self.heldByteLimit else { return }
+        let limit = max(stepBytes + stepBytes / 2, 64 << 20)
+        guard heldBytes > limit else { return }
         throw GroupFailure(
-            .tooLarge, "it reads more than \(Self.heldByteLimit) bytes at once: take fewer elements at a time")
+            .tooLarge,
+            "it reads more than \(limit) bytes at once: take fewer elements at a time (\(DatabaseLimits.stepAdvice))")
+    }
+
+    func noteStored(_ byteCount: Int) { storedBytes = min(max(storedBytes, byteCount), limits.ceilingBytes) }
+
+    /// The size of the reply, and of what a script passes at once. Laravel's pop returns its job twice.
+    var stepBytes: Int { max(limits.stepBytes, 2 * DatabaseLimits.wrapped(storedBytes)) }
+
+    var stringBytes: Int { max(limits.valueBytes, storedBytes) }
+
+    func check(replyOf byteCount: Int) throws(GroupFailure) {
+        guard byteCount > stepBytes else { return }
+        throw GroupFailure(
+            .tooLarge,
+            "the reply would have more than \(stepBytes) bytes: ask for fewer elements at a time "
+                + "(\(DatabaseLimits.stepAdvice))")
     }
 
     func check(element: ByteBuffer) throws(GroupFailure) {
-        guard element.readableBytes > limits.valueBytes else { return }
+        let moved = min(DatabaseLimits.wrapped(storedBytes), limits.ceilingBytes)
+        guard element.readableBytes > max(isInTransaction ? limits.wrappedBytes : limits.valueBytes, moved) else {
+            return
+        }
         throw GroupFailure(
             .tooLarge,
-            "an element has \(element.readableBytes) bytes, and the limit is \(limits.valueBytes) (--max-value-size)")
+            "an element has \(element.readableBytes) bytes, and the limit is \(limits.valueBytes) "
+                + "(\(limits.valueSetting))")
+    }
+
+    /// Throws unless a field with its value, or all fields of a stream's entry, can be exported and imported as one.
+    func check(entryOf byteCount: Int) throws(GroupFailure) {
+        guard byteCount > DatabaseLimits.storedBytes else { return }
+        throw GroupFailure(.tooLarge, "an entry has more than \(DatabaseLimits.storedBytes) bytes: split it")
     }
 }
 

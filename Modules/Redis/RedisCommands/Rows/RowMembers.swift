@@ -121,6 +121,7 @@ final class RowMembers: RowCollection, MemberView {
     private func put(_ member: Member) throws {
         try section.access.check(element: member.name)
         if let value = member.value { try section.access.check(element: value) }
+        try section.access.check(entryOf: member.name.readableBytes + (member.value?.readableBytes ?? 0))
         let (old, isLong): (Entry?, Bool) = (try find(member.name), member.name.readableBytes > Self.nameBytes)
         if old == nil { (count, lastSerial) = (count + 1, lastSerial + 1) }
         var value: ByteBuffer = ByteBuffer(capacity: 20 + (member.value?.readableBytes ?? 0))

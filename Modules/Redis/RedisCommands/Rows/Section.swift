@@ -147,6 +147,7 @@ struct Section {
             guard let bytes = try access.rows.value(for: self.key(ofPart: part, of: key)) else { break }
             value.writeImmutableBuffer(bytes)
         }
+        access.noteStored(value.readableBytes)
         return value
     }
 

@@ -32,7 +32,8 @@ final class StoredValue: KeyValue {
     // MARK: Any value
 
     var wall: UInt64 { database.clock.now() }
-    var byteLimit: Int { database.access.limits.valueBytes }
+    var byteLimit: Int { database.access.stringBytes }
+    var tooLarge: CommandError { .tooLarge(.string, limit: byteLimit, setting: database.access.limits.valueSetting) }
     var kind: ValueKind? { record?.kind }
     var exists: Bool { record != nil }
     var expiry: UInt64 { record?.expiry ?? 0 }
@@ -61,7 +62,10 @@ final class StoredValue: KeyValue {
         var part: KeyPart = KeyPart(name: name, kind: kind, expiry: expiry, continues: false)
         while let item = try next()?.strings {
             try spend()
-            for string in item { try database.access.hold(string.readableBytes) }
+            for string in item {
+                database.access.noteStored(string.readableBytes)
+                try database.access.hold(string.readableBytes)
+            }
             part.items.append(item)
         }
         guard isLive(until: expiry) else { return delete() }
@@ -113,7 +117,7 @@ final class StoredValue: KeyValue {
     }
 
     func store(_ string: ByteBuffer) throws {
-        guard string.readableBytes <= byteLimit else { throw CommandError.tooLarge(.string, limit: byteLimit) }
+        guard string.readableBytes <= byteLimit else { throw tooLarge }
         (collection, changedKind) = (nil, .string)
         guard string.readableBytes > Self.shortStringBytes else {
             return record = KeyRecord(kind: .string, expiry: expiry, number: 0, state: string)
@@ -130,7 +134,7 @@ final class StoredValue: KeyValue {
 
     func changeString(paddedTo length: Int, _ change: (inout ByteBuffer) -> Bool) throws {
         let old: ByteBuffer? = try string()
-        guard length <= byteLimit else { throw CommandError.tooLarge(.string, limit: byteLimit) }
+        guard length <= byteLimit else { throw tooLarge }
         var new: ByteBuffer = old?.detached ?? ByteBuffer()
         new.writeRepeatingByte(0, count: max(length - new.readableBytes, 0))
         if change(&new) || new.readableBytes != old?.readableBytes { try store(new) }

@@ -56,6 +56,7 @@ final class RowStream: RowCollection {
 
     func append(_ fields: [ByteBuffer], as id: StreamID) throws {
         for field in fields { try section.access.check(element: field) }
+        try section.access.check(entryOf: fields.reduce(0) { $0 + $1.readableBytes + 4 })
         var value: ByteBuffer = ByteBuffer(capacity: fields.reduce(4) { $0 + $1.readableBytes + 4 })
         value.writeStrings(fields)
         try entries.set(id.key, to: value)

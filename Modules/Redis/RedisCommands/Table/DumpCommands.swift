@@ -9,8 +9,6 @@ enum DumpCommands {
         .read("dump", 2, payload), .write("restore", -4, restore), .write("restore-asking", -4, restore),
     ]
 
-    /// What the compressed strings of a payload may expand to together.
-    private static let expandedByteLimit: Int = 64 << 20
     private static let badData: CommandError = CommandError("Bad data format")
 
     private static func payload(_ call: Invocation) throws -> Reply {
@@ -49,6 +47,8 @@ enum DumpCommands {
         guard let (input, version) = DumpPayload.open(call[3]) else {
             throw CommandError("DUMP payload version or checksum are wrong")
         }
+        // What the compressed strings of the payload may expand to together.
+        let expandedByteLimit = max(64 << 20, 4 * call.value.byteLimit)
         var expanded: Int = 0
         input.willWork = { byteCount in
             expanded += byteCount

@@ -37,7 +37,7 @@ enum StringCommands {
     static func setEach(_ call: Invocation) throws -> Reply {
         let indices = stride(from: 2, to: call.arguments.count, by: 2)
         guard indices.allSatisfy({ call[$0].readableBytes <= call.value.byteLimit }) else {
-            throw CommandError.tooLarge(.string, limit: call.value.byteLimit)
+            throw call.value.tooLarge
         }
         for index in indices {
             let value = try call.value.neighbour(named: call[index - 1])

@@ -8,6 +8,8 @@ protocol KeyValue: AnyObject {
     var wall: UInt64 { get }
     /// The maximum size of a string, in bytes.
     var byteLimit: Int { get }
+    /// The error for a larger string.
+    var tooLarge: CommandError { get }
     var kind: ValueKind? { get }
     var exists: Bool { get }
     /// When the value expires, in milliseconds since 1970; 0 if it never does, or if there is none.
@@ -43,6 +45,8 @@ protocol KeyValue: AnyObject {
 }
 
 extension KeyValue {
+    var tooLarge: CommandError { .tooLarge(.string, limit: byteLimit) }
+
     func spend() throws {}
 
     func generator() -> SeededGenerator { SeededGenerator(seed: .random(in: .min ... .max)) }
