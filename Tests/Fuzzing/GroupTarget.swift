@@ -45,6 +45,10 @@ extension FuzzTarget {
         return FuzzTarget(oneOf: [
             message(questions), message(answers),
             FuzzTarget(seeds: heads) { _ = try? GroupCensus(head: $0) { _ in nil } },
+            FuzzTarget(seeds: heads) { _ = GroupKeeper(head: $0, record: $0) },
+            FuzzTarget(seeds: [SalvageRequest(.write, of: name, number: 1, bytes: name).encoded]) {
+                _ = try? SalvageRequest(decoding: $0)
+            },
         ])
     }
 }

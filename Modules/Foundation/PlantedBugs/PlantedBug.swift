@@ -391,6 +391,12 @@
     case sweepIgnoresPins
     /// A sweep deletes what a restore has written so far.
     case sweepIgnoresDrafts
+    /// A member that is behind deletes the pages of its last whole state like any others.
+    case keptPagesAreDeleted
+    /// A member takes a head for whole if it has its top page.
+    case topPageCountsAsWhole
+    /// A member that starts takes its heads for whole.
+    case restartForgetsKeptState
     /// A page that a node lacks counts as one without rows.
     case missingPageIsEmpty
     /// A runner answers reads from the head that it knows.

@@ -63,6 +63,15 @@ extension GroupHead {
         try buffer.decodeEnd("head")
     }
 
+    /// Returns the root of an encoded head without its rows, in a time that does not depend on them.
+    static func outline(of bytes: ByteBuffer) throws(DecodingFailure) -> Page {
+        var buffer: ByteBuffer = bytes
+        guard try buffer.decodeInteger(as: UInt8.self, "format") == format else { throw .invalid("format") }
+        _ = try buffer.decodeInteger(as: UInt64.self, "head")
+        _ = try buffer.decodeVarint("version")
+        return try Page(decoding: &buffer, skipsRows: true)
+    }
+
     var encoded: ByteBuffer {
         var buffer: ByteBuffer = ByteBuffer(capacity: trees.root.rows.bytes.readableBytes + 512)
         buffer.writeMultipleIntegers(Self.format, id)

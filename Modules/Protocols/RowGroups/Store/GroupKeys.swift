@@ -124,6 +124,13 @@ package struct GroupKeys: Sendable {
         return key
     }
 
+    /// Returns the group of a head or a page, as a slice of its key.
+    package func group(of key: ByteBuffer) -> ByteBuffer? {
+        var rest: ByteBuffer = key
+        guard ClosedKeys.contains(key), rest.readSlice(length: ClosedKeys.startByteCount) != nil else { return nil }
+        return try? rest.decodePrefixed(limit: GroupLimits.nameBytes, "group")
+    }
+
     package func name(ofPage key: ByteBuffer) throws(DecodingFailure) -> PageName {
         var rest: ByteBuffer = key
         guard ClosedKeys.isPage(key), rest.readSlice(length: ClosedKeys.startByteCount) != nil else {

@@ -113,10 +113,14 @@ extension Page {
         self = page
     }
 
-    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    init(decoding buffer: inout ByteBuffer, skipsRows: Bool = false) throws(DecodingFailure) {
         guard try buffer.decodeInteger(as: UInt8.self, "format") == Self.format else { throw .invalid("format") }
         height = try buffer.decodeCount(limit: 64, "height")
-        rows = try PackedRows(decoding: &buffer)
+        if skipsRows {
+            _ = try buffer.decodePrefixed(limit: .max, "rows")
+        } else {
+            rows = try PackedRows(decoding: &buffer)
+        }
         for _ in 0..<(try buffer.decodeCount(limit: 256, "children")) {
             let child: Subtree = try Subtree(decoding: &buffer, height: height - 1)
             guard children.last?.start.precedes(child.start) ?? (child.start.readableBytes == 0) else {
