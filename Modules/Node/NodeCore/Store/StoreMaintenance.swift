@@ -11,6 +11,7 @@ public struct StoreMaintenance {
     public let store: ObjectStore
     private let engine: any StorageEngine
     private var policy: MaintenancePolicy
+    private(set) var keepers: GroupKeepers
     private var throttle = CompactionThrottle()
     /// The time up to which values have certainly expired, in seconds since 1970, or 0 if it is not known. Compaction
     /// drops the bytes of these values.
@@ -29,6 +30,7 @@ public struct StoreMaintenance {
     public init(of store: ObjectStore, on engine: any StorageEngine, policy: MaintenancePolicy, at now: Instant) {
         self.store = store
         self.engine = engine
+        keepers = GroupKeepers(of: store)
         self.policy = policy
         self.policy.begin(at: now)
         checksAt = now.advanced(by: policy.checkInterval)
@@ -38,6 +40,7 @@ public struct StoreMaintenance {
     /// Commits the batch. Returns the failure if some of it may not have been stored.
     public mutating func commit(into observations: inout Effects<StoreObservation>) -> StorageFailure? {
         defer { reportState(into: &observations) }
+        keepers.completeBatch()
         // A commit without a batch may still write, to reserve epochs.
         let hasBatch = !store.isBatchEmpty
         let byteCount = hasBatch ? store.batchByteCount : 0
@@ -45,6 +48,8 @@ public struct StoreMaintenance {
         do throws(StorageFailure) {
             try store.commit()
         } catch {
+            // They have taken the batch for stored.
+            keepers = GroupKeepers(of: store)
             return error
         }
         policy.wrote(byteCount)
@@ -95,6 +100,7 @@ public struct StoreMaintenance {
     /// Performs the periodic maintenance that is due.
     public mutating func tick(at now: Instant, into observations: inout Effects<StoreObservation>) {
         throttle.tick()
+        keepers.tick()
         if let interval = policy.syncInterval, syncsAt <= now {
             // Ticks may come once per interval, each with its own delay. One that is a little early must still sync.
             syncsAt = now.advanced(by: interval / 2)

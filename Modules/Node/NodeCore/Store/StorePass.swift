@@ -108,6 +108,7 @@ public struct StorePass {
         rejectedHints = [:]
         func isFull(_ count: Int) -> Bool {
             count >= limits.operations || store.batchByteCount >= min(limits.bytes, store.batchByteLimit)
+                || store.deletedPageBytes >= limits.bytes
         }
         while !isFull(count) {
             if let (rest, shard) = operations {

@@ -93,6 +93,8 @@ extension SingleThreadedNode {
             isMaintenanceDue = false
             maintenance.tick(at: now, into: &storeObservations)
             if queue.isEmpty { reclaim(at: now) }
+            // A server commits after each tick.
+            if maintenance.keepers.needsCommit { _ = queue.submit(.change { _, _ in }) }
         }
         guard !storeObservations.isEmpty else { return }
         for observation in storeObservations.takeAll() {

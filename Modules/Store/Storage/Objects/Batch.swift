@@ -44,6 +44,7 @@ struct Batch {
     var hasRegisters = false
     /// Whether it has an object of a group.
     var hasGroups: Bool = false
+    private(set) var groupChanges: GroupChanges = GroupChanges()
     /// Whether an answer depends on it and on all earlier batches being on disk: a vote, a page, or a transfer.
     var needsSync = false
 
@@ -72,6 +73,13 @@ struct Batch {
     func lacks(token: UInt64, key: ByteBuffer) -> Bool {
         lastOperations[Name(token: token, key: key)].map { records.operations[$0].isDrop }
             ?? reader.entries(of: token).isEmpty
+    }
+
+    func hasValue(token: UInt64, key: ByteBuffer) -> Bool {
+        guard let index = lastOperations[Name(token: token, key: key)] else {
+            return reader.entries(of: token).contains { !$0.isDeleted }
+        }
+        return !records.operations[index].isDrop && records.operations[index].state != .deleted
     }
 
     /// Returns the copy from the batch, or else from the engine.
@@ -147,6 +155,7 @@ struct Batch {
         records.operations[records.count - 1].isNew = isNew
         if records.operations[records.count - 1].isClosed {
             hasGroups = true
+            groupChanges.note(object, token: token, key: key, in: reader)
             // Whichever way a page arrives, its write may find it here and count this copy.
             if record.state != .deleted { needsSync = true }
         }
@@ -165,7 +174,10 @@ struct Batch {
     }
 
     /// Drops an object.
-    mutating func drop(token: UInt64, key: ByteBuffer, replacing sequence: UInt64?) {
+    mutating func drop(token: UInt64, key: ByteBuffer, replacing sequence: UInt64?, isHandedOver: Bool = false) {
+        if ClosedKeys.contains(key) {
+            groupChanges.note(nil, token: token, key: key, isHandedOver: isHandedOver, in: reader)
+        }
         records.drop(.objects, token: token, key: key, replacing: sequence)
         lastOperations[Name(token: token, key: key)] = records.count - 1
     }
@@ -183,6 +195,7 @@ struct Batch {
         // Most are empty, and even emptying an empty one takes time.
         if !records.isEmpty { records.removeAll() }
         if !lastOperations.isEmpty { lastOperations.removeAll(keepingCapacity: true) }
+        groupChanges.removeAll()
         if !quarantined.isEmpty { quarantined = [:] }
         if !hints.isEmpty { hints.removeAll(keepingCapacity: true) }
         if !hintKeys.isEmpty { hintKeys.removeAll(keepingCapacity: true) }

@@ -25,7 +25,7 @@ struct HintLedger {
         var cursor: ScanCursor?
         while true {
             let entries = reader.engine.scan(.meta, tokens: 0...UInt64.max, after: cursor, limit: 1024)
-            for case let record? in try reader.engine.readEach(entries, in: .meta) {
+            for case let record? in try reader.engine.readEach(entries.filter({ !$0.isDeleted }), in: .meta) {
                 if let markKey = MarkKey(engineKey: record.key) { marks[markKey] = 0 }
             }
             guard let last = entries.last, entries.count == 1024 else { return }

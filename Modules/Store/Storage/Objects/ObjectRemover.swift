@@ -11,7 +11,7 @@ struct ObjectRemover {
     /// Drops the copy with this hash, unless it was changed by an operation of the batch.
     func dropIfUnchanged(token: UInt64, hash: UInt64, in batch: inout Batch) throws(StorageFailure) {
         try forEachUnchanged(token: token, hash: hash, isReaping: false, in: &batch) { record, batch in
-            batch.drop(token: token, key: record.key, replacing: record.sequence)
+            batch.drop(token: token, key: record.key, replacing: record.sequence, isHandedOver: true)
         }
     }
 
@@ -107,7 +107,7 @@ struct ObjectRemover {
             }
             if !other.covers(own) { willRemove?(record.key, own, .replaced) }
             if other.isEmpty {
-                batch.records.drop(.objects, token: token, key: record.key, replacing: record.sequence)
+                batch.drop(token: token, key: record.key, replacing: record.sequence)
             } else {
                 batch.put(other, epoch: epoch, token: token, key: record.key, replacing: record.sequence)
             }

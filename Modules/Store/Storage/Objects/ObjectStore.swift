@@ -56,7 +56,7 @@ public final class ObjectStore {
     private let identity: IdentityFile
     private let configuration: Configuration
     private var gate: WriteGate
-    private var batch: Batch
+    var batch: Batch
     private var writer: ObjectWriter
     private var remover: ObjectRemover
     private var discarder: PageDiscarder = PageDiscarder()
@@ -331,6 +331,19 @@ public final class ObjectStore {
     /// The values that the batch will store for objects, or `nil` for those that it drops. The model checker compares
     /// states by them.
     package var pendingValues: [ByteBuffer: ByteBuffer?] { batch.objectValues }
+
+    package var groupChanges: GroupChanges { batch.groupChanges }
+
+    /// The size of the pages that the batch deletes. Their copies may still join it (`KeptRecords`).
+    package var deletedPageBytes: Int { batch.groupChanges.deletedBytes }
+
+    /// Returns whether a key will have a value after the batch. It does not read the disk.
+    package func willHaveValue(token: UInt64, key: ByteBuffer) -> Bool { batch.hasValue(token: token, key: key) }
+
+    /// Returns the copy that a key will have after the batch, if it can be read.
+    package func pendingCopy(token: UInt64, key: ByteBuffer) -> Object? {
+        try? batch.localCopy(token: token, key: key).object
+    }
 
     // MARK: - Whether clients may write
 
