@@ -126,6 +126,7 @@ extension Simulation {
         supervise()
         if !injector.isResting {
             try endRun(if: checkRegularly())
+            if groups != nil { try endRun(if: KeptStateChecker(world: world).check(GroupClients.names)) }
             if options.isListing || options.hasFeeds {
                 for host in world.hosts where host.busyUntil <= world.now {
                     host.node?.reader.buildKeyTables(byteLimit: 1)

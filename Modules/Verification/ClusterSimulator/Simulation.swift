@@ -295,6 +295,7 @@ public final class Simulation {
             ("security", isDrawn, { SecurityDrill(seed: seed, tracer: tracer).run() }),
             ("groups", groups != nil, { GroupDrill(seed: seed).run() }),
             ("a long absence", groups != nil, { AbsenceDrill(seed: seed).run() }),
+            ("the last disk", groups != nil, { LastDiskDrill(seed: seed).run() }),
             ("tables", tables != nil, { TableDrill(seed: seed).run() }),
             ("lost pages", tables != nil, { LossDrill(seed: seed).run() }),
             ("races of early expiry", options.hasCache, { CacheScript(seed: seed).run() }),

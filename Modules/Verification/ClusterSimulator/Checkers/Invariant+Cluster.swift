@@ -21,6 +21,7 @@ extension Invariant {
         .groupsAreLinearizable, .programsRunOnce, .headsHaveTheirPages, .groupsLeaveNothing, .waitersAreServed,
         .delaysAreOutlasted,
         .absenceCostsNoSpace,
+        .wholeStateIsKept,
     ]
     static let ofTables: [Invariant] = [
         .tablesAreSerializable, .repetitionsCountOnce, .firstTriesCount, .indexesEqualTables, .tablesLeaveNothing,
@@ -171,6 +172,8 @@ extension Invariant {
         "headsHaveTheirPages", "every page that a head names is stored")
     package static let groupsLeaveNothing: Invariant = Invariant(
         "groupsLeaveNothing", "in the end a group has no other page, and no session, pin or draft")
+    package static let wholeStateIsKept: Invariant = Invariant(
+        "wholeStateIsKept", "a member keeps its last whole state of a group until it has a newer one")
     package static let waitersAreServed: Invariant = Invariant(
         "waitersAreServed", "programs that wait for a row get it in the order of their arrival")
     package static let delaysAreOutlasted: Invariant = Invariant(

@@ -149,6 +149,7 @@ extension PlantedBug {
         case .deadPageLeavesTombstone, .hintOutlivesItsPage, .discardedPageReturns, .livePagePassesAsDiscarded,
             .returnBringsNoSweep:
             .absence
+        case .keptPagesAreDeleted, .topPageCountsAsWhole, .restartForgetsKeptState: .lastDisk
         case .intentPrecedesRecord, .recordEndsBeforeIntents, .writePassesIntent, .checkLeavesNoIntent,
             .abortedAttemptCommits, .unknownPrepareIsRepeated, .attemptIsReused, .unknownCommitAborts,
             .readerIgnoresIntents, .absentRecordMeansOldRow, .itemsAreReadOnce, .absentItemIsUnchanged,

@@ -86,6 +86,8 @@ package enum Script: String, CaseIterable, Sendable {
     case groups
     /// A member is away while a group is overwritten many times (``AbsenceDrill``).
     case absence
+    /// Two disks are lost while the third member is behind (``LastDiskDrill``).
+    case lastDisk
     /// Tables and databases on ideal groups, with stalls and dead coordinators (``TableDrill``).
     case tables
     /// Pages and heads are lost at all owners, and an operator takes the ways out (``LossDrill``).
@@ -103,6 +105,7 @@ package enum Script: String, CaseIterable, Sendable {
         guard self != .load else { return LoadDrill(seed: seed).run() }
         guard self != .groups else { return GroupDrill(seed: seed).run() }
         guard self != .absence else { return AbsenceDrill(seed: seed).run() }
+        guard self != .lastDisk else { return LastDiskDrill(seed: seed).run() }
         guard self != .tables else { return TableDrill(seed: seed).run() }
         guard self != .loss else { return LossDrill(seed: seed).run() }
         guard self != .earlyExpiry else { return CacheScript(seed: seed).run() }
@@ -173,7 +176,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .restoredFeed: try FeedScript(key: key).restoreAll()
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
-        case .backup, .sickMember, .security, .load, .groups, .absence, .tables, .loss, .earlyExpiry, .cache: break
+        case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .loss, .earlyExpiry, .cache: break
         }
     }
 
