@@ -431,7 +431,7 @@ let package = Package(
                 "NodeGate",
                 "AsyncNodeService", "ConnectionAdmission", "RPC", "ClusterClient", "NodeHTTPAPI", "NodeRedisAPI",
                 "NodeRuntime", "NodeSettings", "Toystore", "AccessControl", "ClusterSecrets", nioCore, nioPosix,
-                logging, "DynamoProtocol", "RedisCommands",
+                logging, "DynamoProtocol", "RedisCommands", "RowGroups",
             ]),
         // Creates a network device, which takes a structure that Swift does not show.
         .target(name: "CTunDevice", path: "Modules/Foundation/CTunDevice"),
@@ -471,7 +471,7 @@ let package = Package(
                 "ProcessOutput",
                 "Backup", "Ring", "ReplicaHandoff", "Storage", "PosixDisk", "AccessControl", "ClusterSecrets",
                 "NodeSecurity", "Hashing", "KeyQueries", "RedisCommands", heap, nioLocks, argumentParser, "JSONText",
-                "CSystemZlib", "RDBFormat", nioCore, nioPosix, nioSSL,
+                "CSystemZlib", "RDBFormat", nioCore, nioPosix, nioSSL, "RowGroups", "TableEngine", "GroupKinds",
             ]),
         .target(
             name: "toystore-cluster-programs", dependencies: ["toystore-node", "toystore"],

@@ -22,7 +22,7 @@ struct Repair: Verb {
     @Flag(help: "Exit with 1 if keys differ or are damaged, or if that is not known.") var check = false
     @Flag(help: "Name the tables and atomic databases with data that no owner has. Exit with 1 if there are any.")
     var lost: Bool = false
-    @Flag(help: "Give up such data of tables for good, so that the rest of them works again.")
+    @Flag(help: "Go back to the earlier state that a member keeps. Without one, give up such data of tables.")
     var acceptLoss: Bool = false
     @Flag(help: "Build all indexes again, after nodes have given up data. They cannot be read meanwhile.")
     var rebuildIndexes: Bool = false

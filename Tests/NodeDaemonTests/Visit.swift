@@ -13,6 +13,7 @@ import NodeRuntime
 import RPC
 import RedisCommands
 import Ring
+import RowGroups
 import StateMachines
 import WireFormat
 
@@ -157,6 +158,8 @@ extension Visit {
         copy(.install, databaseWrite),
         copy(.readRows, .init(.backup, of: .atomicDatabase(0))),
         copy(.writeRows, .init(.restore, of: .atomicDatabase(0))),
+        salvage(.read),
+        salvage(.write),
     ]
 
     private static let keyed = #""TableName":"kept","Key":{"id":{"S":"k"}}"#
@@ -209,6 +212,13 @@ extension Visit {
         rpc("\(action)", .group, [operation]) {
             $0.writeVarint(30_000)
             $0.writeImmutableBuffer(CopyRequest(action, in: 0, copy: 1).encoded)
+        }
+    }
+
+    private static func salvage(_ action: SalvageRequest.Action) -> Visit {
+        rpc("salvage \(action)", .group, [.init(.restore, of: .all)]) {
+            $0.writeVarint(30_000)
+            $0.writeImmutableBuffer(SalvageRequest(action, of: DatabaseStep.groups[0]).encoded)
         }
     }
 

@@ -98,7 +98,7 @@ final class MemberLinks: Sendable {
         for client in clients.withLock({ Array($0.values) }) { await client.close() }
     }
 
-    private func client(of member: NodeID, in cluster: ClusterDescription) throws(ClientFailure) -> ToystoreClient {
+    func client(of member: NodeID, in cluster: ClusterDescription) throws(ClientFailure) -> ToystoreClient {
         let given: Endpoint? = member == self.cluster.reporter ? reporterEndpoint : nil
         guard let endpoint = given ?? cluster.membership[member]?.endpoint else { return contact }
         if let client = clients.withLock({ $0[endpoint] }) { return client }

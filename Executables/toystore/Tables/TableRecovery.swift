@@ -1,5 +1,7 @@
+import GroupKinds
 import Ring
 import StateMachines
+import TableEngine
 
 /// Searches all pages of the tables for lost ones, and gives those up if it may.
 struct TableRecovery {
@@ -18,16 +20,20 @@ struct TableRecovery {
         /// Those that may have had items, entries of indexes or transactions there.
         var tables: [String] = []
         var givenUp: Bool = false
+        /// The member to whose earlier state it can go back, or has gone back if the loss is given up.
+        var keptBy: String?
     }
 
     private static let operation: String = "RecoverTables"
 
     private let client: TableClient
+    private let kept: KeptStates
     private let console: Console
 
     init(_ links: MemberLinks, on console: Console) throws(CommandFailure) {
         try links.require(.tableDrafts, to: "look for lost data of tables")
         client = try TableClient(links)
+        kept = KeptStates(links: links)
         self.console = console
     }
 
@@ -58,6 +64,9 @@ struct TableRecovery {
     /// Searches a shard or the catalogue, and returns the number of shards.
     @discardableResult
     private func search(_ shard: Int?, _ mode: Mode, addingTo gaps: inout [Gap]) async throws -> Int {
+        let group = GroupKind.tables(shard.map { .shard($0) } ?? .catalogue)
+        // It comes first, because a member drops the state that it keeps once the gaps are closed.
+        if case .acceptAll = mode, let gap = try await goBack(group, shard: shard) { gaps.append(gap) }
         var gap = Gap(shard: shard)
         defer { if gap.pages > 0 { gaps.append(gap) } }
         var cursor: JSONSlice?
@@ -75,8 +84,20 @@ struct TableRecovery {
             if reply.number("Gaps") > 0, reply["Accepted"] != JSONSlice("true") { isRefused = true }
             gap.givenUp = gap.pages > 0 && !isRefused
             cursor = reply["Cursor"]
-            if cursor == nil { return reply.number("ShardCount") }
+            guard cursor == nil else { continue }
+            if isRefused { gap.keptBy = await kept.keeper(of: group) }
+            return reply.number("ShardCount")
         }
+    }
+
+    private func goBack(_ group: GroupKind, shard: Int?) async throws -> Gap? {
+        var tables: [String] = []
+        let member = try await kept.goBack(group) { draft in
+            let reply = try await client.call(
+                Self.operation, [("Shard", shard.map { JSONSlice("\($0)") }), ("Draft", JSONSlice(string: "\(draft)"))])
+            tables = (reply["Tables"]?.elements ?? []).compactMap(\.string)
+        }
+        return member.map { Gap(shard: shard, tables: tables, givenUp: true, keptBy: $0) }
     }
 
     private static func consent(for mode: Mode) -> (String, JSONSlice?)? {
@@ -92,6 +113,7 @@ extension [TableRecovery.Gap] {
     /// What follows from those that were given up.
     var warnings: [String] {
         var lines: [String] = []
+        if contains(where: { $0.givenUp && $0.keptBy != nil }) { lines.append(KeptStates.warning) }
         if contains(where: { $0.givenUp && $0.shard == nil }) {
             lines.append("The tables whose definitions were lost are gone, with their items.")
         }
@@ -105,7 +127,13 @@ extension [TableRecovery.Gap] {
     var text: String {
         let lines: [String] = map { gap in
             let pages = Wording.count(gap.pages, "page")
-            let loss = gap.givenUp ? "has given up \(pages)" : "has lost \(pages)"
+            let loss: String =
+                switch (gap.givenUp, gap.keptBy) {
+                case (true, nil): "has given up \(pages)"
+                case (false, nil): "has lost \(pages)"
+                case (true, let member?): "has gone back to \(member)'s earlier state"
+                case (false, let member?): "can go back to \(member)'s earlier state, and has lost \(pages)"
+                }
             guard let shard = gap.shard else { return "the catalogue \(loss) with definitions of tables" }
             let names = gap.tables.isEmpty ? "no table" : gap.tables.joined(separator: ", ")
             return "shard \(shard) \(loss), which can affect \(names)"

@@ -22,6 +22,7 @@ package struct GroupInterpreters {
         throws(GroupFailure) -> ProgramEnd
     {
         if let end = try ScrubProgram.run(program, on: rows) { return end }
+        if let end = try SalvageRequest.run(program, on: rows) { return end }
         switch kind {
         case .database: return try DatabaseRun.perform(program, on: rows, at: time, within: databases, scripts: scripts)
         case .tables: return try TableInterpreter.run(program, on: rows, at: time, limits: tables)

@@ -343,18 +343,24 @@ final class InboundConnection: RPCConnectionDelegate {
         shard.finishBatchSoon()
     }
 
-    /// Serves a client's `CopyRequest`, which follows its timeout in milliseconds.
+    /// Serves a client's `CopyRequest` or `SalvageRequest`, which follows its timeout in milliseconds.
     private func handleCopy(_ frame: Frame, for caller: ControlCaller) throws(DecodingFailure) {
         var payload: ByteBuffer = frame.payload
         let timeout: Duration = .milliseconds(min(try payload.decodeVarint("timeout"), 600_000))
-        let request: CopyRequest = try CopyRequest(decoding: payload)
         let context: RequestContext = RequestContext(via: .rpc, by: login?.caller, in: line)
-        do {
-            try service.serve(request, within: timeout, in: context) { [control] answer in
-                control.answer(caller, kind: .group) { buffer, _ in buffer.writeImmutableBuffer(answer) }
+        let completion: @Sendable (ByteBuffer) -> Void = { [control] answer in
+            control.answer(caller, kind: .group) { buffer, _ in buffer.writeImmutableBuffer(answer) }
+        }
+        if SalvageRequest.matches(payload) {
+            let request: SalvageRequest = try SalvageRequest(decoding: payload)
+            do { try service.serve(request, within: timeout, in: context, completion: completion) } catch {
+                fail(frame, error.failure)
             }
-        } catch {
-            fail(frame, error.failure)
+        } else {
+            let request: CopyRequest = try CopyRequest(decoding: payload)
+            do { try service.serve(request, within: timeout, in: context, completion: completion) } catch {
+                fail(frame, error.failure)
+            }
         }
     }
 

@@ -1,0 +1,56 @@
+import Backup
+import ClusterClient
+import GroupKinds
+import Ring
+import RowGroups
+import StateMachines
+
+/// The earlier states of damaged groups, which the members keep that were behind.
+struct KeptStates {
+    static let warning: String = "What has gone back has lost all later writes, and its later deletes are undone."
+
+    let links: MemberLinks
+
+    /// Returns the member to whose state a damaged group would go back, if that can be found out.
+    func keeper(of group: GroupKind) async -> String? {
+        guard case .offer(let member)? = try? await run(Salvage(of: group.name, onlyLooks: true, seed: 0)) else {
+            return nil
+        }
+        return name(of: member)
+    }
+
+    /// If a group is damaged and a member keeps a state of it, passes a draft with that state, and returns the member.
+    func goBack(_ group: GroupKind, install: (_ draft: UInt64) async throws -> Void) async throws -> String? {
+        switch try await run(Salvage(of: group.name, seed: .random(in: 0 ... .max))) {
+        case .install(let draft, let member):
+            try await install(draft)
+            return name(of: member)
+        case .fail(let failure):
+            throw CommandFailure(
+                .cannotServe, "cannot go back to an earlier state: \(failure.reason). You can run the command again.")
+        case .ask, .offer, .leave:
+            return nil
+        }
+    }
+
+    private func run(_ begun: Salvage) async throws -> Salvage.Step {
+        var salvage = begun
+        var step = salvage.firstStep
+        while case .ask(let request, let member) = step { step = salvage.handle(try await send(request, to: member)) }
+        return step
+    }
+
+    private func send(_ request: SalvageRequest, to member: NodeID?) async throws -> SalvageRequest.Answer {
+        do throws(ClientFailure) {
+            var client = links.contact
+            if let member { client = try links.client(of: member, in: links.cluster) }
+            return SalvageRequest.decode(answer: try await client.copy(request.encoded, timeout: links.timeout))
+        } catch {
+            guard !error.isDenied else { throw error }
+            let subject: String = member.map { "\(name(of: $0)) may keep one, but cannot be asked: " } ?? ""
+            return .failure(GroupFailure(.unavailable, "\(subject)\(error)"))
+        }
+    }
+
+    private func name(of member: NodeID) -> String { links.cluster.membership[member]?.name ?? "\(member)" }
+}
