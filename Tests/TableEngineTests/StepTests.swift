@@ -158,4 +158,20 @@ import Testing
         let work = Work.items([], [Work.Action(table: 0, row: row("a"), change: nil)])
         #expect(throws: DecodingFailure.invalid("table")) { try Work(packed: work.packed) }
     }
+
+    @Test func `tables with work take turns`() throws {
+        try shop.run(in: .catalogue) { context in
+            for id: UInt64 in 0..<70 {
+                var unfinished = table
+                unfinished.building = [id]
+                try context.rows.set(LookUp.key(of: "u\(id)"), to: unfinished.packed)
+            }
+        }
+        var seen: Set<UInt64> = []
+        for seed: UInt64 in 0..<8 {
+            let found = try shop.run(in: .catalogue, seed: seed, LookUp(findsWork: true).run)
+            seen.formUnion(found.tables.flatMap(\.building))
+        }
+        #expect(seen.count == 70)
+    }
 }

@@ -4,6 +4,9 @@ import TableItems
 
 /// A node's way to the catalogue, with the tables that it has read at the latest version.
 final class Catalogue {
+    /// The backfills that run at a time. A later visit begins the others.
+    private static let backfillLimit: Int = 64
+
     let calls: Calls
     /// A version that all shards are known to have.
     private var fencedVersion: Int = 0
@@ -11,8 +14,8 @@ final class Catalogue {
     private var awaitingFence: [Int: [Completion<Done>]] = [:]
     private var cache: (version: Int, tables: [String: Table]) = (0, [:])
     private var building: Set<[UInt64]> = []
-    /// The last backfill that has failed, with the entry that it has left. Any progress changes that entry.
-    private var stall: (table: Table, setback: Setback)?
+    /// Each table's last backfill if that has failed, with the entry that it has left. Any progress changes that entry.
+    private var stalls: [String: (table: Table, setback: Setback)] = [:]
 
     init(_ calls: Calls) {
         self.calls = calls
@@ -90,12 +93,14 @@ final class Catalogue {
     /// Brings a table's fence to all shards, and then begins to build its new indexes. Several nodes may do so at once.
     func complete(_ table: Table, at version: Int, then next: @escaping Ending) {
         guard let fence = table.fence else {
-            if !table.building.isEmpty, building.insert(table.building).inserted {
+            if !table.building.isEmpty, building.count < Self.backfillLimit, building.insert(table.building).inserted {
                 Backfill(of: table, at: version, in: self) { last, setback in
                     self.building.remove(table.building)
-                    if let setback { self.stall = (last, setback) }
+                    if self.stalls.count > Table.countLimit { self.stalls = [:] }
+                    self.stalls[last.schema.name] = setback.map { (table: last, setback: $0) }
                 }.run()
             }
+            let stall = stalls[table.schema.name]
             return next(stall?.table == table ? stall?.setback : nil)
         }
         let finish: Completion<[Done]> = { [self] result in

@@ -13,6 +13,9 @@ struct LookUp: Step {
     static let kind: StepKind = .lookUp
     static let isRead: Bool = true
 
+    /// The most tables that it finds by their spaces or their work.
+    static let searchLimit: Int = 64
+
     /// The tables with these names, as far as they exist.
     var names: [String] = []
     /// Also those that have one of these spaces.
@@ -33,11 +36,16 @@ struct LookUp: Step {
             if let table: Table = try context.value(for: Self.key(of: name)) { tables.append(table) }
         }
         if findsWork || !spaces.isEmpty {
+            var found: [Table] = []
             try context.scan(RowKeys.all(.item)) { _, value throws(GroupFailure) in
                 let table: Table = try Table(stored: value)
-                if findsWork && table.hasWork || table.spaces.contains(where: spaces.contains) { tables.append(table) }
-                return tables.count < 64
+                if findsWork && table.hasWork || table.spaces.contains(where: spaces.contains) { found.append(table) }
+                return true
             }
+            // At random, so that tables whose work keeps failing do not hold up the others.
+            var generator = SeededGenerator(seed: context.rows.seed)
+            if found.count > Self.searchLimit { found.shuffle(using: &generator) }
+            tables += found.prefix(Self.searchLimit)
         }
         return Excerpt(version: context.state.version, tables: tables)
     }
