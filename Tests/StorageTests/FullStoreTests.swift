@@ -121,4 +121,20 @@ struct FullStoreTests {
         #expect(engine.recovery.wasClean && !engine.recovery.isDamaged && engine.recovery.recordsReplayed == next)
         #expect(engine.statistics.records == next)
     }
+
+    @Test(arguments: [0..<1, 100..<130])
+    func `deep in the reserve, compaction takes thin garbage, and that of the last segment`(dropped: Range<Int>) throws
+    {
+        var store = try FullStore(capacity: 16 << 20, reserved: 2 << 20, seed: 1)
+        // These fill one segment and three quarters of the next.
+        for number in 0..<150 { #expect(try store.put(number, count: 6000)) }
+        for number in dropped { try store.drop(number) }
+        for (free, isTaken) in [(1900 << 10, false), (1400 << 10, true)] {
+            store.disk.setCapacity(store.disk.usedBytes + free)
+            let before = store.engine.statistics.logBytes
+            while try store.engine.compactStep(budget: 64 << 10).hasMore {}
+            #expect((store.engine.statistics.logBytes < before) == isTaken)
+        }
+        try store.check("after compaction")
+    }
 }

@@ -10,6 +10,9 @@
 ///
 /// The segment that is being written is taken once expired values fill a quarter of a segment, and hardly anything else
 /// in it is live. An idle store takes every segment that is a tenth garbage, this one too.
+///
+/// Groups rewrite heads and pages in order to shrink, so the reserve fills with garbage that these rules would leave.
+/// Once a quarter of it is used, far less garbage is enough, and the segment that is being written competes too.
 struct CompactionChoice {
     let configuration: LogEngine.Configuration
     /// The segment that is being written.
@@ -18,6 +21,8 @@ struct CompactionChoice {
     let free: Int
     let isShort: Bool
     let isIdle: Bool
+    /// Whether the disk has room only for deletes.
+    let isNearlyOut: Bool
 
     private static let shortSegmentLimit = 16
 
@@ -42,11 +47,16 @@ struct CompactionChoice {
             total += segment.end
             guard !segment.condition.awaitsStart, segment.nextTry <= catalog.choices else { continue }
             let garbage = segment.end - SegmentHeader.byteCount - needed
-            let isWorthwhile = garbage * (isShort ? 30 : 10) > segment.end && needed < free
+            // The headers of batches count as garbage, and a copy has them again. Both bounds are well above them.
+            let isLastResort = isNearlyOut && garbage >= max(segment.end / 512, 4 << 10)
+            let isWorthwhile = (garbage * (isShort ? 30 : 10) > segment.end || isLastResort) && needed < free
             // Without a minimum, each pause of a few writes would cost a new segment.
             if isIdle, isWorthwhile, garbage >= configuration.idleGarbageByteCount { oldest = oldest ?? segment.number }
             if segment.number == active {
                 if ended >= configuration.segmentByteCount / 4, needed <= segment.end / 8 { expired = segment.number }
+                if isLastResort, isWorthwhile, garbage > max(configuration.segmentByteCount / 4, best?.garbage ?? 0) {
+                    best = (garbage, segment.number)
+                }
                 continue
             }
             if segment.needsRescue, needed < free { return segment.number }

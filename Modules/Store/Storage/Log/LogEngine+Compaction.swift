@@ -64,7 +64,7 @@ extension LogEngine {
         let free = reserve.byteCount > 0 ? freeSpace(&writer) ?? .max : .max
         let choice = CompactionChoice(
             configuration: configuration, active: writer.active?.number, free: free, isShort: writer.isShort,
-            isIdle: writer.isIdle)
+            isIdle: writer.isIdle, isNearlyOut: free < reserve.floor(for: .copy))
         return catalog.withLock { catalog in
             catalog.choices += 1
             let chosen: UInt32? = choice.segment(in: catalog)
