@@ -25,9 +25,9 @@ import WireFormat
 
     /// Makes a call as a frame, whose answer keeps the code of a failure.
     private func call(
-        _ call: StoreCall, in cluster: VirtualCluster, at host: Int = 0, usesReserve: Bool = false
+        _ call: StoreCall, in cluster: VirtualCluster, at host: Int = 0, reserve: ReservePart? = nil
     ) throws -> StoreResult {
-        switch keys.request(for: call, of: group, usesReserve: usesReserve) {
+        switch keys.request(for: call, of: group, reserve: reserve) {
         case .listing(let request):
             return keys.result(of: try cluster.page(request, of: host))
         case .key(let request):
@@ -234,18 +234,34 @@ import WireFormat
             #expect(certainty(ofFull: try call(.swapHead(from: bytes(10), to: large), in: cluster, at: host)) == true)
         }
         #expect(try call(.readHead(isAtomic: true), in: cluster) == .read(bytes(10)))
-        #expect(try call(.writePage(name(9), large), in: cluster, usesReserve: true) == .written)
-        #expect(try call(.swapHead(from: bytes(10), to: large), in: cluster, usesReserve: true) == .written)
+        #expect(try call(.writePage(name(9), large), in: cluster, reserve: .removal) == .written)
+        #expect(try call(.swapHead(from: bytes(10), to: large), in: cluster, reserve: .removal) == .written)
         #expect(try call(.deletePage(name(9)), in: cluster) == .written)
-        let imitation: PutRequest = PutRequest(key: group, content: .value(large, contentType: ClosedKeys.reserveType))
+        let imitation: PutRequest = PutRequest(
+            key: group, content: .value(large, contentType: ReservePart.removal.rawValue))
         #expect(try cluster.ask(.put(imitation), of: 0).failure != nil)
+    }
+
+    @Test func `work leaves a part of the reserve to removals`() throws {
+        let cluster: VirtualCluster = try VirtualCluster.resting(3)
+        for host in cluster.hosts {
+            host.fileSystem.setCapacity(host.fileSystem.usedBytes + World.diskReserve * 23 / 32)
+        }
+        let page: ByteBuffer = bytes(18_000)
+        #expect(try call(.writePage(name(0), page), in: cluster, reserve: .work) == .written)
+        #expect(certainty(ofFull: try call(.writePage(name(1), page), in: cluster, reserve: .work)) == true)
+        #expect(try call(.writePage(name(2), page), in: cluster, reserve: .removal) == .written)
     }
 
     @Test func `near the memory limit, only pages that may use the reserve are added`() throws {
         let cluster: VirtualCluster = try VirtualCluster.resting(3)
-        for node in cluster.script.nodes { node.store.memoryPressure = .high }
-        #expect(certainty(ofFull: try call(.swapHead(from: nil, to: bytes(1)), in: cluster)) == true)
-        #expect(certainty(ofFull: try call(.writePage(name(0), bytes(1)), in: cluster)) == true)
-        #expect(try call(.writePage(name(0), bytes(1)), in: cluster, usesReserve: true) == .written)
+        for (number, pressure) in [MemoryPressure.high, .critical, .exhausted].enumerated() {
+            for node in cluster.script.nodes { node.store.memoryPressure = pressure }
+            #expect(certainty(ofFull: try call(.writePage(name(number), bytes(1)), in: cluster)) == true)
+            let work = try call(.writePage(name(3 + number), bytes(1)), in: cluster, reserve: .work)
+            #expect((work == .written) == (pressure < .exhausted))
+            #expect(try call(.writePage(name(6 + number), bytes(1)), in: cluster, reserve: .removal) == .written)
+        }
+        #expect(try call(.swapHead(from: nil, to: bytes(1)), in: cluster, reserve: .removal) == .written)
     }
 }

@@ -58,7 +58,7 @@ import Testing
             ])
         #expect([137, 136].map { memory(given: $0 << 20).pressure(after: .high) } == [.none, .high])
         #expect(memory(limits(data: "\(500 << 20)")).pressure(after: .none) == .high)
-        #expect(memory(limits(mappings: "\(2100 << 20)")).pressure(after: .none) == .critical)
+        #expect(memory(limits(mappings: "\(2100 << 20)")).pressure(after: .none) == .exhausted)
     }
 
     @Test func `of the addresses of its name, a node advertises one on which it listens`() {

@@ -9,6 +9,9 @@ import Testing
 final class TestDatabase {
     var time = CommonTime(TestKey.wall)
     var limits = DatabaseLimits(valueBytes: 1 << 20, time: .seconds(600))
+    var options: DatabaseStep.Options = []
+    /// Whether the store has room only in its reserve.
+    var isFull = false
     private(set) var head: ByteBuffer?
     var pages: [PageName: ByteBuffer] = [:]
     private(set) var pagesRead = 0
@@ -67,7 +70,7 @@ final class TestDatabase {
 
     private func send(_ work: DatabaseStep.Work, patience: Duration = .zero) -> Int {
         var program = ByteBuffer()
-        DatabaseStep(work, in: 3).encode(into: &program)
+        DatabaseStep(work, in: 3, options: options).encode(into: &program)
         return send(program, patience: patience)
     }
 
@@ -93,6 +96,8 @@ final class TestDatabase {
                         output(of: Int(client))?.messages.map {
                             "\(String(buffer: $0.channel)) \(String(buffer: $0.payload))"
                         } ?? []
+                case .store(.swapHead, _, let number, reserve: nil) where isFull:
+                    events.append(.stored(.failed(GroupFailure(.full, "no room"), isCertain: true), call: number))
                 case .store(let call, _, let number, _): events.append(.stored(perform(call), call: number))
                 case .run(let batch): events.append(.ran(batch.perform(interpreter: interpret, load: load)))
                 case .ask, .answer: Issue.record("there is no other node")

@@ -14,9 +14,9 @@ func question(_ kind: GroupQuestion.Kind, group: String = "g", acknowledging cou
 
 extension GroupContext {
     /// Removes all effects, and returns the calls to the store among them.
-    mutating func takeCalls() -> [(call: StoreCall, number: UInt64, usesReserve: Bool)] {
+    mutating func takeCalls() -> [(call: StoreCall, number: UInt64, reserve: ReservePart?)] {
         exchange(&effects, with: []).compactMap {
-            if case .store(let call, _, let number, let usesReserve) = $0 { (call, number, usesReserve) } else { nil }
+            if case .store(let call, _, let number, let reserve) = $0 { (call, number, reserve) } else { nil }
         }
     }
 }
@@ -47,7 +47,7 @@ final class Batches {
         }
         return GroupBatch(
             group: bytes("g"), base: KnownHead(head), jobs: jobs, room: room, chores: chores, seed: 0, limits: limits,
-            cache: cache, shortage: shortage, fetched: fetched)
+            cache: cache, shortage: shortage.map { OwnersRoom.Shortage(failure: $0) }, fetched: fetched)
     }
 
     /// Runs programs as requests whose numbers count from 1.

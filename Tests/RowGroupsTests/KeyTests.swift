@@ -12,10 +12,10 @@ import Testing
         let name = reference(0).name
         guard case .key(.get(let get)) = keys.request(for: .readPage(name, isFromAll: true), of: bytes("g")),
             case .key(.put(let put)) = keys.request(
-                for: .writePage(name, bytes("p")), of: bytes("g"), usesReserve: true)
+                for: .writePage(name, bytes("p")), of: bytes("g"), reserve: .removal)
         else { throw GroupFailure.timeout }
         #expect(get.options == RequestOptions(read: .all, write: .quorum, sloppy: false, timeout: 2_000_000_000))
-        #expect(put.content == .value(bytes("p"), contentType: ClosedKeys.reserveType))
+        #expect(put.content == .value(bytes("p"), contentType: "r"))
     }
 
     @Test func `a failure of the store keeps its kind and its certainty`() {

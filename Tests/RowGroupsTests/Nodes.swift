@@ -20,6 +20,8 @@ final class Nodes {
     var isOwnerDown = false
     var isFull = false
     var isHeadLost = false
+    /// The parts of the reserve that refuse pages, and `nil` for the room beside it.
+    var refusingPages: [ReservePart?] = []
     /// The results of the next swaps, which are not applied.
     var swapResults: [StoreResult] = []
     var group = bytes("g")
@@ -91,7 +93,9 @@ final class Nodes {
             case .ask(let question, let peer):
                 tell(Int(peer.low), .asked(question, by: GroupCaller(node: Self.id(node))))
             case .answer(let answer, let caller): tell(Int(caller.node.low), .answered(answer, by: Self.id(node)))
-            case .store(.swapHead, _, let number, usesReserve: false) where isFull:
+            case .store(.swapHead, _, let number, reserve: nil) where isFull:
+                tell(node, .stored(.failed(GroupFailure(.full, "no room"), isCertain: true), call: number))
+            case .store(.writePage, _, let number, let part) where refusingPages.contains(part):
                 tell(node, .stored(.failed(GroupFailure(.full, "no room"), isCertain: true), call: number))
             case .store(let call, _, let number, _): tell(node, .stored(perform(call), call: number))
             case .run(let batch): tell(node, .ran(batch.perform(interpreter: Self.interpret) { [pages] in pages[$0] }))
@@ -154,9 +158,9 @@ final class Nodes {
             case "drain": for row in 0..<number { try rows.remove(bytes("\(row)")) }
             case "careless": _ = try? rows.set(name, to: ByteBuffer(repeating: 0, count: number))
             case "echo": output = ByteBuffer(repeating: 0x78, count: number)
-            case "reserve":
+            case "reserve", "work":
                 var end = ProgramEnd(output)
-                end.usesReserve = true
+                end.purpose = words[0] == "work" ? .work(jobs: 1) : .removal
                 return end
             case "cut": try rows.remove(.all)
             case "clear": try rows.clear()

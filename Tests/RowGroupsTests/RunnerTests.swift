@@ -49,7 +49,7 @@ import Testing
         var commit = Commit(
             group.batch([.run(attempt("fill 100, reserve"))]), isHeadKnown: true, isFresh: false, &context)
         _ = commit.handle(commit.batch.perform(interpreter: Nodes.interpret) { _ in nil }, &context)
-        #expect(context.takeCalls().map(\.usesReserve) == Array(repeating: true, count: 16))
+        #expect(context.takeCalls().map(\.reserve) == [ReservePart?](repeating: .removal, count: 16))
     }
 
     @Test(arguments: [true, false])
@@ -89,12 +89,32 @@ import Testing
         #expect(nodes.outcomes[1].text == "x")
     }
 
-    @Test func `a batch that the reserve cannot take fails, and its pages are swept`() {
+    @Test func `a batch that the reserve cannot take fails after some pauses, and its pages are deleted`() {
         nodes.send("set a")
-        nodes.swapResults = Array(repeating: .failed(Self.full, isCertain: true), count: 2)
-        #expect(nodes.send("fill 20, reserve").text == "not applied: full" && !nodes.pages.isEmpty)
-        nodes.wait(seconds: 1)
-        #expect(nodes.pages.isEmpty)
+        nodes.swapResults = Array(repeating: .failed(Self.full, isCertain: true), count: 6)
+        #expect(nodes.send("fill 20, reserve").text == "pending" && nodes.log.contains("0 deletePage"))
+        nodes.wait(seconds: 4)
+        #expect(nodes.outcomes[1].text == "not applied: full" && nodes.pages.isEmpty)
+    }
+
+    @Test func `a worker waits until compaction has made room in the reserve`() {
+        nodes.send("set a")
+        nodes.refusingPages = [nil, .work]
+        #expect(nodes.send("fill 20, echo 1, work").text == "pending")
+        nodes.refusingPages = [nil]
+        nodes.wait(seconds: 0.3)
+        #expect(nodes.outcomes[1].text == "x")
+    }
+
+    @Test func `once a page has been refused, a head takes no data until a page fits again`() {
+        nodes.send("set a")
+        nodes.refusingPages = [nil]
+        #expect(nodes.send("fill 20").text == "not applied: full")
+        nodes.wait(seconds: 3)
+        #expect(nodes.send("add a 1").text == "not applied: full")
+        nodes.refusingPages = []
+        nodes.wait(seconds: 3)
+        #expect(nodes.send("add a 1").text == "1" && nodes.pages.isEmpty)
     }
 
     @Test func `a runner that takes over sweeps, and begins again if that swap fails`() {

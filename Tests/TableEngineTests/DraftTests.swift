@@ -173,7 +173,7 @@ extension Shop {
                 try TableInterpreter.run(request.program, on: rows, at: CommonTime(shop.tables.epoch))
             }
             let kind = request.program.readableBytesView.first.flatMap { StepKind(rawValue: Int($0)) }
-            if end?.usesReserve != true { refused.insert(kind) }
+            if end?.purpose != .removal { refused.insert(kind) }
             return nil
         }
         try shop.restore(["p=a"])

@@ -199,7 +199,7 @@ import Testing
             let end = try? copy.run(seed: 0) { rows throws(GroupFailure) in
                 try TableInterpreter.run(request.program, on: rows, at: CommonTime(0))
             }
-            usesReserve.append(end?.usesReserve)
+            usesReserve.append(end.map { $0.purpose != .data })
             return nil
         }
         shop.write([put("p=a c=red")])

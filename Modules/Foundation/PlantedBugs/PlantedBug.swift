@@ -317,6 +317,12 @@
     case promiseUsesRoomForDeletes
     /// The same at a replica, which takes each promise for a key with a value for that of a delete.
     case replicaGuessesIntent
+    /// A full store refuses a step that takes a job, if it adds a few bytes.
+    case fullStoreRefusesWorkers
+    /// A full store admits all writes that could be those of a worker.
+    case producersUseReserve
+    /// A node that is short of memory refuses the pages that a removal rewrites, like other new keys.
+    case fullMemoryRefusesPages
     /// A change of the expiry that has fallen back to a plain write repeats the old value over a later write.
     case expiryUndoesLaterWrite
 

@@ -25,8 +25,6 @@ package enum ClosedKeys {
     package static let startByteCount: Int = 19
     /// The size of the largest value, whatever the limit for clients is.
     package static let valueByteLimit: Int = 4 << 20
-    /// The media type of a value that may use a disk's reserve for deletes. It reaches each replica with the value.
-    package static let reserveType: String = "r"
     package static let refusal: String = "keys that begin with these 16 bytes are reserved for groups: use another key"
 
     /// Returns whether a key is closed, or whether all keys with a prefix are.
@@ -60,4 +58,12 @@ package enum ClosedKeys {
     package static func token(of key: ByteBuffer, hash: UInt64) -> UInt64 {
         key.getInteger(at: key.readerIndex + 17, as: UInt16.self).map { UInt64($0) << 48 | hash >> 16 } ?? hash
     }
+}
+
+/// How much of a full store's reserve a head or a page may use. It reaches each replica as the value's media type.
+package enum ReservePart: String, Sendable {
+    /// All but a last part, which stays for removals. Release 0.5 takes such a value for an ordinary one.
+    case work = "w"
+    /// As much as a delete.
+    case removal = "r"
 }

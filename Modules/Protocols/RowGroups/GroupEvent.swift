@@ -41,8 +41,8 @@ package enum GroupEffect: Sendable {
     /// Send a question, at most once and after the earlier ones to that node.
     case ask(GroupQuestion, of: NodeID)
     case answer(GroupAnswer, to: GroupCaller)
-    /// Make a call, and report its result. Its number is below 2⁶². A write may be allowed the reserve for deletes.
-    case store(StoreCall, group: ByteBuffer, call: UInt64, usesReserve: Bool)
+    /// Make a call, and report its result. Its number is below 2⁶². A write may be allowed a part of the reserve.
+    case store(StoreCall, group: ByteBuffer, call: UInt64, reserve: ReservePart?)
     /// Perform a batch, and report its result.
     case run(GroupBatch)
 }
@@ -73,8 +73,8 @@ struct GroupContext {
         return lastCall
     }
 
-    mutating func call(_ call: StoreCall, usesReserve: Bool = false) -> UInt64 {
-        emit(.store(call, group: group, call: nextCall(), usesReserve: usesReserve))
+    mutating func call(_ call: StoreCall, reserve: ReservePart? = nil) -> UInt64 {
+        emit(.store(call, group: group, call: nextCall(), reserve: reserve))
         return lastCall
     }
 

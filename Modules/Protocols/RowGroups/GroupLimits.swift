@@ -32,6 +32,8 @@ package struct GroupLimits: Sendable {
     package var batchBytes: Int = 1 << 20
     /// The outputs that a head keeps for senders. Further ones go into pages.
     package var receiptBytes: Int = 128 << 10
+    /// What each kind of bookkeeping may add to a full group before any job is taken.
+    package var allowanceBytes: Int = 32 << 10
     package var sessions: Int = 256
     package var cacheBytes: Int = 32 << 20
 

@@ -28,6 +28,8 @@ final class DatabaseLine {
 
     private let port: AtomicPort
     private var isBusy: Bool = false
+    /// The size of the values in the reply to the last write.
+    private var takenBytes: Int = 0
     private var blocked: (request: OpenQuery, interruption: Interruption?)?
 
     init(at port: AtomicPort) {
@@ -64,6 +66,7 @@ final class DatabaseLine {
     }
 
     private func send(_ flight: Flight, on loop: any EventLoop) throws(GateRefusal) {
+        for command in flight.commands { command.operation.noteTaken(byteCount: takenBytes) }
         let (pending, first): (PendingCommand, DatabaseOperation) = flight.commands[0]
         let request: GroupRequest = GroupRequest(
             program: flight.commands.dropFirst().reduce(into: first.program) {
@@ -112,8 +115,11 @@ final class DatabaseLine {
         let interruption: Interruption? = end(flight)
         for ((pending, operation), output) in zip(flight.commands, outputs) {
             port.record(output, of: operation, by: flight.connection.session.client)
-            if output.hasWritten { pending.mayHaveWritten = true }
             pending.hasReplyOfScript = operation.isScript
+            if output.hasWritten {
+                pending.mayHaveWritten = true
+                takenBytes = output.reply.valueByteCount
+            }
             if output.sequel.isEmpty {
                 flight.connection.pipeline.finish(pending, with: operation.command(after: output.reply))
             } else if case .unblocked(let reply) = interruption {

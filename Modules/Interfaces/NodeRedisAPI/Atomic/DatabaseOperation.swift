@@ -57,6 +57,14 @@ final class DatabaseOperation {
         step.encode(into: &program)
     }
 
+    /// Marks the step if it may store what an earlier write has returned. Sidekiq moves due jobs in this way.
+    func noteTaken(byteCount: Int) {
+        // Shorter replies are the IDs that producers get.
+        guard isWrite, patience == nil, byteCount >= 64, program.readableBytes <= byteCount + 512 else { return }
+        step.options.insert(.holdsJob)
+        replace(work: step.work)
+    }
+
     func command(after reply: Reply) -> Command { next?(reply) ?? .reply(assemble?(reply) ?? reply) }
 
     /// Returns the error for a request without an output.

@@ -24,6 +24,7 @@ package struct MemoryLimit: Equatable, Sendable {
         func reaches(_ pressure: MemoryPressure, leaving free: Int) -> Bool {
             used >= byteCount - free - (earlier >= pressure ? reserve / 16 : 0)
         }
+        if reaches(.exhausted, leaving: reserve / 8) { return .exhausted }
         return reaches(.critical, leaving: reserve / 2) ? .critical : reaches(.high, leaving: reserve) ? .high : .none
     }
 }

@@ -117,8 +117,8 @@ package final class HostedGroups {
             node.answer(.group, .reply, caller.requestID, over: caller.connection, into: &effects, answer.encode)
         case .run(let batch):
             node.begin(.runGroup(batch), at: now, into: &effects)
-        case .store(let call, let group, let number, let usesReserve):
-            switch configuration.keys.request(for: call, of: group, usesReserve: usesReserve) {
+        case .store(let call, let group, let number, let reserve):
+            switch configuration.keys.request(for: call, of: group, reserve: reserve) {
             case .key(let request):
                 calls[number] = (call, group)
                 node.begin(request, client: number | Self.callBit, at: now, into: &effects)

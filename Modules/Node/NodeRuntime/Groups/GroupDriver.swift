@@ -213,12 +213,12 @@ final class GroupDriver: GroupService, @unchecked Sendable {
             } else {
                 shortBatches.append(batch)
             }
-        case .store(let call, let group, let number, let usesReserve):
+        case .store(let call, let group, let number, let reserve):
             if case .swapHead = call, GroupKind(name: group)?.expiresPromptly == true {
                 upkeep.receive(.changed(group: group), at: now)
             }
             let keys: GroupKeys = .standard
-            switch keys.request(for: call, of: group, usesReserve: usesReserve) {
+            switch keys.request(for: call, of: group, reserve: reserve) {
             case .key(let request):
                 shard.serve(request, via: .groups) { [control] response in
                     guard let search = PageSearch(after: response, to: call, of: group) else {

@@ -6,6 +6,7 @@ struct Execution {
     private var byteCount: Int = 0
     private var head: GroupHead
     private var hasWritten: Bool
+    private var hasGrown: Bool = false
     private var proposal: BatchResult.Proposal
     private var generator: SeededGenerator
     private let batch: GroupBatch
@@ -24,6 +25,8 @@ struct Execution {
         let id: UInt64 = PlantedBug.headIDRepeats.isPlanted ? 0 : generator.next()
         head = batch.base.head ?? GroupHead(id: id)
         proposal = BatchResult.Proposal(room: batch.room)
+        proposal.ledger = batch.ledger
+        if batch.shortage != nil { proposal.reserve = .removal }
         hasWritten =
             !batch.chores.expired.isEmpty || batch.chores.isForSweep && !PlantedBug.sweepOnlyReadsHead.isPlanted
         head.sessions.forget(receipts: batch.chores.acknowledged, senders: batch.chores.expired)
@@ -58,6 +61,11 @@ struct Execution {
         flush.addPages(below: &head.trees.outputs)
         for index in head.trees.copies.indices { flush.addPages(below: &head.trees.copies[index].root) }
         (proposal.next, proposal.pages) = (KnownHead(head), flush.pages)
+        if hasGrown, batch.doubted.contains(proposal.reserve), batch.base.head != nil, flush.pages.isEmpty {
+            let probe = PageName(head: head.id, version: head.version, number: generator.next())
+            proposal.probe = probe
+            proposal.pages = [(probe, ByteBuffer(repeating: 0, count: batch.limits.headBytes))]
+        }
         return proposal
     }
 
@@ -144,16 +152,25 @@ struct Execution {
         throws(GroupFailure) -> (end: ProgramEnd, rows: GroupRows)
     {
         let rows: GroupRows = openRows(wokenBy: key)
+        rows.isStoreFull = batch.shortage != nil
         let end: ProgramEnd
         do { end = try interpreter(program, rows) } catch { throw rows.failure ?? error }
         if let failure = rows.failure { throw failure }
         guard outputBytes + end.output.readableBytes <= batch.limits.messageBytes else {
             throw .tooLarge("the reply", limit: batch.limits.messageBytes)
         }
-        if let shortage = batch.shortage, rows.growth > 0, !end.usesReserve, end.awaited.isEmpty { throw shortage }
+        if rows.hasWritten, end.awaited.isEmpty { try admit(rows.growth, for: end.purpose) }
         byteCount += end.output.readableBytes
         proposal.usedCopies += rows.usedCopies
         return (end, rows)
+    }
+
+    private mutating func admit(_ growth: Int, for purpose: ProgramPurpose) throws(GroupFailure) {
+        let isAdmitted = proposal.ledger.admit(
+            growth, for: purpose, from: batch.shortage?.part, allowance: batch.limits.allowanceBytes)
+        guard let shortage = batch.shortage else { return }
+        guard isAdmitted else { throw shortage.failure }
+        if growth > 0, purpose != .removal { proposal.reserve = shortage.part }
     }
 
     private func openLargeOutputs() -> LargeOutputs {
@@ -184,6 +201,7 @@ struct Execution {
     private mutating func keep(_ rows: GroupRows) {
         (head.trees, hasWritten) = (rows.trees, true)
         if rows.breaksHistory { head.id = generator.next() }
+        if rows.growth > 0 { hasGrown = true }
         byteCount += rows.editor.byteCount
         proposal.garbage += rows.editor.garbage
         proposal.room.signal(rows.writtenKeys)

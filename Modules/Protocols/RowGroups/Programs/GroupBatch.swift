@@ -20,8 +20,11 @@ package struct GroupBatch: Sendable {
     let seed: UInt64
     package var limits: GroupLimits
     let cache: PageCache
-    /// Why the owners have no room. Programs then may not add to the rows, and the batch may use the reserve.
-    let shortage: GroupFailure?
+    /// The owners' lack of room. The batch then uses the reserve, and the ledger decides what may add to the rows.
+    let shortage: OwnersRoom.Shortage?
+    var ledger: ReserveLedger = ReserveLedger()
+    /// See ``OwnersRoom/doubted``.
+    var doubted: [ReservePart?] = []
     var fetched: FetchedPages = FetchedPages()
 
     /// Runs the programs.
@@ -58,6 +61,11 @@ package struct BatchResult: Sendable {
         var jobCount: Int = 0
         var room: WaitingRoom
         var usedCopies: [UInt64] = []
+        var ledger: ReserveLedger = ReserveLedger()
+        /// The part of the reserve that the pages and the head may use.
+        var reserve: ReservePart?
+        /// A page that no head names, and that only tests for room.
+        var probe: PageName?
     }
 
     let group: ByteBuffer

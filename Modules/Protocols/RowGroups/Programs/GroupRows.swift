@@ -10,8 +10,7 @@ package struct ProgramEnd {
     package let awaited: [ByteBuffer]
     /// Whether the removal of an awaited row wakes the program too.
     package var wakesAtRemoval: Bool = false
-    /// Whether the program may add to the rows although the disks are full, because it leads to a removal.
-    package var usesReserve: Bool = false
+    package var purpose: ProgramPurpose = .data
     /// A further step, which runs like another program, after the waiters that this one has woken. Its output is added
     /// to this one. It is left out if it fails or waits, or if the batch is full.
     package var rest: ByteBuffer?
@@ -40,6 +39,8 @@ package final class GroupRows {
     package let wakingKey: ByteBuffer?
     /// A random number for this run.
     package let seed: UInt64
+    /// Whether the owners have room only in their reserve.
+    package internal(set) var isStoreFull: Bool = false
     /// By how many bytes the rows have grown. The removal of a large range counts as what it frees in the pages.
     private(set) var growth: Int = 0
     private(set) var trees: GroupTrees

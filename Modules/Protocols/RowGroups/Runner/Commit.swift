@@ -28,6 +28,8 @@ struct Commit {
     private(set) var batch: GroupBatch
     /// The pages that it has begun to write.
     private(set) var writtenPages: [PageName] = []
+    /// The part of the reserve that its writes may use.
+    private(set) var reserve: ReservePart?
     /// Whether the batch's head was read after its jobs had arrived.
     private let isFresh: Bool
     private var phase: Phase = .running
@@ -37,6 +39,7 @@ struct Commit {
     init(_ batch: GroupBatch, isHeadKnown: Bool, isFresh: Bool, _ context: inout GroupContext) {
         self.batch = batch
         self.isFresh = isFresh
+        reserve = batch.shortage?.part
         if isHeadKnown { context.emit(.run(batch)) } else { enter(.loading, .readHead(isAtomic: false), &context) }
     }
 
@@ -55,6 +58,7 @@ struct Commit {
             if !isForSweep, isFresh || PlantedBug.readIsNotConfirmed.isPlanted { return .committed(proposal) }
             enter(.confirming(proposal), .readHead(isAtomic: isForSweep), &context)
         case .proposes(var proposal):
+            reserve = proposal.reserve
             guard batch.base.isLost, let standIn = batch.base.head else {
                 write(proposal, from: 0, &context)
                 break
@@ -124,7 +128,7 @@ struct Commit {
         let end: Int = min(first + GroupLimits.pagesInFlight - calls.count, proposal.pages.count)
         for page in proposal.pages[first..<end] {
             writtenPages.append(page.name)
-            calls.insert(context.call(.writePage(page.name, page.bytes), usesReserve: batch.shortage != nil))
+            calls.insert(context.call(.writePage(page.name, page.bytes), reserve: reserve))
         }
         phase = .writingPages(proposal, next: end)
         guard calls.isEmpty || PlantedBug.headPrecedesItsPages.isPlanted && end == proposal.pages.count else { return }
@@ -137,6 +141,6 @@ struct Commit {
     }
 
     private mutating func enter(_ next: Phase, _ call: StoreCall, _ context: inout GroupContext) {
-        (phase, calls) = (next, [context.call(call, usesReserve: batch.shortage != nil)])
+        (phase, calls) = (next, [context.call(call, reserve: reserve)])
     }
 }

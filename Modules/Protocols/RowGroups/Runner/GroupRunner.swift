@@ -28,8 +28,8 @@ struct GroupRunner {
     private var withdrawn: Set<RequestID> = []
     private var lostNodes: Set<NodeID> = []
     private var hasTicked: Bool = false
-    /// Why the owners have had no room lately, and the ticks until a batch tries again to do without the reserve.
-    private var shortage: (failure: GroupFailure, ticks: Int)?
+    private var owners: OwnersRoom = OwnersRoom()
+    private var ledger: ReserveLedger = ReserveLedger()
 
     var isIdle: Bool { commit == nil && load.jobs == 0 && sweeper.isIdle }
     var nextDeadline: Instant? { commit == nil ? room.alarm : nil }
@@ -69,7 +69,7 @@ struct GroupRunner {
 
     mutating func tick(_ context: inout GroupContext) {
         hasTicked = true
-        shortage = shortage.flatMap { $0.ticks > 0 ? ($0.failure, $0.ticks - 1) : nil }
+        owners.tick()
         activity.tick(isRunning: commit?.isRunning == true)
         leases.tick(with: known?.head, limit: context.limits.leaseTicks)
         if context.isMemberMissing { leases.spareSessions(ticks: context.limits.leaseTicks) }
@@ -82,6 +82,7 @@ struct GroupRunner {
         if PlantedBug.sweepUsesEarlierHead.isPlanted, sweeper.needsSwap { sweeper.mark(from: known?.head) }
         guard commit == nil else { return }
         dismissJobs(&context)
+        guard !owners.isPaused else { return }
         var chores: GroupBatch.Chores = GroupBatch.Chores(acknowledged: acknowledged, isForSweep: sweeper.needsSwap)
         if hasTicked, isPreferred { chores.expired = leases.expired(in: known?.head, limit: context.limits.leaseTicks) }
         // Only a read of the head shows that another runner has written an awaited row.
@@ -95,7 +96,7 @@ struct GroupRunner {
         let batch: GroupBatch = GroupBatch(
             group: context.group, base: known ?? .absent, jobs: Array(fresh.isEmpty ? jobs : fresh), room: room,
             chores: chores, seed: context.generator.next(), limits: context.limits, cache: context.cache,
-            shortage: shortage?.failure)
+            shortage: owners.shortage, ledger: ledger, doubted: owners.doubted)
         commit = Commit(batch, isHeadKnown: known != nil, isFresh: !fresh.isEmpty, &context)
     }
 
@@ -155,10 +156,11 @@ struct GroupRunner {
                 sweeper.requestFullSweep()
             }
         case .failed(let failure, let isCertain):
-            if failure.kind == .full, ended.batch.shortage == nil {
-                shortage = (failure, context.limits.silenceTicks)
-                // The jobs run again, and those that free space go on.
-                if isCertain { break }
+            if failure.kind == .full {
+                // The reserve cannot wait for a full sweep, whose swap needs room itself.
+                if isCertain, ended.reserve != nil { sweeper.discard(ended.writtenPages) }
+                let runsAgain = owners.noteRefusal(failure, of: ended.reserve, forTicks: context.limits.silenceTicks)
+                if runsAgain, isCertain { break }
             }
             if !isCertain, PlantedBug.failedFlushDeletesPages.isPlanted {
                 for page in ended.writtenPages { _ = context.call(.deletePage(page)) }
@@ -181,6 +183,9 @@ struct GroupRunner {
         activity.noteProgress()
         queue.removeFirst(proposal.jobCount)
         room = proposal.room
+        ledger = proposal.ledger
+        if !proposal.pages.isEmpty { owners.notePages(in: proposal.reserve) }
+        if let probe = proposal.probe { sweeper.discard([probe]) }
         for (job, kind) in proposal.answers { answer(job, kind, &context) }
         for id in proposal.usedCopies { leases.use(id) }
         if let next = proposal.next {

@@ -73,6 +73,11 @@ struct Sweeper {
         add(garbage, pinned: pinned ?? 0)
     }
 
+    /// Takes pages that no head can ever name.
+    mutating func discard(_ names: [PageName]) {
+        if doomed.count < Self.nameLimit { doomed += names } else { requestFullSweep() }
+    }
+
     /// Goes on with the head that a batch has left which began after the listing.
     mutating func mark(from head: GroupHead?) {
         var trees: GroupTrees = head?.trees ?? GroupTrees()

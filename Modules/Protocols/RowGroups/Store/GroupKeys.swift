@@ -28,9 +28,9 @@ package struct GroupKeys: Sendable {
         return key
     }
 
-    /// Returns the request for a call. With `usesReserve`, each replica stores a page or a head as it would a delete.
-    package func request(for call: StoreCall, of group: ByteBuffer, usesReserve: Bool = false) -> Request {
-        let contentType: String = usesReserve ? ClosedKeys.reserveType : ""
+    /// Returns the request for a call. A page or a head may be allowed a part of each replica's reserve.
+    package func request(for call: StoreCall, of group: ByteBuffer, reserve: ReservePart? = nil) -> Request {
+        let contentType: String = reserve?.rawValue ?? ""
         var options: RequestOptions = RequestOptions(
             read: .quorum, write: .quorum, sloppy: false, timeout: Self.timeout)
         func atomic(_ change: AtomicOperation.Change, if condition: AtomicOperation.Condition) -> Request {

@@ -29,16 +29,20 @@ package struct DatabaseRun {
             throw GroupFailure(.unavailable, "it depends on the time, and the clocks of the members do not agree")
         }
         (database.output.reply, database.output.hasWritten) = (reply, rows.hasWritten)
+        let purpose = database.access.conduct.purpose(holdingJob: step.options.contains(.holdsJob))
         guard let wait = database.wait, case .call(.command(let arguments)) = step.work else {
             var end: ProgramEnd = ProgramEnd(database.output.encoded)
             try database.access.check(replyOf: end.output.readableBytes)
+            end.purpose = purpose
             if rest.readableBytes > 0 { end.rest = rest }
             return end
         }
         // A waiting program writes nothing and keeps no state, so what comes before the wait is a step of its own.
         guard !rows.hasWritten, wait.replacement == nil else {
             database.output.sequel = wait.replacement ?? arguments
-            return ProgramEnd(database.output.encoded)
+            var end = ProgramEnd(database.output.encoded)
+            end.purpose = purpose
+            return end
         }
         var end: ProgramEnd = ProgramEnd(
             database.output.encoded, awaiting: wait.values.map { database.access[.records][$0.key].prefix })

@@ -9,6 +9,8 @@ package struct DatabaseStep: Equatable, Sendable {
         package static let monitored: Self = Self(rawValue: 2)
         /// The sender can ask for less, and prefers a refusal to a reply of many elements above 16 MiB.
         package static let brief: Self = Self(rawValue: 4)
+        /// The client's last write has returned about as much as it now sends, so it may be passing a job on.
+        package static let holdsJob: Self = Self(rawValue: 8)
 
         package let rawValue: UInt8
 

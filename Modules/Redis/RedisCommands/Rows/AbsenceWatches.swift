@@ -1,3 +1,4 @@
+import RowGroups
 import StateMachines
 
 /// The stamps of keys that were watched while they had no value. The creation of a key removes its stamp, so `EXEC`
@@ -8,8 +9,8 @@ struct AbsenceWatches {
     /// How long a stamp lasts at least, in milliseconds. After that, the key may count as changed.
     private static let lifetime: UInt64 = 3_600_000
 
-    /// The number of stamps from which the oldest one ends early.
-    private static let countLimit: Int = 1 << 16
+    /// The number of stamps from which the oldest one ends early. Refused producers must not fill the reserve.
+    private var countLimit: Int { access.rows.isStoreFull ? 1 << 9 : 1 << 16 }
 
     let access: RowAccess
 
@@ -21,7 +22,7 @@ struct AbsenceWatches {
     func watch(_ key: ByteBuffer, fresh: UInt64, at now: UInt64) throws -> UInt64 {
         let (stamp, end): (UInt64, UInt64) = try entry(of: key) ?? (fresh, 0)
         guard end < now + Self.lifetime else { return stamp }
-        if end == 0, try timetable.section.count() >= Self.countLimit {
+        if end == 0, try timetable.section.count() >= countLimit {
             for oldest in try timetable.keys(before: .max, limit: 1) { try self.end(of: oldest) }
         }
         try access[.watches].set(

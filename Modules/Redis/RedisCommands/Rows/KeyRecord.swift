@@ -43,6 +43,7 @@ protocol RowCollection: AnyObject {
     init(in section: Section, of kind: ValueKind, state: ByteBuffer?) throws
     /// What the record has to keep; `nil` if the collection has ended, and has no rows.
     var state: ByteBuffer? { get }
+    var count: Int { get }
     /// Whether it has been changed since this was last reset.
     var isChanged: Bool { get set }
 }

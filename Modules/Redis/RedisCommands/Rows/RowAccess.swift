@@ -18,6 +18,7 @@ final class RowAccess {
         after: limits.time, on: limits.clocks.processor, setting: limits.timeSetting)
     /// The size of what the current command has read and may still have.
     var heldBytes: Int = 0
+    var conduct: StepConduct = StepConduct()
     private var work: Int = 0
     /// The size of the largest value that the step has read from several rows, or restores. No limit may keep a step
     /// from returning or moving it.

@@ -1,4 +1,5 @@
 import RDBFormat
+import RowGroups
 import StateMachines
 
 /// The value of a key in a ``RowDatabase``, while one command runs. Its record is written when a change is announced.
@@ -13,6 +14,8 @@ final class StoredValue: KeyValue {
     /// The record that the rows have.
     private var stored: KeyRecord?
     private var collection: (view: any RowCollection, kind: ValueKind, number: UInt64)?
+    /// The size of the collection before the changes that are not announced yet.
+    private var announcedCount: Int = 0
     /// The kind of the value if its content has been changed.
     private var changedKind: ValueKind?
     private var isExpiryChanged: Bool = false
@@ -165,6 +168,7 @@ final class StoredValue: KeyValue {
         let number: UInt64 = try record?.number ?? database.unusedNumber()
         let view: View = try View(in: database.access[.contents][number], of: kind, state: record?.state)
         collection = (view, kind, number)
+        announcedCount = view.count
         return view
     }
 
@@ -175,16 +179,29 @@ final class StoredValue: KeyValue {
             record = view.state.map { KeyRecord(kind: kind, expiry: expiry, number: number, state: $0) }
             if record == nil, stored?.number == number { stored?.number = 0 }
             changedKind = kind
+            try noteJobs(in: view, of: kind, after: event)
         }
         let (changed, isRetimed): (ValueKind?, Bool) = (changedKind.take(), exchange(&isExpiryChanged, with: false))
         guard record == nil ? stored != nil : changed != nil || isRetimed else { return }
         try save()
+        if changed != nil { database.access.conduct.hasChangedValue = true }
+        if expiry != 0 { database.access.conduct.noteExpiry(of: name) }
         if let changed { try database.notify(KeyEvents(changed), event, name) }
         if record == nil {
             try database.notify(.generic, "del", name)
         } else if isRetimed, expiry != 0 || changed == nil {
             try database.notify(.generic, expiry == 0 ? "persist" : "expire", name)
         }
+    }
+
+    private func noteJobs(in view: any RowCollection, of kind: ValueKind, after event: String) throws {
+        let added = view.count - exchange(&announcedCount, with: view.count)
+        // Producers trim lists and streams, and nobody gets these elements.
+        if added < 0, kind != .hash, kind != .stream, event != "ltrim" { database.access.conduct.jobs -= added }
+        guard added > 0, database.access.rows.isStoreFull else { return }
+        // Workers report their progress to streams too, but not to those that are worked off.
+        let isQueue = try (view as? RowStream).map(ConsumerGroup.exists(of:)) ?? (kind == .list)
+        if isQueue { database.access.conduct.noteLongerQueue(named: name) }
     }
 
     /// Writes the record and the indexes, which wakes those who wait for the key.
@@ -196,6 +213,7 @@ final class StoredValue: KeyValue {
         try Timetable(section: access[.expiries]).move(key, from: stored?.expiry ?? 0, to: expiry)
         if let record { try access[.records].set(key, to: record.encoded) } else { try access[.records].remove(key) }
         if exchange(&stored, with: record) == nil, exists {
+            access.conduct.hasChangedValue = true
             try AbsenceWatches(access: access).end(of: key)
             try database.notify(.new, "new", name)
         }

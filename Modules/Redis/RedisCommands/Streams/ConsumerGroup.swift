@@ -44,6 +44,8 @@ struct ConsumerGroup {
         try stream.section[1].rows().map { try Self($0, of: stream) }
     }
 
+    static func exists(of stream: RowStream) throws -> Bool { try stream.section[1].count() > 0 }
+
     func save() throws {
         try stream.section[1].set(Self.checked(name), to: lastID.key.followed(by: ByteBuffer(integer: readCount ?? -1)))
     }
@@ -114,6 +116,7 @@ struct ConsumerGroup {
         value.writeMultipleIntegers(entry.delivered, entry.deliveries)
         try own[1].set(entry.id.key, to: value.followed(by: entry.consumer))
         try owned(by: entry.consumer).set(entry.id.key)
+        own.access.conduct.jobs += 1
     }
 
     /// Returns whether the entry was pending.
@@ -121,6 +124,7 @@ struct ConsumerGroup {
     func acknowledge(_ id: StreamID) throws -> Bool {
         guard let consumer = try pending(id)?.consumer else { return false }
         try owned(by: consumer).remove(id.key)
+        own.access.conduct.jobs += 1
         return try own[1].remove(id.key)
     }
 

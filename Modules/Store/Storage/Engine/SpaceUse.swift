@@ -60,6 +60,9 @@ struct SpaceReserve: Equatable, Sendable {
         }
     }
 
+    /// What `ReservePart/work` leaves free besides the floor of deletes.
+    var removalByteCount: Int { byteCount / 8 }
+
     /// The size up to which two copies of a segment fit into the part that only compaction may use; `nil` without a
     /// reserve.
     var segmentLimit: Int? { byteCount == 0 ? nil : max(byteCount / 4, 4 << 10) }

@@ -121,7 +121,7 @@ struct Batch {
     }
 
     /// Returns whether the disk has space for `more` bytes in addition to the batch.
-    mutating func hasRoom(for more: Int, _ use: SpaceUse) -> Bool {
+    mutating func hasRoom(for more: Int, _ use: SpaceUse, in part: ReservePart? = nil) -> Bool {
         // The framing of a record takes less than 128 bytes.
         let needed = byteCount + more + (records.count + 1) * 128
         if needed <= confirmedRoom { return true }
@@ -130,12 +130,18 @@ struct Batch {
             confirmedRoom = 2 * needed
             return true
         }
-        return reader.engine.hasRoom(for: needed, use)
+        let spared: Int = part == .work ? reader.logEngine?.reserve.removalByteCount ?? 0 : 0
+        return reader.engine.hasRoom(for: needed + spared, use)
     }
 
     /// Returns whether there is memory to replace a copy with an object of this size.
-    func hasMemory(for byteCount: @autoclosure () -> Int, replacing copy: LocalCopy, _ use: SpaceUse) -> Bool {
+    func hasMemory(
+        for byteCount: @autoclosure () -> Int, replacing copy: LocalCopy, _ use: SpaceUse, in part: ReservePart?
+    ) -> Bool {
         guard !memoryPressure.allows(use) else { return true }
+        if let part, !PlantedBug.fullMemoryRefusesPages.isPlanted {
+            return part == .removal || memoryPressure < .exhausted
+        }
         guard !copy.isNew else { return false }
         // Only this engine keeps the values in memory.
         return use == .delete || !(reader.engine is MemoryEngine) || byteCount() <= copy.object?.encodedByteLimit ?? 0

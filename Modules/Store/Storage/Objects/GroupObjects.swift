@@ -9,21 +9,20 @@ extension SiblingLimits {
 }
 
 extension Sibling.Content {
-    /// Whether it may use the reserve for deletes, if its key is closed.
-    var asksForReserve: Bool {
-        if case .value(_, let contentType) = self { contentType == ClosedKeys.reserveType } else { false }
+    /// The part of the reserve that it may use, if its key is closed.
+    var reservePart: ReservePart? {
+        if case .value(_, let contentType) = self { ReservePart(rawValue: contentType) } else { nil }
     }
 }
 
 extension Object {
-    /// Returns whether this state of a head or a page may use the reserve for deletes.
+    /// Returns the part of the reserve that this state of a head or a page may use.
     ///
-    /// A group can only shrink while its head can be read, and a read may have to get an earlier vote chosen. So once
-    /// a head exists, only its proposer refuses a new value.
+    /// A group can only shrink while its head can be read, and a read may have to get an earlier vote chosen. Nor does
+    /// a promise show what it is for. So only the proposer of a head refuses a new value.
     ///
     /// - Parameter isOwnWrite: Whether this store has just written the value.
-    func usesReserve(replacing earlier: Object?, isOwnWrite: Bool) -> Bool {
-        siblings.contains { $0.content.asksForReserve }
-            || hasRegister && !isOwnWrite && earlier?.isDeleted(at: 0) == false
+    func reservePart(isOwnWrite: Bool) -> ReservePart? {
+        hasRegister && !isOwnWrite ? .removal : siblings.compactMap(\.content.reservePart).first
     }
 }

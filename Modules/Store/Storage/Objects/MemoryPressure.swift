@@ -3,8 +3,10 @@ package enum MemoryPressure: Comparable, Sendable {
     case none
     /// Clients cannot add keys. Other replicas still can, because these writes are acknowledged already.
     case high
-    /// Nothing may add a key.
+    /// Nothing may add a key, but for groups that are being worked off. They cannot change without new pages.
     case critical
+    /// Groups get new pages only for removals.
+    case exhausted
 
     /// Returns whether something of this use may take further memory.
     func allows(_ use: SpaceUse) -> Bool { self < (use == .write ? .high : .critical) }

@@ -32,8 +32,9 @@ struct ObjectWriter {
         let isDelete = write.content == .tombstone
         let byteCount = write.key.readableBytes + write.content.byteCount + (isDelete ? 0 : object.encodedByteLimit)
         let isClosed: Bool = ClosedKeys.contains(write.key)
-        let use: SpaceUse = isDelete || isClosed && write.content.asksForReserve ? .delete : .write
-        let hasRoom = batch.hasRoom(for: byteCount, use)
+        let part: ReservePart? = isClosed ? write.content.reservePart : nil
+        let use: SpaceUse = isDelete || part != nil ? .delete : .write
+        let hasRoom = batch.hasRoom(for: byteCount, use, in: part)
         if use == .write { writeGate.checkedRoom(for: byteCount, found: hasRoom) }
         guard hasRoom || hasRoomToShrink(object, by: write, in: &batch) else { return .refused(.storage(.full)) }
         func grownByteCount() -> Int {
@@ -42,7 +43,7 @@ struct ObjectWriter {
             }
             return byteCount
         }
-        guard batch.hasMemory(for: grownByteCount(), replacing: copy, use) else {
+        guard batch.hasMemory(for: grownByteCount(), replacing: copy, use, in: part) else {
             return .refused(.storage(.outOfMemory))
         }
         guard copy.isKnown || write.recovered != nil else { return .refused(.storage(.damaged)) }
@@ -148,16 +149,15 @@ struct ObjectWriter {
         _ incoming: Object, key: ByteBuffer, replacing copy: Batch.LocalCopy, by merged: Object, wall: UInt64,
         in batch: inout Batch
     ) -> StoreRefusal? {
-        let usesReserve: Bool =
-            ClosedKeys.contains(key) && incoming.usesReserve(replacing: copy.object, isOwnWrite: false)
-        let use: SpaceUse = usesReserve || incoming.siblings.allSatisfy { $0.content == .tombstone } ? .delete : .copy
+        let part: ReservePart? = ClosedKeys.contains(key) ? incoming.reservePart(isOwnWrite: false) : nil
+        let use: SpaceUse = part != nil || incoming.siblings.allSatisfy { $0.content == .tombstone } ? .delete : .copy
         let byteCount: Int = incoming.encodedByteLimit
         guard
-            batch.hasRoom(for: key.readableBytes + byteCount, use)
+            batch.hasRoom(for: key.readableBytes + byteCount, use, in: part)
                 || Growth(from: copy.object ?? Object(), to: merged) == .shrinks
                     && batch.hasRoom(for: key.readableBytes + merged.encodedByteLimit, .delete)
         else { return .storage(.full) }
-        guard batch.hasMemory(for: byteCount, replacing: copy, use) else { return .storage(.outOfMemory) }
+        guard batch.hasMemory(for: byteCount, replacing: copy, use, in: part) else { return .storage(.outOfMemory) }
         for index in incoming.siblings.indices {
             _ = clock.observe(incoming.siblings[index].timestamp, wall: wall)
         }
@@ -187,19 +187,18 @@ struct ObjectWriter {
             return (outcome, object, object.hash(key: key), actor)
         }
         let byteCount = object.encodedByteLimit
-        let usesReserve: Bool =
-            contextOfHead.map { object.usesReserve(replacing: before, isOwnWrite: object.context != $0) } ?? false
+        let part: ReservePart? = contextOfHead.flatMap { object.reservePart(isOwnWrite: object.context != $0) }
         let use: SpaceUse =
-            usesReserve
+            part != nil
             ? .delete : SpaceUse(ofRegisterStepFrom: before, to: object, intent: intent, isOfClient: isOfClient)
-        guard batch.hasRoom(for: key.readableBytes + byteCount, use) else {
+        guard batch.hasRoom(for: key.readableBytes + byteCount, use, in: part) else {
             if use == .write { writeGate.checkedRoom(for: key.readableBytes + byteCount, found: false) }
             throw .storage(.full)
         }
         // The promise for a new key comes before its value, and already takes its place in the index.
         let addsValue = object.context != before.context && object.siblings.contains { $0.content != .tombstone }
         let memoryUse: SpaceUse = isOfClient && (copy.isNew || addsValue) ? .write : addsValue ? .copy : .delete
-        guard batch.hasMemory(for: byteCount, replacing: copy, usesReserve ? .delete : memoryUse) else {
+        guard batch.hasMemory(for: byteCount, replacing: copy, part != nil ? .delete : memoryUse, in: part) else {
             throw .storage(.outOfMemory)
         }
         for sibling in object.siblings {

@@ -35,6 +35,8 @@ final class StepContext {
     var awaited: ByteBuffer?
     /// Whether the step stores something that a full disk has to refuse. All else ends transactions or frees space.
     var addsData: Bool = false
+    /// Whether the step begins a write whose receipt may outweigh what it deletes. Many of these fill any reserve.
+    var freesLessThanReceipt: Bool = false
     /// Whether the request is a first try that has met the receipt of another one.
     var sharesInvocation: Bool = false
     /// Whether such a request ends with this step, or has waited in vain and may give up.

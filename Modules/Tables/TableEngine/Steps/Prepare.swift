@@ -40,6 +40,8 @@ struct Prepare: Step {
 
     static let kind: StepKind = .prepare
     static let isRead: Bool = false
+    /// More than the usual size of a receipt.
+    private static let receiptBytes: Int = 256
 
     let attempt: Attempt
     /// Whether it waits for an intent that is in its way.
@@ -65,6 +67,8 @@ struct Prepare: Step {
         let isRejected: Bool = draft.results.contains { $0.error != nil }
         let (own, foreign): ([RowChange], [RowChange]) = isRejected ? ([], []) : (draft.own, draft.foreign)
         context.addsData = own.contains(where: \.isSetting)
+        context.freesLessThanReceipt =
+            opening?.name != nil && (draft.itemBytes < Self.receiptBytes || own.allSatisfy { $0.next == nil })
         if let opening {
             try Record.remove(opening.finished, in: context)
             if opening.isSole, foreign.isEmpty {

@@ -127,7 +127,8 @@ package enum TableInterpreter {
             try context.raiseVersion(to: version)
         }
         var end: ProgramEnd = ProgramEnd(output, awaiting: context.awaited.map { [$0] } ?? [])
-        (end.wakesAtRemoval, end.usesReserve) = (true, !context.addsData)
+        end.wakesAtRemoval = true
+        end.purpose = context.addsData ? .data : context.freesLessThanReceipt ? .work(jobs: 0) : .removal
         return end
     }
 

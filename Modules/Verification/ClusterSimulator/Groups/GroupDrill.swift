@@ -210,7 +210,7 @@ final class GroupDrill: GroupCluster {
             report(.stored(.failed(GroupFailure(.unavailable, "no majority"), isCertain: true), call: number))
         case .store(.deletePage, _, let number, _) where areDeletesFailing:
             report(.stored(.failed(GroupFailure(.unavailable, "a fault"), isCertain: true), call: number))
-        case .store(.writePage, _, let number, usesReserve: false) where isFaulty() && generator.chance(1, in: 8):
+        case .store(.writePage, _, let number, reserve: nil) where isFaulty() && generator.chance(1, in: 8):
             report(.stored(.failed(GroupFailure(.full, "a full disk"), isCertain: true), call: number))
         case .store(let call, let group, let number, _) where isFaulty():
             let isApplied: Bool = generator.chance(1, in: 2)

@@ -1,0 +1,79 @@
+import PlantedBugs
+import StateMachines
+
+/// What a program's changes are for. That decides whether it may add to the rows while the owners lack room.
+package enum ProgramPurpose: Equatable, Sendable {
+    /// It stores new data, and is refused.
+    case data
+    /// It may come from a worker or from a producer. All programs of one kind together may add an allowance, what
+    /// others have freed, and some bytes for each job.
+    case bookkeeping(kind: String, bytesPerJob: Int)
+    /// It works on what is stored, and takes or finishes this many jobs.
+    case work(jobs: Int)
+    /// It leads to the removal of more than it adds.
+    case removal
+}
+
+/// Decides which programs may add to a group out of the reserve. It counts jobs also while there is room, because the
+/// disks can fill up between two steps of a worker.
+///
+/// Only the runner has it. If it is lost, each kind gets a new allowance, within the limits that the stores keep.
+struct ReserveLedger: Sendable {
+    /// Further kinds share one account.
+    private static let kindLimit: Int = 128
+
+    private var freedBytes: Int = 0
+    private var jobCount: Int = 0
+    /// About the size of the last eight jobs, which their workers may have yet to write back.
+    private var recentJobBytes: Int = 0
+    /// Never iterated.
+    private var spentBytes: [String: Int] = [:]
+    /// What the rows have taken of the part for removals, and not given back.
+    private var overdraft: Int = 0
+
+    /// Counts a program by which the rows grow or shrink, and returns whether it may take effect.
+    ///
+    /// - Parameter part: The first part of the reserve that has room; `nil` if the reserve is not needed.
+    mutating func admit(_ growth: Int, for purpose: ProgramPurpose, from part: ReservePart?, allowance: Int) -> Bool {
+        if let part, growth > 0 {
+            guard grant(growth, for: purpose, from: part, allowance: allowance) else { return false }
+            if part == .removal { overdraft += growth }
+        }
+        let freed = max(-growth, 0)
+        freedBytes += freed
+        overdraft = max(overdraft - freed, 0)
+        if case .work(let jobs) = purpose, jobs > 0 {
+            jobCount += jobs
+            recentJobBytes += freed / jobs - recentJobBytes / 8
+        }
+        return true
+    }
+
+    private mutating func grant(_ growth: Int, for purpose: ProgramPurpose, from part: ReservePart, allowance: Int)
+        -> Bool
+    {
+        switch (purpose, part) {
+        case (.data, _), (.bookkeeping, .removal):
+            return false
+        case (.bookkeeping(let kind, let bytesPerJob), .work):
+            let earned = allowance + freedBytes + jobCount * bytesPerJob
+            return charge(growth, to: kind, earned: earned, balanceLimit: 4 * allowance + 2 * recentJobBytes)
+        case (.work, .work):
+            return !PlantedBug.fullStoreRefusesWorkers.isPlanted
+        case (.work, .removal):
+            // Workers that leave nothing behind go on, with a few jobs at a time.
+            return overdraft < allowance / 8 && growth <= allowance
+        case (.removal, _):
+            return true
+        }
+    }
+
+    private mutating func charge(_ growth: Int, to kind: String, earned: Int, balanceLimit: Int) -> Bool {
+        let account = spentBytes[kind] != nil || spentBytes.count < Self.kindLimit ? kind : ""
+        let balance = min(earned - spentBytes[account, default: 0], balanceLimit)
+        let isCovered = growth <= balance
+        // A refusal costs half. So a producer that keeps trying stays in debt, and a worker gets out of it.
+        spentBytes[account] = earned - max(balance - (isCovered ? growth : growth / 2), -balanceLimit)
+        return isCovered || PlantedBug.producersUseReserve.isPlanted
+    }
+}

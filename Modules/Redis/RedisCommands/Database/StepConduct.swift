@@ -1,0 +1,40 @@
+import RowGroups
+import StateMachines
+
+/// What a step has done to the keys, from which a full store tells workers from producers.
+struct StepConduct {
+    /// What each kind of bookkeeping may add for a job. Locks and results get more, because they go by themselves.
+    private static let bytesPerJob: (lasting: Int, expiring: Int) = (256, 4 << 10)
+    /// Numbers of arguments tell a lock from another `SET`. Higher ones only count elements.
+    private static let argumentLimit: Int = 6
+
+    /// The elements that have left a list, a set or a sorted set, and the entries that consumers have got or finished.
+    var jobs: Int = 0
+    var hasChangedValue: Bool = false
+    private var hasExpiringKey: Bool = false
+    /// The name of a lasting queue that has become longer.
+    private var queue: ByteBuffer?
+    /// They are noted only while the store is full.
+    private var commands: Set<String> = []
+
+    mutating func note(command name: String, argumentCount: Int) {
+        commands.insert("\(name)/\(min(argumentCount, Self.argumentLimit))")
+    }
+
+    mutating func noteLongerQueue(named name: ByteBuffer) { queue = queue ?? name }
+
+    mutating func noteExpiry(of name: ByteBuffer) {
+        hasExpiringKey = true
+        if queue == name { queue = nil }
+    }
+
+    /// Returns what the step is for. A client that holds a job may put it into a queue, since it would be lost.
+    func purpose(holdingJob: Bool) -> ProgramPurpose {
+        if jobs > 0 || !hasChangedValue { return .work(jobs: jobs) }
+        if queue != nil && !holdingJob || commands.isEmpty { return .data }
+        let kind = commands.sorted().joined(separator: " ")
+        return hasExpiringKey
+            ? .bookkeeping(kind: kind + " expiring", bytesPerJob: Self.bytesPerJob.expiring)
+            : .bookkeeping(kind: kind, bytesPerJob: Self.bytesPerJob.lasting)
+    }
+}

@@ -1,0 +1,53 @@
+import RedisCommands
+import StateMachines
+import Testing
+
+@Suite struct FullDatabaseTests {
+    let database = TestDatabase()
+    let refusal = Reply.error("full")
+    /// More than any bookkeeping may add at first.
+    let large = String(repeating: "x", count: 40_000)
+
+    init() {
+        database.run("RPUSH jobs a b c, SADD pool a b, XADD stream 1 job a, XGROUP CREATE stream group 0")
+        database.isFull = true
+    }
+
+    func transact(_ lines: String) -> Reply {
+        let calls = lines.split(separator: ", ").map { Program.Step.command(arguments(String($0))) }
+        return database.perform(.transaction(calls, watching: [], stamps: []))
+    }
+
+    @Test(arguments: [
+        "RPUSH jobs d", "XADD stream 2 job b", "HSET job:4 data d, EXPIRE job:4 60, LPUSH other 4, ZREM delayed 4",
+        "LPUSH jobs a-longer-job-than-before, LTRIM jobs 0 2",
+    ])
+    func `a step that only makes a queue longer is refused`(lines: String) { #expect(transact(lines) == refusal) }
+
+    @Test(arguments: ["LMOVE jobs active LEFT RIGHT", "SPOP pool", "XREADGROUP GROUP group w STREAMS stream >"])
+    func `a step that takes a job may store anything`(line: String) {
+        #expect(transact("\(line), RPUSH results \(large)") != refusal)
+    }
+
+    @Test(arguments: [
+        "SET lock token NX PX 1000", "HSET worker beat 1, EXPIRE worker 60", "SADD workers w", "EXPIRE jobs 60",
+        "XADD events * progress 50", "LPUSH result r, EXPIRE result 60",
+    ])
+    func `bookkeeping goes on beside a producer of strings`(lines: String) {
+        for _ in 0..<3 { #expect(transact("SET key \(large)") == refusal) }
+        #expect(transact("SET key small") == refusal)
+        #expect(transact(lines) != refusal)
+    }
+
+    @Test func `a client that holds a job may put it into a queue`() {
+        database.options = .holdsJob
+        #expect(transact("RPUSH jobs d") == .array([.integer(4)]))
+        #expect(transact("RPUSH jobs \(large)") == refusal)
+    }
+
+    @Test func `watches of missing keys work, and are few`() {
+        let before = database.rows.count
+        #expect(database.perform(.watch((0..<600).map { ByteBuffer(string: "k\($0)") })) != refusal)
+        #expect(database.rows.count == before + 2 * 512)
+    }
+}

@@ -1,0 +1,52 @@
+import StateMachines
+import Testing
+
+@testable import RowGroups
+
+@Suite final class LedgerTests {
+    let worker = ProgramPurpose.bookkeeping(kind: "worker", bytesPerJob: 10)
+    let producer = ProgramPurpose.bookkeeping(kind: "producer", bytesPerJob: 10)
+    var ledger = ReserveLedger()
+
+    /// Returns how many of some equal programs are admitted.
+    @discardableResult
+    func admit(_ growth: Int, _ purpose: ProgramPurpose, times: Int = 1, from part: ReservePart? = .work) -> Int {
+        (0..<times).count { _ in ledger.admit(growth, for: purpose, from: part, allowance: 800) }
+    }
+
+    @Test func `a producer that keeps trying gets its allowance, and nothing of what workers free`() {
+        #expect(admit(100, producer, times: 50) == 8)
+        for _ in 0..<200 {
+            admit(-100, .work(jobs: 1))
+            #expect(admit(100, producer, times: 3) == 0)
+            #expect(admit(110, worker) == 1)
+        }
+    }
+
+    @Test func `a large job that was taken while there was room can be written back once`() {
+        admit(-50_000, .work(jobs: 1), from: nil)
+        #expect(admit(50_000, worker, times: 2) == 1)
+    }
+
+    @Test func `a worker gets over a refusal`() {
+        #expect(admit(1000, worker) == 0)
+        admit(-1000, .work(jobs: 1))
+        #expect(admit(1000, worker) == 1)
+    }
+
+    @Test func `neither earlier removals nor ever new kinds give unlimited room`() {
+        admit(-1_000_000, .data, from: nil)
+        #expect(admit(800, producer, times: 10) == 4)
+        let counts = (0..<300).map { admit(3200, .bookkeeping(kind: "\($0)", bytesPerJob: 0)) }
+        #expect(counts.reduce(0, +) == 128)
+    }
+
+    @Test func `the part for removals is only lent to workers`() {
+        #expect(admit(1, worker, from: .removal) == 0)
+        #expect(admit(801, .work(jobs: 1), from: .removal) == 0)
+        #expect(admit(50, .work(jobs: 1), times: 9, from: .removal) == 2)
+        admit(-50, .data, from: .removal)
+        #expect(admit(50, .work(jobs: 1), times: 9, from: .removal) == 1)
+        #expect(admit(5000, .removal, from: .removal) == 1)
+    }
+}
