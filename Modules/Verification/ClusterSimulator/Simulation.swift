@@ -298,6 +298,8 @@ public final class Simulation {
             ("the last disk", groups != nil, { LastDiskDrill(seed: seed).run() }),
             ("tables", tables != nil, { TableDrill(seed: seed).run() }),
             ("lost pages", tables != nil, { LossDrill(seed: seed).run() }),
+            ("full disks", tables != nil, { DrainDrill(filling: .disks, seed: seed).run() }),
+            ("full memory", tables != nil, { DrainDrill(filling: .memory, seed: seed).run() }),
             ("races of early expiry", options.hasCache, { CacheScript(seed: seed).run() }),
             ("caches", options.hasCache, { CacheDrill(seed: seed, tracer: tracer).run() }),
             // The seed also chooses the kind of load, so this period has no factor in common with their number.

@@ -19,14 +19,12 @@ extension Invariant {
 
     static let ofGroups: [Invariant] = [
         .groupsAreLinearizable, .programsRunOnce, .headsHaveTheirPages, .groupsLeaveNothing, .waitersAreServed,
-        .delaysAreOutlasted,
-        .absenceCostsNoSpace,
-        .wholeStateIsKept,
+        .delaysAreOutlasted, .absenceCostsNoSpace, .wholeStateIsKept,
     ]
     static let ofTables: [Invariant] = [
         .tablesAreSerializable, .repetitionsCountOnce, .firstTriesCount, .indexesEqualTables, .tablesLeaveNothing,
         .tablesAreRestoredWhole, .jobsAreTakenOnce, .watchesHold, .keysExpireOnTime, .followersApplyOnce,
-        .troubleIsReported, .lossIsNotAbsence, .lossHasAWayOut,
+        .troubleIsReported, .lossIsNotAbsence, .lossHasAWayOut, .fullStoresDrain, .reserveIsKept,
     ]
     static let ofCaches: [Invariant] = [.onlyCachedValuesGo, .cachesMakeRoom, .cachesKeepWhatFits]
 
@@ -206,6 +204,10 @@ extension Invariant {
         "lossIsNotAbsence", "rows that all owners have lost are reported, and count as absent only by consent")
     package static let lossHasAWayOut: Invariant = Invariant(
         "lossHasAWayOut", "damaged data can be cleared, deleted, exported and restored, and what is left stays")
+    package static let fullStoresDrain: Invariant = Invariant(
+        "fullStoresDrain", "with full disks or full memory, workers take and finish jobs, and deletes work")
+    package static let reserveIsKept: Invariant = Invariant(
+        "reserveIsKept", "a full store refuses producers, and in the end also workers that keep their results")
     package static let onlyCachedValuesGo: Invariant = Invariant(
         "onlyCachedValuesGo", "early expiry neither deletes nor hides a lasting value or a key with a register")
     package static let cachesMakeRoom: Invariant = Invariant(

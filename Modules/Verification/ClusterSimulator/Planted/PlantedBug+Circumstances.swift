@@ -129,6 +129,8 @@ extension PlantedBug {
             .sickMember
         case .promiseUsesRoomForDeletes: .fullDisks
         case .replicaGuessesIntent: .fullReplicas
+        case .fullStoreRefusesWorkers: .drainedDisks
+        case .producersUseReserve, .fullMemoryRefusesPages: .drainedMemory
         case .expiryUndoesLaterWrite: .fallingBack
         case .promiseIsAChange: .idleOperations
         case .gapWakesNobody: .overflowingJournals

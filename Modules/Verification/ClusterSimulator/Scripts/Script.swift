@@ -62,6 +62,10 @@ package enum Script: String, CaseIterable, Sendable {
     case fullDisks
     /// The same, while only the proposer has room.
     case fullReplicas
+    /// Workers and deletes empty full disks, while producers keep trying (``DrainDrill``).
+    case drainedDisks
+    /// The same at the limit on memory.
+    case drainedMemory
     /// Atomic operations fall back to plain writes (``FallbackScript``).
     case fallingBack
     /// Atomic operations write nothing while a consumer waits.
@@ -99,17 +103,25 @@ package enum Script: String, CaseIterable, Sendable {
 
     /// Returns the first rule that is broken, if any.
     package func run(seed: UInt64) -> Violation? {
-        guard self != .backup else { return BackupDrill(seed: seed).run() }
-        guard self != .sickMember else { return SickMemberDrill(seed: seed).run() }
-        guard self != .security else { return SecurityDrill(seed: seed).run() }
-        guard self != .load else { return LoadDrill(seed: seed).run() }
-        guard self != .groups else { return GroupDrill(seed: seed).run() }
-        guard self != .absence else { return AbsenceDrill(seed: seed).run() }
-        guard self != .lastDisk else { return LastDiskDrill(seed: seed).run() }
-        guard self != .tables else { return TableDrill(seed: seed).run() }
-        guard self != .loss else { return LossDrill(seed: seed).run() }
-        guard self != .earlyExpiry else { return CacheScript(seed: seed).run() }
-        guard self != .cache else { return CacheDrill(seed: seed).run() }
+        switch self {
+        case .backup: BackupDrill(seed: seed).run()
+        case .sickMember: SickMemberDrill(seed: seed).run()
+        case .drainedDisks: DrainDrill(filling: .disks, seed: seed).run()
+        case .drainedMemory: DrainDrill(filling: .memory, seed: seed).run()
+        case .security: SecurityDrill(seed: seed).run()
+        case .load: LoadDrill(seed: seed).run()
+        case .groups: GroupDrill(seed: seed).run()
+        case .absence: AbsenceDrill(seed: seed).run()
+        case .lastDisk: LastDiskDrill(seed: seed).run()
+        case .tables: TableDrill(seed: seed).run()
+        case .loss: LossDrill(seed: seed).run()
+        case .earlyExpiry: CacheScript(seed: seed).run()
+        case .cache: CacheDrill(seed: seed).run()
+        default: playInCluster(seed: seed)
+        }
+    }
+
+    private func playInCluster(seed: UInt64) -> Violation? {
         let cluster = ScriptedCluster(options: options, seed: seed)
         do throws(Violation) {
             try cluster.start(nodes: nodeCount)
@@ -170,6 +182,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .rollingRestart: try DegradedScripts(key: key).rollRestart()
         case .fullDisks: try DegradedScripts(key: key).fillDisks()
         case .fullReplicas: try DegradedScripts(key: key).fillReplicas()
+        case .drainedDisks, .drainedMemory: break
         case .fallingBack: try FallbackScript(key: key).run()
         case .idleOperations: try FeedScript(key: key).writeNothing()
         case .shortPause, .longPause: try FeedScript(key: key).pause(isLong: self == .longPause)

@@ -13,6 +13,7 @@ import VirtualTime
 final class ScriptedCluster {
     let world: World
     let holds: Holds
+    var groups: WorldGroups?
     /// The responses that have arrived, by the numbers of their requests.
     private(set) var responses: [Int: Response] = [:]
     private var requestCount = 0
@@ -58,7 +59,9 @@ final class ScriptedCluster {
         case .client(.reply(let operation, let response)): responses[operation] = response
         case .client(.queried(let number, let answer)): answers[number] = answer
         case .client(.listed(let number, let listing)): listings[number] = listing
-        case .client(.groupOutcome(let outcome, let number)): outcomes[number] = outcome
+        case .client(.groupTurn(let number)): groups?.takeTurn(number)
+        case .client(.groupOutcome(let outcome, let number)):
+            if let groups { groups.receive(outcome, of: number) } else { outcomes[number] = outcome }
         case .client, .fault, .remedy, .check: break
         }
         return true

@@ -111,7 +111,7 @@ extension World {
         log.segmentByteCount = 1 << 16
         log.preallocationByteCount = 4 << 10
         log.largeBatchByteCount = 1 << 10
-        log.reservedByteCount = Self.diskReserve
+        log.reservedByteCount = options.diskReserve
         log.shrink = { ObjectStore.shrunk($1, in: $0, endedBy: $2) }
         let engine = try LogEngine(
             host.fileSystem, directory: SimulatedHost.directory + "/store", configuration: log)
@@ -237,7 +237,7 @@ extension World {
                 let garbage = statistics.logBytes - statistics.liveBytes
                 // Segments that are less than 1/30 garbage are not compacted, and neither is the last one.
                 let free = try host.fileSystem.space(SimulatedHost.directory).free
-                if isNearlyFull, free < 2 * Self.diskReserve, !progress.hasMore,
+                if isNearlyFull, free < 2 * options.diskReserve, !progress.hasMore,
                     garbage > statistics.logBytes / 16 + 1 << 17
                 {
                     violation = Violation(

@@ -59,6 +59,7 @@ public struct WorldOptions: Sendable {
     /// What a node does when it is full, and the memory for its index if it expires values early.
     var whenFull: WhenFull = .refuse
     var indexByteLimit: Int?
+    var diskReserve: Int = World.diskReserve
 
     /// The maximum bytes in a batch and keys in a listing, for data that moves between nodes. With small values, a
     /// transfer needs several of each.
