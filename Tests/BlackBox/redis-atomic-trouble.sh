@@ -57,8 +57,13 @@ use_memory() {
     done
 }
 
-# It pauses after a success, so that jobs are left when the nodes notice their limit.
-pop_fails() { matches '^-REFUSED.*memory' ask 1 'LPOP jobs' || ! sleep 1; }
+# works_off COUNT: moves and finishes jobs. It pauses, so that jobs are left when the nodes notice a new limit.
+works_off() {
+    for _ in $(seq "$1"); do
+        prints '^0+ :1$' ask 1 'BLMOVE jobs running LEFT RIGHT 1' "LREM running 1 $job"
+        sleep 0.5
+    done
+}
 
 memory_limit() {
     TOYSTORE_MEMORY_LIMIT=500MiB start_cluster 3 0
@@ -66,9 +71,10 @@ memory_limit() {
     use_memory 78
     for index in 1 2 3; do says "n$index" 'memory is nearly used up' 60; done
     refuses_only_growth 'memory is nearly used up'
-    # Half of the reserve is used too, so not even a pop may write a page.
+    # Half of the reserve is used too, so replicas refuse all other new keys.
     use_memory 90
-    eventually pop_fails
+    works_off 10
+    eventually matches '^-REFUSED.*memory' ask 1 "RPUSH jobs $job"
     grep -q 'may or may not' answer && fail "a refusal doubts its own outcome" answer
     prints '^\+OK :0$' ask 3 FLUSHDB DBSIZE
     for index in 1 2 3; do succeeds prlimit --pid "${pids[index]}" --data=unlimited:; done

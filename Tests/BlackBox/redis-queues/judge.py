@@ -111,7 +111,11 @@ def judge(producer, worker, options):
     assert not surplus, f"these jobs have run too often: {list(surplus)}"
     results = [name.upper() for name in enqueued if options.results]
     assert lines("results") == results, f"the results are wrong: {lines('results')}"
-    for log in "producer.log", "worker.log":
+    check_logs("producer.log", "worker.log")
+
+
+def check_logs(*logs):
+    for log in logs:
         text = re.sub("(?m)^(?:" + "|".join(HARMLESS) + ")", "", "\n".join(lines(log)))
         errors = [line for line in text.splitlines() if ERROR.search(line)]
         assert not errors, f"{log} has errors:\n" + "\n".join(errors[:10])
@@ -159,4 +163,5 @@ def main():
         sys.exit(failure)
 
 
-main()
+if __name__ == "__main__":
+    main()

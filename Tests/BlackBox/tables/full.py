@@ -46,8 +46,9 @@ actions += [{"Put": {"TableName": "large", "Item": key(name) | VALUE}} for name 
 assert is_refusal(error_of(dynamodb.transact_write_items, TransactItems=actions))
 assert get("small", 0) and not any(get("large", name) for name in "abcdefgh")
 
-for name in range(4):
-    dynamodb.delete_item(TableName="small", Key=key(name))
+dynamodb.delete_item(TableName="small", Key=key(0), ReturnValues="ALL_OLD")
+assert not dynamodb.batch_write_item(RequestItems={"small": [{"DeleteRequest": {"Key": key(1)}}]})["UnprocessedItems"]
+dynamodb.transact_write_items(TransactItems=[{"Delete": {"TableName": "small", "Key": key(name)}} for name in (2, 3)])
 assert dynamodb.scan(TableName="small", IndexName="score")["Items"] == [key(4) | {"score": number(4)}]
 dynamodb.delete_item(TableName="large", Key=key(0))
 assert get("large", 0) is None
