@@ -189,7 +189,8 @@ package enum Script: String, CaseIterable, Sendable {
         case .restoredFeed: try FeedScript(key: key).restoreAll()
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
-        case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .loss, .earlyExpiry, .cache: break
+        case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .loss, .earlyExpiry, .cache:
+            break
         }
     }
 
