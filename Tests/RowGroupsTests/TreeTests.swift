@@ -53,6 +53,61 @@ import Testing
         }
     }
 
+    @Test(arguments: 1...4 as ClosedRange<UInt64>)
+    func `a long program reads its own changes, and alters neither its earlier results nor the tree before it`(
+        seed: UInt64
+    ) throws {
+        var generator = SeededGenerator(seed: seed)
+        let tree = try StoredTree()
+        // Keys first differ in their leads, in their first words, or behind these.
+        func name(_ number: Int) -> ByteBuffer {
+            bytes(String(repeating: "k", count: 2 * Int(seed) - 2) + "\(1000 + number)")
+        }
+        var model = [ByteBuffer?](repeating: nil, count: 400)
+        var size: Int { model.compactMap(\.self).reduce(0) { $0 + name(0).readableBytes + $1.readableBytes } }
+        for _ in 0..<6 {
+            let before = (head: tree.head, bytes: tree.head.encoded, size: size)
+            try tree.run { rows in
+                for step in 0..<120 {
+                    let first = Int(generator.below(388))
+                    let numbers = first..<first + Int(generator.below(12))
+                    let range = KeyRange(start: name(first), end: name(numbers.upperBound))
+                    let expected = model[numbers].compactMap(\.self)
+                    let found = try rows.rows(in: range, isReversed: true, limit: .max)
+                    try #require(try rows.count(in: range) == expected.count, "step \(step)")
+                    if generator.chance(1, in: 2) {
+                        try #require(try rows.remove(range)?.map(\.value) == expected, "step \(step)")
+                        try #require(rows.writtenKeys?.suffix(found.count).reversed() == found.map(\.key))
+                        for number in numbers { model[number] = nil }
+                    } else {
+                        for number in numbers {
+                            let value = ByteBuffer(repeating: UInt8(step), count: step % 20)
+                            try #require(try rows.set(name(number), to: value) == model[number], "step \(step)")
+                            model[number] = value
+                        }
+                    }
+                    try #require(found.reversed().map(\.value) == expected, "step \(step)")
+                }
+                try #require(rows.growth == size - before.size)
+            }
+            try #require(before.head.encoded == before.bytes)
+            try #require(try checkPages(below: tree.head.trees.root, within: .all, of: tree) == tree.pages.count)
+        }
+    }
+
+    @Test func `neither removals nor replaced rows use up the limit of a program`() throws {
+        let tree = try StoredTree(rows: 3000)
+        tree.limits.programBytes = 10_000
+        try tree.run { rows in
+            for first in stride(from: 0, to: 3000, by: 2) {
+                try rows.remove(keys(first..<first + 2))
+                try rows.set(key(3000), to: key(first))
+            }
+            #expect(try rows.count(in: .all) == 1)
+            #expect(rows.writtenKeys == nil)
+        }
+    }
+
     /// Returns the number of pages.
     private func checkPages(below parent: Page, within range: KeyRange, of tree: StoredTree) throws -> Int {
         try parent.children.indices.reduce(0) { count, index in
@@ -135,7 +190,7 @@ import Testing
         }
         for name in names {
             cache.insert(page, as: name)
-            #expect(cache.page(names[0]) == page)
+            #expect(cache.page(names[0])?.page == page)
         }
         #expect(names[1..<84].allSatisfy { cache.page($0) == nil })
     }
@@ -167,7 +222,7 @@ import Testing
             for _ in 0..<2 { cache.insert(page, as: reference(2)) }
             cache.remove(reference(2))
         }
-        #expect((0..<3).map { cache.page(reference($0)) } == [page, nil, nil])
+        #expect((0..<3).map { cache.page(reference($0))?.page } == [page, nil, nil])
     }
 
     @Test func `a scan ends with the row that reaches a limit`() throws {

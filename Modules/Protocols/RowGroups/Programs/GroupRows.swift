@@ -34,6 +34,8 @@ package final class GroupRows {
 
     /// A range with at most this many rows, and the size of a page, is removed row by row, which copies no page.
     private static let smallRange: Int = 32
+    /// The most written keys that are noted. Beyond that, it is cheaper to check all waiters.
+    private static let notedKeys: Int = 4096
 
     /// The awaited row for which the program runs again.
     package let wakingKey: ByteBuffer?
@@ -92,21 +94,35 @@ package final class GroupRows {
         guard limit > 0 else { return [] }
         var found: [Row] = []
         var byteCount: Int = 0
-        var removals: (first: ByteBuffer, count: Int)?
-        try attempt { () throws(GroupFailure) in
-            try reader.scan(range, isReversed: isReversed, in: root) { key, value in
-                if let value {
-                    found.append((key, value))
-                    byteCount += key.readableBytes + value.readableBytes
-                }
-                removals = value == nil ? (removals?.first ?? key, (removals?.count ?? 0) + 1) : nil
-                if let (first, count) = removals, count > limits.gapRows {
-                    gap = isReversed ? KeyRange(start: key, end: first) : KeyRange(start: first, end: key)
-                }
-                return found.count < limit && byteCount < byteLimit
-            }
+        try scan(range, isReversed: isReversed) { key, value in
+            if found.isEmpty { found.reserveCapacity(min(limit, 16)) }
+            found.append((key, value))
+            byteCount += key.readableBytes + value.readableBytes
+            return found.count < limit && byteCount < byteLimit
         }
         return found
+    }
+
+    /// Passes the key and the value of each row in a range, as long as the function returns true. It must not write.
+    package func scan(
+        _ range: KeyRange, isReversed: Bool, while goesOn: (ByteBuffer, ByteBuffer) throws(GroupFailure) -> Bool
+    ) throws(GroupFailure) {
+        var firstRemoval = range.start
+        var removals = 0
+        try attempt { () throws(GroupFailure) in
+            try reader.scan(range, isReversed: isReversed, in: root) { key, value throws(GroupFailure) in
+                if let value {
+                    removals = 0
+                    return try goesOn(key, value)
+                }
+                removals += 1
+                if removals == 1 { firstRemoval = key }
+                if removals > limits.gapRows {
+                    gap = isReversed ? KeyRange(start: key, end: firstRemoval) : KeyRange(start: firstRemoval, end: key)
+                }
+                return true
+            }
+        }
     }
 
     /// Returns the number of rows in a range, in a time that does not depend on it.
@@ -142,18 +158,24 @@ package final class GroupRows {
     @discardableResult
     package func remove(_ key: ByteBuffer) throws(GroupFailure) -> ByteBuffer? { try replace(key, by: nil) }
 
-    /// Removes the rows of a range, at a cost that depends on neither their number nor their size.
-    package func remove(_ range: KeyRange) throws(GroupFailure) {
+    /// Removes the rows of a range, at a cost that depends on neither their number nor their size. Returns them if they
+    /// were few and small, and otherwise `nil`.
+    @discardableResult
+    package func remove(_ range: KeyRange) throws(GroupFailure) -> [Row]? {
         let byteLimit = TreeEditor.areRemovalsCostly ? .max : limits.pageBytes
         let first: [Row] = try rows(in: range, limit: Self.smallRange + 1, byteLimit: byteLimit)
+        guard !first.isEmpty else { return [] }
         let byteCount: Int = first.reduce(0) { $0 + $1.key.readableBytes + $1.value.readableBytes }
         guard first.count > Self.smallRange || byteCount >= byteLimit else {
-            for row in first { try remove(row.key) }
-            return
+            try change { root throws(GroupFailure) in try editor.remove(first, of: range, in: &root) }
+            growth -= byteCount
+            for row in first { noteWrite(of: row.key) }
+            return first
         }
         let before: Int = root.byteCount
         try cut(range)
         growth -= max(before - root.byteCount, byteCount)
+        return nil
     }
 
     /// Removes all rows. It neither reads nor writes a page, so it works in a damaged group.
@@ -257,18 +279,22 @@ package final class GroupRows {
 
     // MARK: - Access
 
-    private var root: Page {
-        get { selected.map { trees.copies[$0].root } ?? trees.root }
-        set { if let selected { trees.copies[selected].root = newValue } else { trees.root = newValue } }
-    }
+    private var root: Page { selected.map { trees.copies[$0].root } ?? trees.root }
 
     private func replace(_ key: ByteBuffer, by value: ByteBuffer?) throws(GroupFailure) -> ByteBuffer? {
         let earlier: ByteBuffer? = try change { root throws(GroupFailure) in try editor.set(key, to: value, in: &root) }
         guard value != nil || earlier != nil else { return nil }
         func size(_ value: ByteBuffer?) -> Int { value.map { key.readableBytes + $0.readableBytes } ?? 0 }
-        (hasWritten, growth) = (true, growth + size(value) - size(earlier))
-        if selected == nil { writtenKeys?.append(key) }
+        growth += size(value) - size(earlier)
+        noteWrite(of: key)
         return earlier
+    }
+
+    private func noteWrite(of key: ByteBuffer) {
+        hasWritten = true
+        guard selected == nil else { return }
+        if writtenKeys?.count == Self.notedKeys { writtenKeys = nil }
+        writtenKeys?.append(key)
     }
 
     private func cut(_ range: KeyRange) throws(GroupFailure) {
@@ -278,11 +304,15 @@ package final class GroupRows {
     }
 
     private func change<Value>(_ body: (inout Page) throws(GroupFailure) -> Value) throws(GroupFailure) -> Value {
-        try attempt { () throws(GroupFailure) in
-            if let selected, trees.copies[selected].pinnedVersion != nil { throw Self.pinIsFixed }
+        func apply(to root: inout Page) throws(GroupFailure) -> Value {
             // Otherwise a queue would pass the removals at its end again for each element.
             if let gap = gap.take() { try editor.remove(gap, in: &root) }
             return try body(&root)
+        }
+        return try attempt { () throws(GroupFailure) in
+            guard let selected else { return try apply(to: &trees.root) }
+            guard trees.copies[selected].pinnedVersion == nil else { throw Self.pinIsFixed }
+            return try apply(to: &trees.copies[selected].root)
         }
     }
 

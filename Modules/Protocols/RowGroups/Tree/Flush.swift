@@ -20,7 +20,7 @@ struct Flush {
 
     mutating func addPages(below parent: inout Page) {
         for index in parent.children.indices {
-            guard case .changed(var page) = parent.children[index].top else { continue }
+            guard var page = parent.children[index].changed else { continue }
             addPages(below: &page)
             var bytes: ByteBuffer = ByteBuffer(capacity: page.rows.bytes.readableBytes + 64 * page.children.count + 8)
             page.encode(into: &bytes)

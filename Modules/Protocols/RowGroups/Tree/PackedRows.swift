@@ -9,52 +9,68 @@ import func Glibc.memcmp
 /// A removal has no value. Its second number has the top bit set, and is the size of the value that it hides.
 /// A row that hides an older one has the next bit set. So rows can be counted without looking further down.
 struct PackedRows: Equatable, Sendable {
+    /// Where an entry begins.
+    private struct Start: Equatable {
+        var offset: Int32
+        /// The first bytes of its key, with which a search passes most entries without loading them.
+        let lead: UInt32
+    }
+
     private static let headerBytes: Int = 6
     private static let removalBit: UInt32 = 1 << 31
     private static let hidingBit: UInt32 = 1 << 30
 
-    private(set) var bytes: ByteBuffer = ByteBuffer()
-    /// The offset of each entry.
-    private var starts: [Int32] = []
+    private(set) var bytes: ByteBuffer
+    private var starts: [Start] = []
 
-    init() {}
+    init() { bytes = ByteBuffer() }
 
     init(key: ByteBuffer, value: ByteBuffer, isHiding: Bool = false) {
-        self.init(key: key, field: UInt32(value.readableBytes) | (isHiding ? Self.hidingBit : 0), value: value)
+        self.init(byteCount: Self.headerBytes + key.readableBytes + value.readableBytes, count: 1)
+        beginEntry(key: key, field: UInt32(value.readableBytes) | (isHiding ? Self.hidingBit : 0))
+        bytes.writeImmutableBuffer(value)
     }
 
     init(removing key: ByteBuffer, hiding byteCount: Int) {
-        self.init(key: key, field: UInt32(byteCount) | Self.removalBit, value: ByteBuffer())
+        self.init(byteCount: Self.headerBytes + key.readableBytes, count: 1)
+        beginEntry(key: key, field: UInt32(byteCount) | Self.removalBit)
     }
 
-    private init(key: ByteBuffer, field: UInt32, value: ByteBuffer) {
-        bytes = ByteBuffer(capacity: Self.headerBytes + key.readableBytes + value.readableBytes)
-        bytes.writeMultipleIntegers(UInt16(key.readableBytes), field)
-        bytes.writeImmutableBuffer(key)
-        bytes.writeImmutableBuffer(value)
-        starts = [0]
+    /// Creates the removals of some rows, which have to be in order.
+    init(removing rows: [GroupRows.Row]) {
+        self.init(byteCount: rows.reduce(0) { $0 + Self.headerBytes + $1.key.readableBytes }, count: rows.count)
+        for row in rows { beginEntry(key: row.key, field: UInt32(row.value.readableBytes) | Self.removalBit) }
+    }
+
+    /// Reserves room for some entries.
+    private init(byteCount: Int, count: Int) {
+        bytes = ByteBuffer(capacity: byteCount)
+        starts.reserveCapacity(count)
     }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         bytes = try buffer.decodePrefixed(limit: GroupLimits.messageBytes, "rows").slice()
-        let found: [Int32]? = bytes.withUnsafeReadableBytes { raw in
-            var (starts, offset): ([Int32], Int) = ([], 0)
+        let found: [Start]? = bytes.withUnsafeReadableBytes { raw in
+            var (starts, offset): ([Start], Int) = ([], 0)
             while offset + Self.headerBytes <= raw.count {
                 let field: UInt32 = Self.field(at: offset, in: raw)
                 let end: Int =
                     Self.keyRange(at: offset, in: raw).upperBound
                     + (field < Self.removalBit ? Int(field % Self.hidingBit) : 0)
                 guard end <= raw.count else { return nil }
-                if let last = starts.last, order(Self.key(at: Int(last), in: raw), Self.key(at: offset, in: raw)) >= 0 {
+                if let last = starts.last,
+                    order(Self.key(at: Int(last.offset), in: raw), Self.key(at: offset, in: raw)) >= 0
+                {
                     return nil
                 }
-                starts.append(Int32(offset))
+                starts.append(Start(offset: Int32(offset), lead: Self.lead(of: Self.key(at: offset, in: raw))))
                 offset = end
             }
             return offset == raw.count ? starts : nil
         }
         guard let found else { throw .invalid("rows") }
-        starts = found
+        // The copy has no spare capacity, which would take room in the cache.
+        starts = found.withUnsafeBufferPointer { Array($0) }
     }
 
     var indices: Range<Int> { starts.indices }
@@ -71,25 +87,44 @@ struct PackedRows: Equatable, Sendable {
             ? slice(offset(index + 1) - Int(field % Self.hidingBit)..<offset(index + 1)) : nil
     }
 
-    /// Returns the index of the first entry that does not precede a key, and whether it has that key.
-    func search(_ key: ByteBuffer) -> (index: Int, isFound: Bool) {
+    func entry(at index: Int) -> (key: ByteBuffer, value: ByteBuffer?) { (key(at: index), value(at: index)) }
+
+    /// Returns the ``order(_:_:)`` of the keys of two entries.
+    func compare(at index: Int, with other: PackedRows, at otherIndex: Int) -> Int {
         bytes.withUnsafeReadableBytes { raw in
-            key.withUnsafeReadableBytes { wanted in
-                var (low, high): (Int, Int) = (0, starts.count)
-                while low < high {
-                    let middle: Int = (low + high) / 2
-                    let sign: Int = order(Self.key(at: Int(starts[middle]), in: raw), wanted)
-                    if sign == 0 { return (middle, true) }
-                    if sign < 0 { low = middle + 1 } else { high = middle }
-                }
-                return (low, false)
+            other.bytes.withUnsafeReadableBytes {
+                order(Self.key(at: offset(index), in: raw), Self.key(at: other.offset(otherIndex), in: $0))
             }
         }
     }
 
+    /// Returns the index of the first entry that does not precede a key, and whether it has that key.
+    func search(_ key: ByteBuffer) -> (index: Int, isFound: Bool) {
+        key.withUnsafeReadableBytes { search($0, from: 0, reach: starts.count) }
+    }
+
     func indices(in range: KeyRange) -> Range<Int> {
         let first: Int = search(range.start).index
-        return first..<max(first, range.end.map { search($0).index } ?? starts.count)
+        return first..<(range.end?.withUnsafeReadableBytes { search($0, from: first, reach: 0).index } ?? starts.count)
+    }
+
+    /// Searches from an index on. It looks at most `reach` entries ahead, and then further, so a near key is cheap.
+    private func search(_ wanted: UnsafeRawBufferPointer, from first: Int, reach: Int) -> (index: Int, isFound: Bool) {
+        bytes.withUnsafeReadableBytes { raw in
+            let lead = Self.lead(of: wanted)
+            var low = first
+            var high = starts.count
+            while low < high {
+                let middle = low + min((high - low) / 2, reach + low - first)
+                let start = starts[middle]
+                let sign =
+                    start.lead == lead
+                    ? order(Self.key(at: Int(start.offset), in: raw), wanted) : Int(start.lead) - Int(lead)
+                if sign == 0 { return (middle, true) }
+                if sign < 0 { low = middle + 1 } else { high = middle }
+            }
+            return (low, false)
+        }
     }
 
     func byteCount(of range: Range<Int>) -> Int { offset(range.upperBound) - offset(range.lowerBound) }
@@ -101,7 +136,7 @@ struct PackedRows: Equatable, Sendable {
     func hiddenBytes(of range: Range<Int>) -> Int {
         bytes.withUnsafeReadableBytes { raw in
             range.reduce(0) { sum, index in
-                let field: UInt32 = Self.field(at: Int(starts[index]), in: raw)
+                let field: UInt32 = Self.field(at: Int(starts[index].offset), in: raw)
                 return field < Self.removalBit
                     ? sum : sum + byteCount(of: index..<index + 1) + Int(field - Self.removalBit)
             }
@@ -117,7 +152,7 @@ struct PackedRows: Equatable, Sendable {
     func rowCount(of range: Range<Int>) -> Int {
         bytes.withUnsafeReadableBytes { raw in
             range.reduce(0) { sum, index in
-                let field: UInt32 = Self.field(at: Int(starts[index]), in: raw)
+                let field: UInt32 = Self.field(at: Int(starts[index].offset), in: raw)
                 return sum + (field < Self.hidingBit ? 1 : field < Self.removalBit ? 0 : -1)
             }
         }
@@ -129,44 +164,60 @@ struct PackedRows: Equatable, Sendable {
         return part
     }
 
+    /// Removes some entries, and frees their memory.
     mutating func remove(_ range: Range<Int>) {
-        if !range.isEmpty { replace(range, by: PackedRows()) }
+        guard !range.isEmpty else { return }
+        var rest = PackedRows(byteCount: bytes.readableBytes - byteCount(of: range), count: starts.count - range.count)
+        rest.append(0..<range.lowerBound, of: self)
+        rest.append(range.upperBound..<starts.count, of: self)
+        self = rest
     }
 
-    /// Replaces some entries by others, which have to fit into the order.
+    /// Replaces some entries by others, which have to fit into the order. It works in place unless a slice is alive.
     mutating func replace(_ range: Range<Int>, by other: PackedRows) {
-        var all: PackedRows = PackedRows()
-        all.bytes = ByteBuffer(capacity: bytes.readableBytes - byteCount(of: range) + other.bytes.readableBytes)
-        all.starts.reserveCapacity(starts.count + other.starts.count)
-        all.append(0..<range.lowerBound, of: self)
-        all.append(other.indices, of: other)
-        all.append(range.upperBound..<starts.count, of: self)
-        self = all
+        let start = offset(range.lowerBound)
+        let tail = offset(range.upperBound)..<bytes.readableBytes
+        let growth = other.bytes.readableBytes - byteCount(of: range)
+        if growth > 0 { bytes.writeRepeatingByte(0, count: growth) }
+        bytes.withUnsafeMutableReadableBytes { raw in
+            UnsafeMutableRawBufferPointer(rebasing: raw[(tail.lowerBound + growth)...])
+                .copyMemory(from: UnsafeRawBufferPointer(rebasing: raw[tail]))
+        }
+        bytes.setBuffer(other.bytes, at: start)
+        bytes.moveWriterIndex(to: tail.upperBound + growth)
+        starts.replaceSubrange(range, with: other.starts)
+        let end = range.lowerBound + other.starts.count
+        shift(range.lowerBound..<end, by: start)
+        shift(end..<starts.count, by: growth)
     }
 
     /// Applies the entries of the page above. A removal ends where it meets the oldest row with its key.
     mutating func merge(_ newer: PackedRows) {
-        var merged: PackedRows = PackedRows()
-        merged.bytes = ByteBuffer(capacity: bytes.readableBytes + newer.bytes.readableBytes)
-        merged.starts.reserveCapacity(starts.count + newer.starts.count)
-        var next: Int = 0
-        for index in newer.indices {
-            let place: (index: Int, isFound: Bool) = search(newer.key(at: index))
-            merged.append(next..<place.index, of: self)
-            next = place.index + (place.isFound ? 1 : 0)
-            guard place.isFound else {
-                merged.append(index..<index + 1, of: newer)
-                continue
-            }
-            // The entry now hides what the one that it replaces has hidden.
-            let (value, hides): (ByteBuffer?, Bool) = (newer.value(at: index), isHiding(at: place.index))
-            guard value != nil || hides else { continue }
-            let start: Int = merged.bytes.writerIndex
-            merged.append(index..<index + 1, of: newer)
-            if let value {
-                merged.bytes.setInteger(UInt32(value.readableBytes) | (hides ? Self.hidingBit : 0), at: start + 2)
+        var merged = PackedRows(
+            byteCount: bytes.readableBytes + newer.bytes.readableBytes, count: starts.count + newer.starts.count)
+        // Neighbours are copied together. These are the first entries of both sides that still wait for that.
+        var next = 0
+        var nextNewer = 0
+        newer.bytes.withUnsafeReadableBytes { raw in
+            for index in newer.indices {
+                let place = search(Self.key(at: newer.offset(index), in: raw), from: next, reach: 0)
+                guard place.isFound || place.index > next else { continue }
+                merged.append(nextNewer..<index, of: newer)
+                merged.append(next..<place.index, of: self)
+                next = place.index + (place.isFound ? 1 : 0)
+                nextNewer = index + (place.isFound ? 1 : 0)
+                guard place.isFound else { continue }
+                // The entry now hides what the one that it replaces has hidden.
+                let field = Self.field(at: newer.offset(index), in: raw)
+                let hides = isHiding(at: place.index)
+                let start = merged.bytes.writerIndex
+                if field < Self.removalBit || hides { merged.append(index..<index + 1, of: newer) }
+                if field < Self.removalBit {
+                    merged.bytes.setInteger(field % Self.hidingBit | (hides ? Self.hidingBit : 0), at: start + 2)
+                }
             }
         }
+        merged.append(nextNewer..<newer.starts.count, of: newer)
         merged.append(next..<starts.count, of: self)
         self = merged
     }
@@ -174,19 +225,36 @@ struct PackedRows: Equatable, Sendable {
     /// Adds entries whose keys follow all of these.
     mutating func append(_ range: Range<Int>, of other: PackedRows) {
         guard !range.isEmpty else { return }
-        let shift: Int32 = Int32(bytes.readableBytes) - other.starts[range.lowerBound]
-        starts += other.starts[range]
-        starts.withUnsafeMutableBufferPointer { for index in $0.count - range.count..<$0.count { $0[index] &+= shift } }
-        bytes.writeImmutableBuffer(other.slice(other.offset(range.lowerBound)..<other.offset(range.upperBound)))
+        let source = other.offset(range.lowerBound)..<other.offset(range.upperBound)
+        other.starts.withUnsafeBufferPointer { starts += UnsafeBufferPointer(rebasing: $0[range]) }
+        shift(starts.count - range.count..<starts.count, by: bytes.readableBytes - source.lowerBound)
+        other.bytes.withUnsafeReadableBytes { _ = bytes.writeBytes(UnsafeRawBufferPointer(rebasing: $0[source])) }
     }
 
-    private func offset(_ index: Int) -> Int { index < starts.count ? Int(starts[index]) : bytes.readableBytes }
+    private mutating func beginEntry(key: ByteBuffer, field: UInt32) {
+        starts.append(Start(offset: Int32(bytes.readableBytes), lead: key.withUnsafeReadableBytes(Self.lead)))
+        bytes.writeMultipleIntegers(UInt16(key.readableBytes), field)
+        bytes.writeImmutableBuffer(key)
+    }
+
+    private mutating func shift(_ range: Range<Int>, by byteCount: Int) {
+        let distance = Int32(byteCount)
+        starts.withUnsafeMutableBufferPointer { for index in range { $0[index].offset &+= distance } }
+    }
+
+    private func offset(_ index: Int) -> Int { index < starts.count ? Int(starts[index].offset) : bytes.readableBytes }
 
     private func slice(_ range: Range<Int>) -> ByteBuffer {
         guard let slice = bytes.getSlice(at: range.lowerBound, length: range.count) else {
             preconditionFailure("an entry at \(range) lies outside of \(bytes.readableBytes) bytes")
         }
         return slice
+    }
+
+    private static func lead(of key: UnsafeRawBufferPointer) -> UInt32 {
+        key.count >= 4
+            ? key.loadUnaligned(as: UInt32.self).bigEndian
+            : key.reduce(0) { $0 << 8 | UInt32($1) } << (32 - 8 * key.count)
     }
 
     private static func field(at offset: Int, in raw: UnsafeRawBufferPointer) -> UInt32 {
@@ -204,8 +272,14 @@ struct PackedRows: Equatable, Sendable {
 }
 
 /// Returns a negative number if the left bytes come first, 0 if both are equal, and otherwise a positive one.
-private func order(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer) -> Int {
+@inline(__always)
+func order(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer) -> Int {
     guard let first = left.baseAddress, let second = right.baseAddress else { return left.count - right.count }
+    if left.count >= 8, right.count >= 8 {
+        let leftWord = first.loadUnaligned(as: UInt64.self).bigEndian
+        let rightWord = second.loadUnaligned(as: UInt64.self).bigEndian
+        if leftWord != rightWord { return leftWord < rightWord ? -1 : 1 }
+    }
     let sign: Int32 = memcmp(first, second, min(left.count, right.count))
     return sign == 0 ? left.count - right.count : Int(sign)
 }

@@ -35,6 +35,19 @@ struct PageReference: Hashable, Sendable {
     let name: PageName
     let checksum: UInt64
     let height: Int
+
+    func hash(into hasher: inout Hasher) { hasher.combine(name.number ^ checksum) }
+}
+
+/// A page that no longer changes. Readers borrow it, because a copy costs about as much as a search in it.
+final class SharedPage: Equatable, Sendable {
+    let page: Page
+
+    init(_ page: Page) {
+        self.page = page
+    }
+
+    static func == (left: SharedPage, right: SharedPage) -> Bool { left.page == right.page }
 }
 
 /// A page and all pages below it.
@@ -42,7 +55,7 @@ struct Subtree: Equatable, Sendable {
     enum Top: Equatable, Sendable {
         case stored(PageReference)
         /// A page that the current batch has made, and that has no name yet.
-        indirect case changed(Page)
+        case changed(SharedPage)
     }
 
     /// The least key that belongs here. That of a page's first child is empty.
@@ -55,9 +68,13 @@ struct Subtree: Equatable, Sendable {
 
     init(_ page: Page, start: ByteBuffer = ByteBuffer()) {
         self.start = start
-        top = .changed(page)
+        top = .changed(SharedPage(page))
         byteCount = page.byteCount
         rowCount = page.children.reduce(page.rows.rowCount(of: page.rows.indices)) { $0 + $1.rowCount }
+    }
+
+    var changed: Page? {
+        if case .changed(let shared) = top { shared.page } else { nil }
     }
 
     var reference: PageReference? {
@@ -92,7 +109,30 @@ struct Page: Equatable, Sendable {
         KeyRange(start: children[index].start, end: index + 1 < children.count ? children[index + 1].start : nil)
     }
 
-    func child(for key: ByteBuffer) -> Int? { children.lastIndex { !key.precedes($0.start) } }
+    func child(for key: ByteBuffer) -> Int? { children.isEmpty ? nil : childCount(before: key, orAt: true) - 1 }
+
+    @inline(__always)
+    func top(for key: ByteBuffer) -> Subtree.Top? { child(for: key).map { children[$0].top } }
+
+    /// Returns the children that have keys of a range, which must not be empty.
+    func children(in range: KeyRange) -> Range<Int> {
+        guard let first = child(for: range.start) else { return 0..<0 }
+        return first..<(range.end.map { childCount(before: $0, orAt: false) } ?? children.count)
+    }
+
+    /// Returns how many children start before a key. The first always counts.
+    private func childCount(before key: ByteBuffer, orAt includesKey: Bool) -> Int {
+        key.withUnsafeReadableBytes { wanted in
+            var low = 1
+            var high = children.count
+            while low < high {
+                let middle = (low + high) / 2
+                let sign = children[middle].start.withUnsafeReadableBytes { order($0, wanted) }
+                if sign < 0 || sign == 0 && includesKey { low = middle + 1 } else { high = middle }
+            }
+            return low
+        }
+    }
 
     /// Replaces some children by subtrees with the same keys.
     mutating func replace(_ range: ClosedRange<Int>, with subtrees: [Subtree]) {

@@ -5,8 +5,8 @@ import Synchronization
 final class PageCache: Sendable {
     /// Pages are added to the young half. If that is full, it replaces the old one. Neither is iterated.
     private struct Halves {
-        var young: [PageReference: Page] = [:]
-        var old: [PageReference: Page] = [:]
+        var young: [PageReference: SharedPage] = [:]
+        var old: [PageReference: SharedPage] = [:]
         var youngBytes: Int = 0
     }
 
@@ -17,11 +17,11 @@ final class PageCache: Sendable {
         self.byteLimit = byteLimit
     }
 
-    func page(_ reference: PageReference) -> Page? {
-        if let page = halves.withLock({ $0.young[reference] }) { return page }
-        guard let page = halves.withLock({ $0.old.removeValue(forKey: reference) }) else { return nil }
-        insert(page, as: reference)
-        return page
+    func page(_ reference: PageReference) -> SharedPage? {
+        if let shared = halves.withLock({ $0.young[reference] }) { return shared }
+        guard let shared = halves.withLock({ $0.old.removeValue(forKey: reference) }) else { return nil }
+        insert(shared.page, as: reference)
+        return shared
     }
 
     func insert(_ page: Page, as reference: PageReference) {
@@ -30,7 +30,7 @@ final class PageCache: Sendable {
         halves.withLock { halves in
             if halves.youngBytes + cost > byteLimit / 2 { halves = Halves(old: halves.young) }
             guard halves.young[reference] == nil else { return }
-            halves.young[reference] = page
+            halves.young[reference] = SharedPage(page)
             halves.youngBytes += cost
         }
     }
@@ -38,7 +38,7 @@ final class PageCache: Sendable {
     func remove(_ reference: PageReference) {
         halves.withLock { halves in
             halves.old[reference] = nil
-            if let page = halves.young.removeValue(forKey: reference) { halves.youngBytes -= Self.cost(of: page) }
+            if let page = halves.young.removeValue(forKey: reference)?.page { halves.youngBytes -= Self.cost(of: page) }
         }
     }
 

@@ -18,9 +18,6 @@ struct FetchedPages: Sendable {
 
 /// Reads rows for one batch, from the pages that this node has.
 final class PageReader {
-    /// The entries of one page that a scan has not passed.
-    private typealias Layer = (rows: PackedRows, rest: Range<Int>)
-
     /// The first page that has to be fetched. What a program has done since then is void.
     private(set) var missing: PageReference?
     /// Whether a lost page was read as an empty one; `nil` unless that is allowed.
@@ -35,21 +32,23 @@ final class PageReader {
         self.load = load
     }
 
-    func page(of subtree: Subtree) throws(GroupFailure) -> Page {
-        switch subtree.top {
+    func page(of subtree: Subtree) throws(GroupFailure) -> Page { try shared(subtree.top).page }
+
+    func shared(_ top: Subtree.Top) throws(GroupFailure) -> SharedPage {
+        switch top {
         case .changed(let page):
             return page
         case .stored(let reference):
             if let page = cache.page(reference) { return page }
             if let page = fetched.found[reference] ?? load(reference.name).flatMap({ Page($0, of: reference) }) {
                 cache.insert(page, as: reference)
-                return page
+                return SharedPage(page)
             }
-            if PlantedBug.missingPageIsEmpty.isPlanted, reference.height == 0 { return Page() }
+            if PlantedBug.missingPageIsEmpty.isPlanted, reference.height == 0 { return SharedPage(Page()) }
             if let failure = fetched.obstacle(to: reference) {
                 guard failure.kind == .damaged, hasSkipped != nil else { throw failure }
                 hasSkipped = true
-                return Page()
+                return SharedPage(Page())
             }
             missing = missing ?? reference
             throw .rowsAreElsewhere
@@ -78,8 +77,14 @@ final class PageReader {
     }
 
     func value(for key: ByteBuffer, below parent: Page) throws(GroupFailure) -> ByteBuffer? {
-        guard let index = parent.child(for: key) else { return nil }
-        return try value(for: key, in: page(of: parent.children[index]))
+        var next: Subtree.Top? = parent.top(for: key)
+        while let top = next {
+            let current = try shared(top)
+            let place = current.page.rows.search(key)
+            if place.isFound { return current.page.rows.value(at: place.index) }
+            next = current.page.top(for: key)
+        }
+        return nil
     }
 
     /// Returns the number of rows before a key, or of all rows.
@@ -128,56 +133,9 @@ final class PageReader {
     }
 
     /// Passes each key of a range with its newest value, or `nil` if it is removed, until `visit` returns false.
-    func scan(
-        _ range: KeyRange, isReversed: Bool, in root: Page, visit: (ByteBuffer, ByteBuffer?) -> Bool
-    ) throws(GroupFailure) {
-        var path: [PackedRows] = []
-        _ = try scan(range, isReversed: isReversed, in: root, below: &path, visit: visit)
-    }
-
-    private func scan(
-        _ range: KeyRange, isReversed: Bool, in current: Page, below path: inout [PackedRows],
-        visit: (ByteBuffer, ByteBuffer?) -> Bool
-    ) throws(GroupFailure) -> Bool {
-        path.append(current.rows)
-        defer { path.removeLast() }
-        guard !current.children.isEmpty else {
-            return Self.merge(path.map { ($0, $0.indices(in: range)) }, isReversed: isReversed, visit: visit)
-        }
-        let first: Int = current.child(for: range.start) ?? 0
-        let last: Int = range.end.flatMap(current.child) ?? current.children.count - 1
-        for index in stride(
-            from: isReversed ? last : first, through: isReversed ? first : last, by: isReversed ? -1 : 1)
-        {
-            guard let part = range.overlap(with: current.range(ofChild: index)) else { continue }
-            let child: Page = try page(of: current.children[index])
-            guard try scan(part, isReversed: isReversed, in: child, below: &path, visit: visit) else { return false }
-        }
-        return true
-    }
-
-    /// Visits the entries of some layers, the newest first. Returns whether it has reached their end.
-    private static func merge(
-        _ layers: consuming [Layer], isReversed: Bool, visit: (ByteBuffer, ByteBuffer?) -> Bool
-    ) -> Bool {
-        func take(from layer: inout Layer) -> (key: ByteBuffer, value: ByteBuffer?)? {
-            let index: Int? = isReversed ? layer.rest.popLast() : layer.rest.popFirst()
-            return index.map { (layer.rows.key(at: $0), layer.rows.value(at: $0)) }
-        }
-        var fronts: [(key: ByteBuffer, value: ByteBuffer?)?] = []
-        for index in layers.indices { fronts.append(take(from: &layers[index])) }
-        while true {
-            var next: (key: ByteBuffer, value: ByteBuffer?)?
-            for case let front? in fronts where next.map({ front.key.precedes($0.key, isReversed: isReversed) }) ?? true
-            {
-                next = front
-            }
-            guard let next else { return true }
-            guard visit(next.key, next.value) else { return false }
-            for index in fronts.indices where fronts[index]?.key == next.key {
-                fronts[index] = take(from: &layers[index])
-            }
-        }
+    func scan(_ range: KeyRange, isReversed: Bool, in root: Page, visit: RangeScan.Visit) throws(GroupFailure) {
+        var scan = RangeScan(of: range, isReversed: isReversed, reader: self)
+        try scan.run(in: root, visit: visit)
     }
 }
 

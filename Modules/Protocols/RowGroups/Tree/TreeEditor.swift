@@ -21,7 +21,7 @@ struct TreeEditor {
     private(set) var garbage: [Garbage] = []
     /// The size of what it was given and has copied.
     private(set) var byteCount: Int = 0
-    /// The part of that which it has removed again, and which therefore does not count against the limit.
+    /// The part of that which it has removed or replaced again. It does not count against the limit.
     private var freedBytes: Int = 0
     private let reader: PageReader
     private let limits: GroupLimits
@@ -43,13 +43,15 @@ struct TreeEditor {
         let change: PackedRows =
             value.map { PackedRows(key: key, value: $0, isHiding: wasHiding || older != nil) }
             ?? older.map { PackedRows(removing: key, hiding: $0.readableBytes) } ?? PackedRows()
-        try count(change)
-        root.rows.replace(index..<index + (isFound ? 1 : 0), by: change)
-        guard root.rows.weight(of: root.rows.indices) > limits.headBytes, !holdsChanges else { return earlier }
-        if root.children.isEmpty { (root.height, root.children) = (1, [Subtree(Page())]) }
-        try push(toChild: 0, of: &root)
-        try settle(root: &root)
+        try replace(index..<index + (isFound ? 1 : 0), by: change, in: &root)
         return earlier
+    }
+
+    /// Removes the rows of a range, which the caller has just read, without searching for each of them again.
+    mutating func remove(_ rows: [GroupRows.Row], of range: KeyRange, in root: inout Page) throws(GroupFailure) {
+        let own = root.rows.indices(in: range)
+        guard !own.isEmpty else { return try replace(own, by: PackedRows(removing: rows), in: &root) }
+        for row in rows { _ = try set(row.key, to: nil, in: &root) }
     }
 
     /// Removes a range. It reads and copies only the pages at its two ends, and their neighbours.
@@ -90,20 +92,32 @@ struct TreeEditor {
         parent.replace(index...index, with: [Subtree(child)])
     }
 
+    private mutating func replace(_ entries: Range<Int>, by change: PackedRows, in root: inout Page)
+        throws(GroupFailure)
+    {
+        freedBytes += root.rows.byteCount(of: entries)
+        try count(change)
+        root.rows.replace(entries, by: change)
+        guard root.rows.weight(of: root.rows.indices) > limits.headBytes, !holdsChanges else { return }
+        if root.children.isEmpty { (root.height, root.children) = (1, [Subtree(Page())]) }
+        try push(toChild: 0, of: &root)
+        try settle(root: &root)
+    }
+
     /// Moves the changes for one child into it.
     private mutating func push(toChild index: Int, of parent: inout Page) throws(GroupFailure) {
         let moved: Range<Int> = parent.rows.indices(in: parent.range(ofChild: index))
         var child: Page = try open(parent.children[index])
-        let before: Int = child.rows.bytes.readableBytes
+        let before: Int = child.rows.bytes.readableBytes + parent.rows.byteCount(of: moved)
         child.rows.merge(parent.rows[moved])
-        if child.height == 0 { freedBytes += max(before - child.rows.bytes.readableBytes, 0) }
+        freedBytes += before - child.rows.bytes.readableBytes
         parent.rows.remove(PlantedBug.flushDropsOtherChanges.isPlanted ? parent.rows.indices : moved)
         parent.replace(index...index, with: try settle(child))
     }
 
     private mutating func cut(_ range: KeyRange, from page: inout Page) throws(GroupFailure) {
         let removed: Range<Int> = page.rows.indices(in: range)
-        if page.height == 0, !removed.isEmpty { freedBytes += page.rows.byteCount(of: removed) }
+        freedBytes += page.rows.byteCount(of: removed)
         page.rows.remove(removed)
         let bounds: [KeyRange] = page.children.indices.map(page.range)
         for (index, own) in bounds.enumerated().reversed() {
@@ -146,7 +160,7 @@ struct TreeEditor {
             root.children = Page(height: root.height, children: root.children).branches(fanout: limits.fanout)
             root.height += 1
         }
-        if case .changed(var top) = root.children.first?.top, top.children.count == 1 {
+        if var top = root.children.first?.changed, top.children.count == 1 {
             try push(toChild: 0, of: &top)
             (root.height, root.children) = (top.height, top.children)
             return try settle(root: &root)
@@ -156,7 +170,7 @@ struct TreeEditor {
 
     private mutating func joinSmallChildren(of parent: inout Page) throws(GroupFailure) {
         for index in parent.children.indices.reversed() where parent.children.count > max(index, 1) {
-            guard case .changed(let child) = parent.children[index].top else { continue }
+            guard let child = parent.children[index].changed else { continue }
             let first: Int = min(index, parent.children.count - 2)
             let (left, right): (Subtree, Subtree) = (parent.children[first], parent.children[first + 1])
             let isSmall: Bool =
@@ -188,7 +202,9 @@ struct TreeEditor {
     private mutating func drop(_ subtree: Subtree) {
         switch subtree.top {
         case .stored(let reference): garbage.append(Garbage(page: reference, isWhole: true))
-        case .changed(let page): for child in page.children { drop(child) }
+        case .changed(let shared):
+            freedBytes += shared.page.rows.bytes.readableBytes
+            for child in shared.page.children { drop(child) }
         }
     }
 
@@ -204,9 +220,10 @@ extension Page {
     /// Returns the child with the most changes if the buffer is full, or else one of which a quarter is removed.
     fileprivate func overdueChild(byteLimit: Int) -> Int? {
         let changes: [Range<Int>] = children.indices.map { rows.indices(in: range(ofChild: $0)) }
-        let weights: [Int] = changes.map(rows.weight)
+        let hidden: [Int] = changes.map(rows.hiddenBytes)
+        let weights: [Int] = zip(changes, hidden).map { rows.byteCount(of: $0) + $1 }
         if weights.reduce(0, +) > byteLimit { return weights.indices.max { weights[$0] < weights[$1] } }
-        return children.indices.first { rows.hiddenBytes(of: changes[$0]) > children[$0].byteCount / 4 }
+        return children.indices.first { hidden[$0] > children[$0].byteCount / 4 }
     }
 
     /// Splits a leaf into parts of about the same size.
