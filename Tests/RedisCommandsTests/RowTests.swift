@@ -10,13 +10,17 @@ import Testing
     /// The rows besides the counter of numbers.
     private var leftovers: [String] { database.rows.filter { !$0.hasPrefix("0100 ") } }
 
-    /// `e` stands for an element, and `n` for a small number.
+    /// `e` stands for an element, `n` for a small number, and `p` and `b` for a byte and a bit near the end of a row.
     @Test(arguments: [
         "RPUSH e e e, LPUSH e e, LPOP, RPOP 2, LINSERT BEFORE e e, LSET n e, LREM -2 e, LTRIM 1 -2, LRANGE n n, LPOS e",
         "ZADD n e 1 e 1 e, ZADD 1 e, ZREM e, ZPOPMIN, ZPOPMAX, ZRANK e, ZRANGE n n, ZCOUNT n n, ZREMRANGEBYRANK 3 3",
         "ZADD 0 e 0 e, ZREM e, ZRANGEBYLEX [e + LIMIT 1 3, ZLEXCOUNT - (e, ZREVRANGEBYLEX (e - LIMIT 0 2",
         "HSET e e e e, HDEL e, HGET e, HKEYS, HSETNX e e", "SADD e e, SREM e, SISMEMBER e, SMEMBERS",
         "SET e, APPEND e, GET, SETRANGE 65535 e, SETBIT 1200000 1, STRLEN",
+        "SET e, SETRANGE p e, APPEND e, SETBIT b 1, GETBIT b, GETRANGE p p, GETRANGE n p, GET, STRLEN",
+        "SET e, BITFIELD INCRBY i64 b n GET u16 b, BITFIELD_RO GET i9 b GET u8 0, GET",
+        "ZADD n e n e n e n e n e n e 1 e 1 e 1 e 1 e, ZREMRANGEBYRANK n -3, ZRANGE 0 -1, ZMSCORE e e e",
+        "ZADD n e n e n e n e n e n e 1 e 1 e 1 e 1 e, ZPOPMIN 17, ZPOPMAX 17, ZRANGE 0 -1, ZMSCORE e e e",
     ])
     func `random commands have the replies that they have for one value, and leave no row behind`(forms: String) throws
     {
@@ -24,6 +28,10 @@ import Testing
         let state = ProgramState(nil, wall: TestKey.wall, valueByteLimit: 1 << 20)
         let (value, forms) = (OpenValue(of: state), forms.split(separator: ", ").map { $0.split(separator: " ") })
         func word(_ form: Substring) -> ByteBuffer {
+            if form == "p" || form == "b" {
+                let end = (1 + generator.below(3)) << (form == "p" ? 16 : 19)
+                return ByteBuffer(string: "\(end + generator.below(6) - 3)")
+            }
             guard form.last == "e" else {
                 return ByteBuffer(string: form == "n" ? "\(Int(generator.below(60)) - 20)" : String(form))
             }
@@ -36,7 +44,7 @@ import Testing
             return bytes
         }
         for step in 0..<300 {
-            let form = forms[step < 20 ? 0 : Int(generator.below(UInt64(forms.count)))]
+            let form = forms[step < 20 || step == 299 ? 0 : Int(generator.below(UInt64(forms.count)))]
             let command = arguments("\(form[0]) k") + form.dropFirst().map(word)
             let isEqual = database.run(command) == ValueCommand.named(command[0].keyword)?.run(command, on: value)
             try #require(isEqual, "step \(step): \(form)")
@@ -93,6 +101,20 @@ import Testing
         for (line, reply) in [("LINDEX k 3210", "$4|3210"), ("RENAME k j", "+OK"), ("DEL j", ":1")] {
             let before = database.pagesRead
             #expect(database.run(line) == reply && database.pagesRead - before < 60, "\(line)")
+        }
+    }
+
+    @Test func `a command for a part of a long string reads few of its pages`() {
+        let database = TestDatabase(cacheBytes: 0)
+        database.run("SETRANGE k 1000000 x")
+        func pagesRead(by line: String) -> Int {
+            let before = database.pagesRead
+            #expect(!database.run(arguments(line)).isError)
+            return database.pagesRead - before
+        }
+        let whole = pagesRead(by: "GET k")
+        for line in ["GETBIT k 4000000", "STRLEN k", "GETRANGE k -9 -1", "SETBIT k 4000000 1"] {
+            #expect(pagesRead(by: line) < whole * 2 / 3, "\(line)")
         }
     }
 

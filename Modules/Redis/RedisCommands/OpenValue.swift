@@ -80,12 +80,15 @@ package final class OpenValue: KeyValue {
 
     /// Changes the string in place, after it has got enough zeros at its end to have at least `length` bytes.
     /// `change` returns whether it has written.
-    func changeString(paddedTo length: Int, _ change: (inout ByteBuffer) -> Bool) throws {
-        let oldLength = try string()?.readableBytes
-        guard length <= byteLimit else { throw CommandError.tooLarge(.string, limit: byteLimit) }
+    func stringLength() throws -> Int { try string()?.readableBytes ?? 0 }
+
+    func string(in range: Range<Int>) throws -> ByteBuffer { try string()?.part(range) ?? ByteBuffer() }
+
+    func changeString(in range: Range<Int>, _ change: (inout ByteBuffer) -> Bool) throws {
+        let isNew = try string() == nil
+        guard range.upperBound <= byteLimit else { throw CommandError.tooLarge(.string, limit: byteLimit) }
         var changed = value.take() ?? ProgramState.Value(ByteBuffer())
-        changed.bytes.writeRepeatingByte(0, count: max(length - changed.bytes.readableBytes, 0))
-        if change(&changed.bytes) || changed.bytes.readableBytes != oldLength { isWritten = true }
+        if changed.bytes.changePart(range, change) || isNew { isWritten = true }
         value = changed
     }
 

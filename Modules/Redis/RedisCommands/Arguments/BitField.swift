@@ -2,7 +2,7 @@ import StateMachines
 
 /// An integer of 1 to 64 bits at any place in a string, with its highest bit first.
 struct BitField {
-    private let offset: Int
+    private var offset: Int
     private let width: Int
     private let isSigned: Bool
 
@@ -32,6 +32,11 @@ struct BitField {
         }
         return count * unit
     }
+
+    /// Makes it a field of the part of its string that begins at a byte.
+    mutating func moveOrigin(toByte origin: Int) { offset -= 8 * origin }
+
+    var startByte: Int { offset / 8 }
 
     /// The length of the shortest string that has the field.
     var endByte: Int { (offset + width + 7) / 8 }

@@ -23,6 +23,8 @@ package final class RowDatabase {
     private static let traceByteLimit: Int = 256 << 10
     /// The most watches of missing keys that outlast a flush. If there are more, their keys count as changed.
     private static let flushedWatchLimit: Int = 256
+    /// The number of values among which a search is cheaper than a dictionary.
+    private static let fewValues: Int = 8
 
     let access: RowAccess
     let step: DatabaseStep
@@ -35,7 +37,7 @@ package final class RowDatabase {
     private(set) var failure: GroupFailure?
     /// Whether the current command is that of a script.
     private(set) var isInScript: Bool = false
-    /// The values that the current command has opened, in that order, and all but the first by name.
+    /// The values that the current command has opened, in that order, and all but the first few by name.
     private var values: [StoredValue] = []
     private var valuesByName: [ByteBuffer: StoredValue] = [:]
     private var isReading: Bool = false
@@ -85,7 +87,10 @@ package final class RowDatabase {
 
     /// Does the work of one command. Its errors are replies if Redis has them too, and otherwise end the step.
     func attempt(_ work: () throws -> Reply) throws(GroupFailure) -> Reply {
-        defer { (values, valuesByName, access.heldBytes) = ([], [:], 0) }
+        defer {
+            values.removeAll(keepingCapacity: true)
+            (valuesByName, access.heldBytes) = ([:], 0)
+        }
         do {
             try access.spend(8)
             return try work()
@@ -108,13 +113,15 @@ package final class RowDatabase {
     // MARK: Keys
 
     func value(named name: ByteBuffer) throws -> StoredValue {
-        if let known = values.first?.name == name ? values.first : valuesByName[name] { return known }
+        if let known = valuesByName[name] ?? values.prefix(Self.fewValues).first(where: { $0.name == name }) {
+            return known
+        }
         guard name.readableBytes <= RequestLimits.keyBytes else {
             throw CommandError.refused("a key has at most \(RequestLimits.keyBytes) bytes")
         }
         let value: StoredValue = try StoredValue(named: name, in: self)
         try access.hold(name.readableBytes)
-        if !values.isEmpty { valuesByName[name] = value }
+        if values.count >= Self.fewValues { valuesByName[name] = value }
         values.append(value)
         if isReading, !value.exists { try notify(.miss, "keymiss", name) }
         return value

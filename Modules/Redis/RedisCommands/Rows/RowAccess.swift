@@ -94,15 +94,25 @@ extension ByteBuffer {
 
     /// Creates a number in bytes that sort like it, and that begin no other number.
     init(sorting number: UInt64) {
-        let length: Int = 8 - number.leadingZeroBitCount / 8
         self.init(capacity: 9)
+        write(sorting: number)
+    }
+
+    mutating func write(sorting number: UInt64) {
+        let length: Int = 8 - number.leadingZeroBitCount / 8
         writeInteger(UInt8(length))
-        Swift.withUnsafeBytes(of: number.bigEndian) { _ = writeBytes($0.suffix(length)) }
+        Swift.withUnsafeBytes(of: number.bigEndian) {
+            _ = writeBytes(UnsafeRawBufferPointer(rebasing: $0.suffix(length)))
+        }
     }
 
     /// A name behind its hash. In this order, the cursor of a scan is a small number, and needs no state.
-    var hashed: ByteBuffer {
+    var hashed: ByteBuffer { hashed(in: nil) }
+
+    /// Returns the ``hashed`` name, as a key of an area.
+    func hashed(in area: RowAccess.Area?) -> ByteBuffer {
         var key: ByteBuffer = ByteBuffer(capacity: Self.hashBytes + readableBytes + 1)
+        if let area { key.writeInteger(area.rawValue) }
         key.writeInteger(UInt32(truncatingIfNeeded: Checksum.of(self, seed: 0)))
         key.writeImmutableBuffer(self)
         return key

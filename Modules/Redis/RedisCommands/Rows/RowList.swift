@@ -43,9 +43,9 @@ final class RowList: RowCollection, ListView {
 
     func search(fromEnd: Bool, while goesOn: (Int, ByteBuffer) -> Bool) throws {
         var position: Int = fromEnd ? count : -1
-        try section.scan(bounds, isReversed: fromEnd) { row in
+        try section.scanValues(bounds, isReversed: fromEnd) { element in
             position += fromEnd ? -1 : 1
-            return goesOn(position, row.value)
+            return goesOn(position, element)
         }
     }
 
@@ -74,7 +74,8 @@ final class RowList: RowCollection, ListView {
     func remove(_ range: Range<Int>) throws {
         defer { changeCount(by: -range.count) }
         guard !range.isEmpty else { return }
-        let (start, end): (ByteBuffer, ByteBuffer) = try (key(at: range.lowerBound), key(at: range.upperBound - 1))
+        let start = try key(at: range.lowerBound)
+        let end = range.count == 1 ? start : try key(at: range.upperBound - 1)
         if range.count == 1 {
             try section.remove(start)
         } else {

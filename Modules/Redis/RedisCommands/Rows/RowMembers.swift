@@ -112,10 +112,29 @@ final class RowMembers: RowCollection, MemberView {
             (count, isChanged, recent) = (0, true, nil)
             return try section.removeAll()
         }
+        guard kind != .sortedSet || ranks.count <= Section.nearRows else { return try cut(ranks) }
         for member in try members(ranks) {
             try remove(member.name)
             if ranks.lowerBound == 0 { floor = ScoreIndex.code(of: member.score) }
         }
+    }
+
+    /// Removes members of a sorted set without holding them: their names one by one, and their scores as a range.
+    private func cut(_ ranks: Range<Int>) throws {
+        let range = try KeyRange(
+            start: scores.section.key(atRank: ranks.lowerBound),
+            end: ranks.upperBound < count ? scores.section.key(atRank: ranks.upperBound) : nil)
+        let heldBytes = section.access.heldBytes
+        try scores.section.scan(range) { row in
+            let member = try ScoreIndex.member(in: row)
+            let isLong = member.name.readableBytes > Self.nameBytes
+            if let key = isLong ? try find(member.name)?.key : Self.key(of: member.name) { try names.remove(key) }
+            if ranks.lowerBound == 0 { floor = ScoreIndex.code(of: member.score) }
+            section.access.heldBytes = heldBytes
+            return true
+        }
+        try scores.section.removeAll(in: range)
+        (count, isChanged, recent) = (count - ranks.count, true, nil)
     }
 
     private func put(_ member: Member) throws {

@@ -8,16 +8,21 @@ struct Section {
     typealias Row = GroupRows.Row
 
     static let everything: KeyRange = KeyRange(start: ByteBuffer(), end: nil)
-    private static let partBytes: Int = 64 << 10
+    static let partBytes: Int = 64 << 10
     /// The distance from an end up to which a scan finds a rank faster than a search.
-    private static let nearRows: Int = 16
+    static let nearRows: Int = 16
 
     let access: RowAccess
     let prefix: ByteBuffer
 
     subscript(part: ByteBuffer) -> Section { Section(access: access, prefix: prefix.followed(by: part)) }
 
-    subscript(number: UInt64) -> Section { self[ByteBuffer(sorting: number)] }
+    subscript(number: UInt64) -> Section {
+        var longer = ByteBuffer(capacity: prefix.readableBytes + 9)
+        longer.writeImmutableBuffer(prefix)
+        longer.write(sorting: number)
+        return Section(access: access, prefix: longer)
+    }
 
     // MARK: By key
 
@@ -64,6 +69,15 @@ struct Section {
             }
             guard found.count == step, let last = found.last else { return }
             (rest, left, step) = (rest.after(last.key, isReversed: isReversed), left - step, min(4 * step, 128))
+        }
+    }
+
+    /// Passes only values, which is several times faster. The function must not change any row.
+    func scanValues(_ range: KeyRange, isReversed: Bool, while goesOn: (ByteBuffer) -> Bool) throws {
+        try access.rows.scan(keys(range), isReversed: isReversed) { key, value throws(GroupFailure) in
+            try access.spend()
+            guard value.readableBytes == Self.partBytes else { return goesOn(value) }
+            return goesOn(try whole(value, of: key.dropping(prefix.readableBytes)))
         }
     }
 
@@ -121,7 +135,8 @@ struct Section {
     /// Removes a range in constant time. No bound may begin with the key of a large value and go on.
     func removeAll(in range: KeyRange = everything) throws {
         try access.spend(Self.nearRows)
-        try access.rows.remove(keys(range))
+        let removed: [Row]? = try access.rows.remove(keys(range))
+        guard removed?.contains(where: { $0.value.readableBytes == Self.partBytes }) ?? true else { return }
         try access.rows.remove(overflow.keys(range))
     }
 
@@ -133,13 +148,13 @@ struct Section {
 
     // MARK: Large values
 
-    private var overflow: Section { access[.overflow][prefix] }
+    var overflow: Section { access[.overflow][prefix] }
 
-    private func key(ofPart part: UInt16, of key: ByteBuffer) -> ByteBuffer {
+    func key(ofPart part: UInt16, of key: ByteBuffer) -> ByteBuffer {
         overflow[key][ByteBuffer(integer: part)].prefix
     }
 
-    private func whole(_ first: ByteBuffer, of key: ByteBuffer) throws -> ByteBuffer {
+    private func whole(_ first: ByteBuffer, of key: ByteBuffer) throws(GroupFailure) -> ByteBuffer {
         guard first.readableBytes == Self.partBytes else { return first }
         var value: ByteBuffer = first
         for part in UInt16.min... {
@@ -151,7 +166,7 @@ struct Section {
         return value
     }
 
-    /// Writes only the parts that differ, so that `SETBIT` does not rewrite a large string.
+    /// Writes only the parts that differ.
     private func setOverflow(of key: ByteBuffer, to bytes: ByteBuffer) throws {
         for part in UInt16.min... {
             let (key, new): (ByteBuffer, ByteBuffer) = (

@@ -8,8 +8,8 @@ final class StoredValue: KeyValue {
     private static let shortStringBytes: Int = 2 << 10
 
     let name: ByteBuffer
-    /// The key of its record.
-    let key: ByteBuffer
+    /// The section in which its record has the empty key, so that the row's key is built only once.
+    private let row: Section
     private(set) var record: KeyRecord?
     /// The record that the rows have.
     private var stored: KeyRecord?
@@ -22,8 +22,10 @@ final class StoredValue: KeyValue {
     private unowned let database: RowDatabase
 
     init(named name: ByteBuffer, in database: RowDatabase) throws {
-        (self.name, self.database, key) = (name, database, name.hashed)
-        stored = try database.access[.records].value(for: key).map(KeyRecord.init)
+        self.name = name
+        self.database = database
+        row = Section(access: database.access, prefix: name.hashed(in: .records))
+        stored = try row.value(for: ByteBuffer()).map(KeyRecord.init)
         record = stored
         // This is written down, so that a runner with a slower clock cannot bring the value back.
         guard expiry != 0, try database.hasExpired(expiry) else { return }
@@ -34,6 +36,8 @@ final class StoredValue: KeyValue {
 
     // MARK: Any value
 
+    /// The key of its record, within that area.
+    var key: ByteBuffer { row.prefix.dropping(1) }
     var wall: UInt64 { database.clock.now() }
     var byteLimit: Int { database.access.stringBytes }
     var tooLarge: CommandError { .tooLarge(.string, limit: byteLimit, setting: database.access.limits.valueSetting) }
@@ -135,13 +139,28 @@ final class StoredValue: KeyValue {
 
     func store(changed string: ByteBuffer) throws { try store(string) }
 
-    func changeString(paddedTo length: Int, _ change: (inout ByteBuffer) -> Bool) throws {
-        let old: ByteBuffer? = try string()
-        guard length <= byteLimit else { throw tooLarge }
-        var new: ByteBuffer = old?.detached ?? ByteBuffer()
-        new.writeRepeatingByte(0, count: max(length - new.readableBytes, 0))
-        if change(&new) || new.readableBytes != old?.readableBytes { try store(new) }
+    func stringLength() throws -> Int { try longString?.length() ?? string()?.readableBytes ?? 0 }
+
+    func string(in range: Range<Int>) throws -> ByteBuffer {
+        try longString?.bytes(in: range) ?? string()?.part(range) ?? ByteBuffer()
     }
+
+    func changeString(in range: Range<Int>, _ change: (inout ByteBuffer) -> Bool) throws {
+        let length = try stringLength()
+        guard range.upperBound <= max(byteLimit, length) else { throw tooLarge }
+        guard let longString else {
+            var new = try string()?.detached ?? ByteBuffer()
+            if new.changePart(range, change) || !exists { try store(new) }
+            return
+        }
+        let start = min(range.lowerBound, length)
+        var bytes = try longString.bytes(in: start..<range.upperBound)
+        guard bytes.changePart(range.lowerBound - start..<range.upperBound - start, change) else { return }
+        try longString.write(bytes, at: start)
+        changedKind = .string
+    }
+
+    private var longString: RowString? { kind == .string && record?.number != 0 ? RowString(section: contents) : nil }
 
     // MARK: Collections
 
@@ -211,7 +230,7 @@ final class StoredValue: KeyValue {
         if let old = stored?.number, old != 0, old != record?.number { try access[.contents][old].removeAll() }
         if let new = record?.number, new != 0, new != stored?.number { try database.keepNumbers() }
         try Timetable(section: access[.expiries]).move(key, from: stored?.expiry ?? 0, to: expiry)
-        if let record { try access[.records].set(key, to: record.encoded) } else { try access[.records].remove(key) }
+        if let record { try row.set(ByteBuffer(), to: record.encoded) } else { try row.remove(ByteBuffer()) }
         if exchange(&stored, with: record) == nil, exists {
             access.conduct.hasChangedValue = true
             try AbsenceWatches(access: access).end(of: key)

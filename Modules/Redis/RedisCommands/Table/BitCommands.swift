@@ -3,7 +3,7 @@ import StateMachines
 /// The commands that take a string for a row of bits. Bit 0 is the highest of the first byte.
 enum BitCommands {
     static let all: [ValueCommand] = [
-        .read("getbit", 3) { .integer(try BitField(bitAt: $0[2]).value(in: $0.value.string() ?? ByteBuffer())) },
+        .read("getbit", 3) { try perform([BitFieldOperation(field: BitField(bitAt: $0[2]), action: .get)], $0)[0] },
         .read("bitcount", -2, count),
         .read("bitpos", -3, position),
         .read("bitfield_ro", -2) { try fields($0, isReadOnly: true) },
@@ -30,20 +30,27 @@ enum BitCommands {
     }
 
     private static func perform(_ operations: [BitFieldOperation], _ call: Invocation) throws -> [Reply] {
-        // The string grows even for an operation that then fails by overflow.
-        guard let length = operations.filter(\.isWrite).map(\.field.endByte).max() else {
-            var bytes = try call.value.string() ?? ByteBuffer()
-            return operations.map { $0.perform(on: &bytes) }
-        }
+        let start = operations.map(\.field.startByte).min() ?? 0
+        let end = operations.map(\.field.endByte).max() ?? 0
         var replies: [Reply] = []
-        try call.value.changeString(paddedTo: length) { bytes in
+        /// Performs the operations on the bytes from `start` on, and returns whether any has changed them.
+        func perform(on bytes: inout ByteBuffer) -> Bool {
             var isChanged = false
-            for operation in operations {
+            for var operation in operations {
+                operation.field.moveOrigin(toByte: start)
                 let old = operation.field.value(in: bytes)
                 replies.append(operation.perform(on: &bytes))
                 if operation.field.value(in: bytes) != old { isChanged = true }
             }
             return isChanged
+        }
+        if let written = operations.filter(\.isWrite).map(\.field.endByte).max() {
+            // The string grows for a write, even if that then fails by overflow, but not for a read.
+            let length = written == end ? end : max(written, min(end, try call.value.stringLength()))
+            try call.value.changeString(in: start..<length, perform)
+        } else {
+            var bytes = try call.value.string(in: start..<end)
+            _ = perform(on: &bytes)
         }
         return replies
     }

@@ -8,7 +8,7 @@ enum StringCommands {
     static let all: [ValueCommand] = [
         .read("get", 2) { .optional(try $0.value.string()) },
         .read("mget", -2, keyStep: 1, getEach),
-        .read("strlen", 2) { .integer(try $0.value.string()?.readableBytes ?? 0) },
+        .read("strlen", 2) { .integer(try $0.value.stringLength()) },
         .read("getrange", 4, getRange),
         .read("substr", 4, getRange),
         .write("set", -3, set),
@@ -20,7 +20,7 @@ enum StringCommands {
         .write("getdel", 2, getAndDelete),
         .write("getex", -2, getAndExpire),
         .write("delifeq", 3, deleteIfEqual),
-        .write("append", 3) { try overwrite($0, at: $0.value.string()?.readableBytes ?? 0, with: $0[2]) },
+        .write("append", 3) { try overwrite($0, at: $0.value.stringLength(), with: $0[2]) },
         .write("setrange", 4, setRange),
         .write("incr", 2) { try increment($0, by: 1) },
         .write("decr", 2) { try increment($0, by: -1) },
@@ -51,9 +51,9 @@ enum StringCommands {
     /// `GETRANGE key first last`
     private static func getRange(_ call: Invocation) throws -> Reply {
         let (first, last) = try (call[2].integer(), call[3].integer())
-        guard let bytes = try call.value.string(), first >= 0 || first <= last else { return .string("") }
-        let range = Range(inString: first, through: last, of: bytes.readableBytes)
-        return .optional(bytes.getSlice(at: bytes.readerIndex + range.lowerBound, length: range.count))
+        let length = try call.value.stringLength()
+        guard first >= 0 || first <= last else { return .string("") }
+        return .bulk(try call.value.string(in: Range(inString: first, through: last, of: length)))
     }
 
     /// `SET key value [option …]`
@@ -109,18 +109,17 @@ enum StringCommands {
     private static func setRange(_ call: Invocation) throws -> Reply {
         let offset = try call[2].integer()
         guard offset >= 0 else { throw CommandError("offset is out of range") }
-        guard call[3].readableBytes > 0 else { return .integer(try call.value.string()?.readableBytes ?? 0) }
+        guard call[3].readableBytes > 0 else { return .integer(try call.value.stringLength()) }
         return try overwrite(call, at: offset, with: call[3])
     }
 
     private static func overwrite(_ call: Invocation, at offset: Int, with part: ByteBuffer) throws -> Reply {
-        var length = 0
-        try call.value.changeString(paddedTo: min(offset, .max - part.readableBytes) + part.readableBytes) { bytes in
-            bytes.setBuffer(part, at: bytes.readerIndex + offset)
-            length = bytes.readableBytes
+        let start = min(offset, .max - part.readableBytes)
+        try call.value.changeString(in: start..<start + part.readableBytes) { bytes in
+            bytes = part
             return true
         }
-        return .integer(length)
+        return .integer(try call.value.stringLength())
     }
 
     private static func increment(_ call: Invocation, by amount: Int) throws -> Reply {

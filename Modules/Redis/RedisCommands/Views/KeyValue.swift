@@ -31,11 +31,15 @@ protocol KeyValue: AnyObject {
     func restore(_ kind: ValueKind, expiry: UInt64, from next: () throws -> RDBItem?) throws
 
     func string() throws -> ByteBuffer?
+    func stringLength() throws -> Int
+    /// Returns as much of a range as the string has.
+    func string(in range: Range<Int>) throws -> ByteBuffer
     /// Replaces a value of any kind by a string, which keeps its expiry.
     func store(_ string: ByteBuffer) throws
     func store(changed string: ByteBuffer) throws
-    /// Changes the string, after it has got zeros up to a length. `change` returns whether it has written.
-    func changeString(paddedTo length: Int, _ change: (inout ByteBuffer) -> Bool) throws
+    /// Changes a range of the string, after it has got zeros up to the range's end. `change` keeps the number of the
+    /// bytes, and returns whether it has written.
+    func changeString(in range: Range<Int>, _ change: (inout ByteBuffer) -> Bool) throws
 
     func list() throws -> any ListView
     func members(of kind: ValueKind) throws -> any MemberView
@@ -54,4 +58,18 @@ extension KeyValue {
     func announce(_ event: String) throws {}
 
     func scan(_ kind: ValueKind) throws -> CollectionReader? { nil }
+}
+
+extension ByteBuffer {
+    /// Returns as much of a range as there is.
+    func part(_ range: Range<Int>) -> ByteBuffer { dropping(range.lowerBound).first(range.count) }
+
+    /// Adds zeros up to the end of a range, and changes that. Returns whether it has grown or `change` has written.
+    mutating func changePart(_ range: Range<Int>, _ change: (inout ByteBuffer) -> Bool) -> Bool {
+        let added = writeRepeatingByte(0, count: Swift.max(range.upperBound - readableBytes, 0))
+        var bytes = part(range).detached
+        guard change(&bytes) else { return added > 0 }
+        setBuffer(bytes, at: readerIndex + range.lowerBound)
+        return true
+    }
 }
